@@ -32,6 +32,9 @@ internal static class Ip6RuleScript
     /// daemon.</summary>
     public const string Open = "open";
 
+    /// <summary>The hosts that guests sent to in the last minute, of which the daemon has heard.</summary>
+    public const string Heard = "heard";
+
     /// <summary>Hosts to which they may not.</summary>
     public const string Closed = "closed";
 
@@ -68,7 +71,7 @@ internal static class Ip6RuleScript
                 flags timeout
               }
               # Whom guests sent to lately: the daemon hears of each once a minute.
-              set heard {
+              set {{Heard}} {
                 type ipv6_addr
                 size 65536
                 flags dynamic,timeout
@@ -161,8 +164,8 @@ internal static class Ip6RuleScript
                 log group {{LogGroup}} drop
               }
               chain pass_open {
-                ip6 daddr @heard accept
-                update @heard { ip6 daddr } log group {{LogGroup}} snaplen {{HeaderLength}} accept
+                ip6 daddr @{{Heard}} accept
+                update @{{Heard}} { ip6 daddr } log group {{LogGroup}} snaplen {{HeaderLength}} accept
               }
             }
 

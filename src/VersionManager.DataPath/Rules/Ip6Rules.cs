@@ -87,13 +87,18 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
     /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>Removes an earlier daemon's table if the host had another address: the other nodes know this one by
-    /// that.</summary>
+    /// <summary>Removes an earlier daemon's table if the host had another address: the other nodes know this one by that.
+    /// Otherwise only what that daemon heard of: this one must hear of it, too, to agree with those nodes.</summary>
     private async Task ClearAsync(CancellationToken cancellation)
     {
         ToolResult earlier = await tools.Nft.RunAsync(Listing, NftFormat.WithoutElements, cancellation);
-        if (earlier.Succeeded && !earlier.Output.Contains($"snat to {host}\n", StringComparison.Ordinal))
-            await tools.Nft.CheckAsync($"delete table ip6 {Table}", cancellation: cancellation);
+        if (!earlier.Succeeded)
+            return;
+        bool isSameHost = earlier.Output.Contains($"snat to {host}\n", StringComparison.Ordinal);
+        await tools.Nft.CheckAsync(
+            isSameHost ? $"flush set ip6 {Table} {Heard}" : $"delete table ip6 {Table}",
+            cancellation: cancellation
+        );
     }
 
     private async Task PutUpAsync(string script, IEnumerable<IPAddress> nodes, CancellationToken cancellation)
