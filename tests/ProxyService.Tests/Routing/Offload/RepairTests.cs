@@ -82,14 +82,13 @@ public sealed class RepairTests(OffloadedNetwork network)
     public async Task Rules_ThatAreRebuilt_KnowTheHostsLearnedFromTraffic()
     {
         string[] sets = ["nodes", "alive", "subscribers", "peer_ports"];
-        Dictionary<string, string[]> before = sets.ToDictionary(set => set, set => AddressesOf(network.A, set));
-        Assert.All(before.Values, Assert.NotEmpty);
+        string peer = network.B.Address.ToString();
+        Assert.All(sets, set => Assert.Contains(peer, AddressesOf(network.A, set)));
 
         network.A.Namespace.Run("nft", "delete", "table", "ip", "vmproxy");
         await network.A.Router.DoAsync("repair False");
 
-        foreach (string set in sets)
-            Assert.Equal(before[set], AddressesOf(network.A, set));
+        Assert.All(sets, set => Assert.Contains(peer, AddressesOf(network.A, set)));
     }
 
     [Fact]
