@@ -27,14 +27,14 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
             "ip6 daddr . udp dport . udp sport @plain accept",
             .. from guest in guests
             from ports in guest.To().Concat(guest.From(Udp))
-            select $"ip6 saddr {guest.Address} {ports} ip6 flowlabel set {guest.Label} notrack accept",
+            select $"ip6 saddr {guest.Address} {ports} {SetLabel(guest.Label)} notrack accept",
             // An answer on a stream has the label of the question.
             .. from guest in guests
             from ports in guest.From(Tcp)
             select $"ip6 saddr {guest.Address} {ports} ip6 flowlabel {guest.Label} notrack accept",
             .. from guest in guests select $"ip6 saddr {guest.Address} {Errors} {LabelAtFault} {guest.Label} notrack accept",
             // To another application's port, as a client. A guest's kernel may choose any label.
-            $"ip6 flowlabel < {Ordinary} ip6 flowlabel set {Ordinary}",
+            $"ip6 flowlabel < {Ordinary} {SetLabel(FlowLabel.FirstOrdinary)}",
         ]);
 
     /// <summary>For what nodes send to the host's address, before it is tracked.</summary>
@@ -68,6 +68,11 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
             select $"{Errors} {own} {Ip6Errors.Destination} set {Ip6Errors.Text(host)}",
             $"ip6 saddr set {host}",
         ]);
+
+    /// <summary>The statement that sets a packet's flow label and preserves its IP version and traffic class.</summary>
+    /// <remarks><c>ip6 flowlabel set</c> writes 3 bytes at offset 1. Linux 7.3 loads such a rule, but abandons it for each
+    /// packet. Writing the whole first word works on old and new kernels.</remarks>
+    public static string SetLabel(int label) => $"@nh,0,32 set @nh,0,32 & 0xfff00000 | {RuleText.Of(label)}";
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
 }
