@@ -9,6 +9,7 @@ PATH=$PATH:/usr/sbin:/sbin
 # Compilers and tests run too short to gain from what .NET learns of them: without that they need a tenth less of the processors.
 export DOTNET_TieredPGO=0
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_WORKLOAD_UPDATE_NOTIFY_DISABLE=true
+[[ -t 1 && -t 2 ]] || export NO_COLOR=1
 
 task=${1:-build}
 task=${task,,}
@@ -25,7 +26,8 @@ command ip = iproute2
 command linux.uml = user-mode-linux
 command busybox = busybox-static
 command ps = procps'
-test_needs='command redis-server = redis-server
+redis_needs='command redis-server = redis-server'
+test_needs='command shellcheck = shellcheck
 command etcd = etcd-server
 command etcdctl = etcd-client
 command nats-server = nats-server
@@ -47,54 +49,26 @@ needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
         demo | faults) printf '%s\n' "$build_needs" "$node_needs" ;;
+        compat) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
-        test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
+        test) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
         bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$vpn_needs" ;;
     esac
 }
 
 missing_packages() {
+    local unfinished=
+    # After an interrupted installation, a package may have its files without being configured.
+    if command -v dpkg-query >/dev/null; then
+        unfinished=$(dpkg-query --show --showformat '${db:Status-Status} ${Package}\n' | sed -En 's/^(unpacked|half-.*) //p')
+    fi
     while read -r kind what _ package; do
         case $kind in
-            command) command -v "$what" >/dev/null || printf '%s\n' "$package" ;;
-            file) [ -e "$what" ] || printf '%s\n' "$package" ;;
-        esac
+            command) command -v "$what" >/dev/null ;;
+            file) [ -e "$what" ] ;;
+        esac && ! grep -qxF "$package" <<<"$unfinished" || printf '%s\n' "$package"
     done < <(needs)
-}
-
-# No installed service may start, now or at the next boot: only the packages' files are needed.
-install_packages() {
-    if [ "$(id -u)" -ne 0 ]; then
-        echo "Some packages are missing. As root: apt-get install --no-install-recommends $*" >&2
-        exit 1
-    fi
-    echo "Installing $*" >&2
-    local policy=/usr/sbin/policy-rc.d
-    if [ ! -e "$policy" ]; then
-        trap 'rm -f /usr/sbin/policy-rc.d' EXIT
-        printf '#!/bin/sh\nexit 101\n' >"$policy"
-        chmod +x "$policy"
-    fi
-    export DEBIAN_FRONTEND=noninteractive
-    apt-get update -qq >&2
-    apt-get install -y -qq --no-install-recommends "$@" </dev/null >&2
-    local package
-    for package in "$@"; do
-        case $package in
-            openssh-server) disable_unit ssh.service ;;
-            etcd-server) disable_unit etcd.service ;;
-            rabbitmq-server) disable_unit rabbitmq-server.service && disable_unit epmd.socket ;;
-            haproxy | nftables | rsync | redis-server | redis-sentinel | nats-server | serf | tftpd-hpa | dhtnode)
-                disable_unit "$package.service" ;;
-        esac
-    done
-    trap - EXIT
-    [ "$(cat "$policy")" != $'#!/bin/sh\nexit 101' ] || rm -f "$policy"
-}
-
-disable_unit() {
-    if command -v deb-systemd-helper >/dev/null; then deb-systemd-helper disable "$1" >&2 || true; fi
 }
 
 require_dotnet() {
@@ -109,6 +83,7 @@ MESSAGE
 }
 
 # Finds the pwsh that the tool manifest pins, or PWSH. It goes first on PATH, so that scripts and tests start the same one.
+# shellcheck disable=SC2016 # PowerShell expands the quoted variables.
 find_powershell() {
     if [ -n "${PWSH:-}" ]; then
         pwsh=$(command -v "$PWSH") || { echo "PWSH names '$PWSH', which does not exist. Unset PWSH to use the pwsh of the tool manifest." >&2; exit 1; }
@@ -121,11 +96,11 @@ find_powershell() {
         pwsh=$(dotnet tool run pwsh -- -NoLogo -NoProfile -NonInteractive -Command '$PSHOME' </dev/null)/pwsh
     fi
     export DOTNET_ROOT=${DOTNET_ROOT:-$(dirname "$(readlink -f "$(command -v dotnet)")")}
-    export PATH=$(dirname "$pwsh"):$PATH
+    PATH=$(dirname "$pwsh"):$PATH
 }
 
 mapfile -t packages < <(missing_packages)
-[ ${#packages[@]} -eq 0 ] || install_packages "${packages[@]}"
+[ ${#packages[@]} -eq 0 ] || scripts/build/install-packages.sh "${packages[@]}"
 require_dotnet
 find_powershell
 if [ "$task" = shell ]; then
