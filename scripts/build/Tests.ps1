@@ -76,8 +76,8 @@ function Receive-Suite {
     $failed = @($cases | Where-Object { $_.SelectSingleNode('failure|error') })
     # Pester lists the tests of other tags too.
     $cases = @($cases | Where-Object { $_.GetAttribute('status') -ne 'NotRun' })
-    $skipped = @($cases | Where-Object { $_.SelectSingleNode('skipped') }).Count
-    $passed = $cases.Count - $failed.Count - $skipped
+    $skipped = @($cases | Where-Object { $_.SelectSingleNode('skipped') })
+    $passed = $cases.Count - $failed.Count - $skipped.Count
     $failures = @($failed | ForEach-Object { Format-Failure $_ })
     $status = $Suite.Process.ExitCode
     if ($failed.Count -eq 0 -and ($status -ne 0 -or $passed -eq 0)) {
@@ -85,8 +85,9 @@ function Receive-Suite {
             (Get-Content $Suite.Log -Tail 20 | ForEach-Object { "      $_" })
     }
     $count = [pscustomobject]@{
-        Name = $Suite.Name; Passed = $passed; Failed = $failures ? [math]::Max(1, $failed.Count) : 0; Skipped = $skipped
+        Name = $Suite.Name; Passed = $passed; Failed = $failures ? [math]::Max(1, $failed.Count) : 0; Skipped = $skipped.Count
         Seconds = [math]::Round($Suite.Clock.Elapsed.TotalSeconds); Failures = $failures
+        Skips = @($skipped | ForEach-Object { Format-Skip $_ })
     }
     [Console]::Error.WriteLine(('{0,7:n1} s  {1}: {2} passed, {3} failed, {4} skipped' -f
             $Suite.Clock.Elapsed.TotalSeconds, $count.Name, $count.Passed, $count.Failed, $count.Skipped))
@@ -101,9 +102,20 @@ function Format-Failure {
         Where-Object { $_.Trim() } | ForEach-Object { "      $_" }
 }
 
+function Format-Skip {
+    param([Xml.XmlElement] $Case)
+    $why = $Case.SelectSingleNode('skipped')
+    "    $($Case.GetAttribute('name')) $($why.GetAttribute('message') -replace '^Exception: ')".TrimEnd()
+}
+
 # Writes the failures with their reasons at the end: the end of a long log is the part that is kept and read.
 function Write-TestSummary {
     param($Results)
+    $skips = @($Results | ForEach-Object { $_.Skips })
+    if ($skips) {
+        Write-Host "`n== What was skipped"
+        $skips | Write-Host
+    }
     $failures = @($Results | ForEach-Object { $_.Failures })
     if ($failures) {
         Write-Host "`n== What failed (the logs are in out/test-results)"

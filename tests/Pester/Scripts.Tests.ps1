@@ -3,11 +3,16 @@
 BeforeDiscovery {
     $root = (Resolve-Path (Join-Path $PSScriptRoot '../..')).Path
     $scripts = & git -C $root ls-files '*.ps1' '*.psm1' | ForEach-Object { @{ Name = $_; Path = Join-Path $root $_ } }
+    $hasAnalyzer = [bool](Get-Module PSScriptAnalyzer -ListAvailable)
 }
 
-Describe '<Name>' -Tag Unit -ForEach $scripts {
-    # Skipped where PSScriptAnalyzer is not installed.
-    It 'has no finding of the analyzer' -Skip:(-not (Get-Module PSScriptAnalyzer -ListAvailable)) {
+Describe 'PSScriptAnalyzer' -Tag Unit {
+    if (-not $hasAnalyzer) {
+        It 'has no finding in any script' { Set-ItResult -Skipped -Because 'PSScriptAnalyzer is not installed' }
+        return
+    }
+
+    It 'has no finding in <Name>' -ForEach $scripts {
         $settings = Join-Path $PSScriptRoot '../../PSScriptAnalyzerSettings.psd1'
         # The analyzer does not see that -ForEach uses variables of BeforeDiscovery.
         $except = @(if ($Name -like '*.Tests.ps1') { 'PSUseDeclaredVarsMoreThanAssignments' })
