@@ -32,6 +32,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'scripts/build/PlainOutput.ps1')
 $out = Join-Path $PSScriptRoot 'out'
 . (Join-Path $PSScriptRoot 'scripts/build/Steps.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Tests.ps1')
@@ -135,6 +136,7 @@ function Invoke-Clean {
     foreach ($folder in 'src', 'tests', 'samples', 'bench') {
         Get-ChildItem $folder -Recurse -Directory -Include bin, obj -ErrorAction Ignore | Remove-Item -Recurse -Force
     }
+    Get-ModuleLink | Get-Item -ErrorAction Ignore | Where-Object LinkTarget | Remove-Item
     if (Test-Path $out) { Remove-Item $out -Recurse -Force }
 }
 

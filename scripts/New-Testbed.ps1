@@ -48,6 +48,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'testbed/VersionManager.Testbed.psd1')
 
 # This machine's neighbour table holds the neighbours of all nodes, but its limits are meant for one host: 32 nodes that all speak

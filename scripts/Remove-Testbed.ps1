@@ -18,6 +18,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'testbed/VersionManager.Testbed.psd1')
 
 Assert-TestbedName $Name

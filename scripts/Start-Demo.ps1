@@ -61,6 +61,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
 
 # An option that only some applications have is a parameter of their demos.

@@ -50,6 +50,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psd1')
 
 # From a command line, several names come as one word.

@@ -29,6 +29,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 $PSNativeCommandUseErrorActionPreference = $true
 
 if (Test-Path $Findings) { Remove-Item $Findings -Recurse -Force }

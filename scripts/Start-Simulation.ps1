@@ -43,6 +43,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 
 $arguments = @('--seed', $Seed, '--count', $Count, '--nodes', $Nodes, '--actions', $Actions, '--loss', $Loss)
 if ($Log) { $arguments += '--log' }

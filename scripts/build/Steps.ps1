@@ -88,4 +88,22 @@ function Publish-FleetModule {
     $folder = Join-Path $out 'module/VersionManager/bin/linux-x64'
     $null = New-Item -ItemType Directory -Path $folder -Force
     Copy-Item (Join-Path $out 'vmproxy/vmproxy'), (Join-Path $out 'vmproxy/vmgateway') $folder
+    New-ModuleLink
+}
+
+# What PowerShell looks for beside the manifest. Links with these names make the manifest in the checkout's root importable.
+function Get-ModuleLink {
+    'bin'
+    Get-ChildItem module -Name
+}
+
+function New-ModuleLink {
+    foreach ($name in Get-ModuleLink) {
+        $target = "out/module/VersionManager/$name"
+        $existing = Get-Item $name -ErrorAction Ignore
+        if (-not $existing) { $null = New-Item -ItemType SymbolicLink -Path $name -Target $target }
+        elseif ($existing.LinkTarget -ne $target) {
+            Write-Warning "'$name' is not a link to '$target'. To import ./VersionManager.psd1, move it away and build again."
+        }
+    }
 }

@@ -21,6 +21,7 @@ param(
 )
 
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot '../../scripts/build/PlainOutput.ps1')
 # Programs that tests start must not colour their output: its end goes into the results, and XML has no escape characters.
 $env:NO_COLOR = '1'
 $own = Join-Path $PSScriptRoot '../../out/modules'

@@ -1,0 +1,37 @@
+# What a user does in a built checkout.
+
+BeforeAll {
+    $root = (Resolve-Path (Join-Path $PSScriptRoot '../../..')).Path
+    $pwsh = Join-Path $PSHOME pwsh
+}
+
+Describe 'A built checkout' -Tag Unit {
+    It 'imports ./VersionManager.psd1 with working cmdlets, views and help' {
+        $key = Join-Path $TestDrive 'fleet.pem'
+        $found = & $pwsh -NoProfile -WorkingDirectory $root -Args $key -Command {
+            $ErrorActionPreference = 'Stop'
+            $module = Import-Module ./VersionManager.psd1 -PassThru
+            $null = New-VmFleetKey $args[0]
+            @{
+                Cmdlets = @($module.ExportedCmdlets.Keys | Sort-Object)
+                Views   = @(Get-FormatData VersionManager.*).Count
+                Example = (Get-Help Install-VmNode).examples.example[0].code
+            }
+        }
+        $found.Cmdlets | Should -Be ((Import-PowerShellDataFile "$root/VersionManager.psd1").CmdletsToExport | Sort-Object)
+        $found.Views | Should -BeGreaterThan 0
+        $found.Example | Should -Match 'Install-VmNode'
+        $key | Should -FileContentMatch 'PRIVATE KEY'
+    }
+
+    It 'writes no colour codes to a pipe from <Script>' -ForEach @(
+        @{ Script = 'build.sh'; Arguments = @('nonsense'); Expected = 'nonsense' }
+        @{ Script = 'build.ps1'; Arguments = 'Test', '-Tag', 'nonsense'; Expected = 'nonsense' }
+        @{ Script = 'scripts/Start-CfsDemo.ps1'; Arguments = '-Nodes', '1'; Expected = '3 nodes' }
+    ) {
+        $command = @(if ($Script -like '*.ps1') { $pwsh, '-NoProfile', '-File' }) + (Join-Path $root $Script) + $Arguments
+        $output = (& sh -c '"$@" 2>&1' sh env -u NO_COLOR TERM=xterm "PWSH=$pwsh" @command) -join "`n"
+        $output | Should -Match $Expected
+        $output.IndexOf([char]27) | Should -Be -1
+    }
+}
