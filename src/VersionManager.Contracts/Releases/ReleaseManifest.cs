@@ -1,6 +1,9 @@
+using System.Diagnostics.CodeAnalysis;
+
 namespace VersionManager.Contracts.Releases;
 
 /// <summary><c>release.json</c>: the files of one version of one application, and how its guest runs them.</summary>
+/// <remarks>The generated JSON reader passes null for an absent field, so null leaves a property at its default.</remarks>
 public sealed record ReleaseManifest
 {
     /// <summary>Lower-case letters, digits and hyphens, beginning with a letter; at most 32 characters.</summary>
@@ -16,13 +19,28 @@ public sealed record ReleaseManifest
     public required IReadOnlyList<string> Start { get; init; }
 
     /// <summary>The user that runs the application, a user of the node and of its guests; <c>root</c> when absent.</summary>
-    public string User { get; init; } = "root";
+    [AllowNull]
+    public string User
+    {
+        get;
+        init => field = value ?? field;
+    } = "root";
 
     /// <summary>Set for the application and its hooks, on top of <c>PATH</c>, <c>HOME</c> and <c>VM_*</c>.</summary>
-    public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
+    [AllowNull]
+    public IReadOnlyDictionary<string, string> Environment
+    {
+        get;
+        init => field = value ?? field;
+    } = new Dictionary<string, string>();
 
     /// <summary>The guest's path of the release tree, read-only; absolute.</summary>
-    public string Path { get; init; } = "/app";
+    [AllowNull]
+    public string Path
+    {
+        get;
+        init => field = value ?? field;
+    } = "/app";
 
     /// <summary>The folder of the guest in which the application and its hooks begin; absent for <see cref="Path"/>.</summary>
     public string? WorkingFolder { get; init; }
@@ -33,14 +51,29 @@ public sealed record ReleaseManifest
 
     /// <summary>Managed ports, as <c>tcp/7000</c>; a guest may register no others, except those that an operator
     /// allowed.</summary>
-    public IReadOnlyList<string> Ports { get; init; } = [];
+    [AllowNull]
+    public IReadOnlyList<string> Ports
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
 
     /// <summary>Ports, as <c>tcp/5432</c>, at which the application reaches other programs of its node: at <c>127.0.0.1</c> and
     /// at the node's address.</summary>
-    public IReadOnlyList<string> HostPorts { get; init; } = [];
+    [AllowNull]
+    public IReadOnlyList<string> HostPorts
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
 
     /// <summary>Absolute paths of state folders in the guest, which are outside the tree and outlast the guest.</summary>
-    public IReadOnlyList<string> State { get; init; } = [];
+    [AllowNull]
+    public IReadOnlyList<string> State
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
 
     /// <summary>The guest's isolation.</summary>
     public Isolation Isolation { get; init; } = Isolation.Namespace;
@@ -53,7 +86,12 @@ public sealed record ReleaseManifest
     public bool Clustered { get; init; }
 
     /// <summary>The command lines that the daemon runs at certain points of the version's life.</summary>
-    public ReleaseHooks Hooks { get; init; } = new();
+    [AllowNull]
+    public ReleaseHooks Hooks
+    {
+        get;
+        init => field = value ?? field;
+    } = new();
 
     /// <summary>When <see cref="ReleaseHooks.Migrate"/> runs, and how long it may take; absent for automatically, with the node's
     /// time-out.</summary>
@@ -63,7 +101,12 @@ public sealed record ReleaseManifest
     public GatewayManifest? Gateway { get; init; }
 
     /// <summary>Every file of the tree, ordered by path.</summary>
-    public IReadOnlyList<ReleaseFile> Files { get; init; } = [];
+    [AllowNull]
+    public IReadOnlyList<ReleaseFile> Files
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
 
     /// <summary>After this instant no node installs the release; absent for never.</summary>
     public DateTimeOffset? Expires { get; init; }
