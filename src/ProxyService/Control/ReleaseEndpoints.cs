@@ -36,24 +36,15 @@ internal static class ReleaseEndpoints
         );
         routes.MapPost(
             "/v1/releases/{application}/{version}/files",
-            async http =>
-            {
-                // No limit here: of each file, the length in the manifest is read.
-                http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
-                ReleaseKey key = Requests.Key(http);
-                try
-                {
-                    await context.Uploads.ReceiveAsync(key, http.Request.Body, http.RequestAborted);
-                }
-                catch (RefusalException)
-                {
-                    // An HTTP/1.1 client reads the answer only after it has sent everything, and sshd ends the whole connection
-                    // of a client that sends to a closed channel.
-                    await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
-                    throw;
-                }
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
-            }
+            http => ReceiveAsync(http, key => context.Uploads.ReceiveAsync(key, http.Request.Body, http.RequestAborted))
+        );
+        routes.MapPut(
+            "/v1/releases/{application}/{version}/files/{sha256}",
+            http =>
+                ReceiveAsync(
+                    http,
+                    key => context.Uploads.ReceiveFileAsync(key, Digest(http), http.Request.Body, http.RequestAborted)
+                )
         );
         routes.MapPost(
             "/v1/releases/{application}/{version}/commit",
@@ -68,6 +59,31 @@ internal static class ReleaseEndpoints
                 http.Response.StatusCode = request.Start ? StatusCodes.Status202Accepted : StatusCodes.Status204NoContent;
             }
         );
+    }
+
+    private static async Task ReceiveAsync(HttpContext http, Func<ReleaseKey, Task> receive)
+    {
+        // No limit here: of each file, the length in the manifest is read.
+        http.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
+        ReleaseKey key = Requests.Key(http);
+        try
+        {
+            await receive(key);
+        }
+        catch (RefusalException)
+        {
+            // An HTTP/1.1 client reads the answer only after it has sent everything, and sshd ends the whole connection
+            // of a client that sends to a closed channel.
+            await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
+            throw;
+        }
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private static string Digest(HttpContext http)
+    {
+        string sha256 = (string)http.Request.RouteValues["sha256"]!;
+        return ReleaseRules.Sha256(sha256) is { } fault ? throw Requests.Invalid("sha256: " + fault) : sha256;
     }
 
     private static byte[]? Signature(HttpContext http)

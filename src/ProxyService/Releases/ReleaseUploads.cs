@@ -111,19 +111,64 @@ internal sealed class ReleaseUploads(
         }
         catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
-            // The upload that began last has cleared what was here.
-            throw new RefusalException(
-                ProblemCode.ReleaseConflict,
-                $"Another release of {key} is being published to this node at the same time.",
-                "Publish only one of the two, or the other under a higher version.",
-                e
-            );
+            throw Superseded(key, e);
         }
         catch (IOException e) when (DiskErrors.IsDiskFull(e))
         {
             throw RefusalException.DiskFull(folder.Root, e);
         }
     }
+
+    /// <summary>Receives one missing file, whose content is the whole stream.</summary>
+    /// <exception cref="RefusalException">As for several files; a content of another length counts as tampered.</exception>
+    public async Task ReceiveFileAsync(ReleaseKey key, string sha256, Stream content, CancellationToken cancellation)
+    {
+        string staging = key.Below(folder.Uploads);
+        ReleaseFile file =
+            Staged(key, staging).Files.FirstOrDefault(file => file.Sha256 == sha256)
+            ?? throw new RefusalException(
+                ProblemCode.InvalidRequest,
+                $"The manifest of {key} has no file with the SHA-256 '{sha256}'.",
+                "Send only files that POST /v1/releases listed as missing."
+            );
+        try
+        {
+            await ReceiveAsync(file, Blob(staging, sha256), content, cancellation);
+            if (await content.ReadAsync(new byte[1], cancellation) > 0)
+            {
+                File.Delete(Blob(staging, sha256));
+                throw WrongLength(file, "longer");
+            }
+        }
+        catch (EndOfStreamException)
+        {
+            throw WrongLength(file, "shorter");
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            throw Superseded(key, e);
+        }
+        catch (IOException e) when (DiskErrors.IsDiskFull(e))
+        {
+            throw RefusalException.DiskFull(folder.Root, e);
+        }
+    }
+
+    private static RefusalException WrongLength(ReleaseFile file, string comparison) =>
+        new(
+            ProblemCode.ReleaseTampered,
+            $"The content sent for '{file.Path}' is {comparison} than the {file.Size} bytes in the manifest.",
+            "The file changed after the release was made: make the release again."
+        );
+
+    // The upload that began last has cleared the staging folder.
+    private static RefusalException Superseded(ReleaseKey key, IOException cause) =>
+        new(
+            ProblemCode.ReleaseConflict,
+            $"Another release of {key} is being published to this node at the same time.",
+            "Publish only one of the two, or the other under a higher version.",
+            cause
+        );
 
     private static async Task ReceiveAsync(ReleaseFile file, string blob, Stream content, CancellationToken cancellation)
     {
