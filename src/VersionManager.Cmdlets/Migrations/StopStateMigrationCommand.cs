@@ -6,14 +6,14 @@ namespace VersionManager.Cmdlets;
 /// <summary>Cancels an application's migration of state: its hook is ended, and the older version keeps its state.</summary>
 /// <example>
 /// <code>Get-VmNode | Stop-StateMigration sourcerouter</code>
-/// <para>Cancels the migration on every node, after asking; a node where none is under way is an error. Start-StateMigration
+/// <para>Cancels the migration on every node; a node where none is under way is an error. Start-StateMigration
 /// starts it again.</para>
 /// </example>
-[Cmdlet(VerbsLifecycle.Stop, "StateMigration", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
+[Cmdlet(VerbsLifecycle.Stop, "StateMigration", SupportsShouldProcess = true)]
 [OutputType(typeof(StateMigration))]
 public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
 {
-    /// <summary>Asks for no confirmation.</summary>
+    /// <summary>Asks for no confirmation, whatever $ConfirmPreference is.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 

@@ -18,7 +18,7 @@ public sealed class GetVmNodeCommand : VmCmdlet
 {
     private readonly List<VmNode> _nodes = [];
 
-    /// <summary>Names, with wildcards; all when absent, which is an error if no node is connected.</summary>
+    /// <summary>Names, with wildcards; all when absent.</summary>
     [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
     [Alias("Node")]
     [ArgumentCompleter(typeof(NodeCompleter))]
@@ -29,8 +29,9 @@ public sealed class GetVmNodeCommand : VmCmdlet
     /// <inheritdoc/>
     protected override void ProcessRecord()
     {
-        if (Name is null && NodeRegistry.Shared.Nodes.Count == 0)
-            WriteError(ErrorRecords.NoNodeConnected("Connect with Connect-VmNode."));
+        // The rest of the pipeline would silently do nothing.
+        if (Name is null && NodeRegistry.Shared.Nodes.Count == 0 && MyInvocation.PipelinePosition < MyInvocation.PipelineLength)
+            WriteWarning("No node is connected. Connect with Connect-VmNode.");
         foreach (string pattern in Name ?? ["*"])
         {
             NameFilter filter = new([pattern]);

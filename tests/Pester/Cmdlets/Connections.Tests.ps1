@@ -157,10 +157,13 @@ Describe 'Get-VmNode' -Tag Unit {
         Reset-FakeNode $node
     }
 
-    It 'says that no node is connected, unless a pattern may match none' {
+    It 'returns nothing without connections, and warns if a pipeline is left without input' {
         Get-VmNode | Disconnect-VmNode
         try {
-            Assert-OneError NoNodeConnected Get-VmNode -Category ObjectNotFound { Get-VmNode | Get-VmGuest }
+            @(Get-VmNode -ErrorAction Stop -WarningAction Stop).Count | Should -Be 0
+            $result = Invoke-InSession { Get-VmNode | Get-VmGuest }
+            $result.Errors | Should -BeNullOrEmpty
+            $result.Warnings | Should -BeLike 'No node is connected*'
             Get-VmNode * | Should -BeNullOrEmpty
         }
         finally { $null = Connect-VmNode $bare.name -ConfigPath $bare.configPath }

@@ -54,6 +54,13 @@ Describe 'Stop-StateMigration' -Tag Unit {
         (Get-FakeRequest $node -Changing).line | Should -Be 'DELETE /v1/migrations/web'
     }
 
+    It 'does not prompt, so that it works in a non-interactive script' {
+        $result = Invoke-InSession { param($name) Stop-StateMigration web -Node $name } -ArgumentList $name
+
+        $result.Questions | Should -BeNullOrEmpty
+        (Get-FakeRequest $node -Changing).line | Should -Be 'DELETE /v1/migrations/web'
+    }
+
     It 'says that none is under way' {
         Set-FakeAnswer $node 'DELETE /v1/migrations/web' (New-FakeProblem NotFound 'None is under way.' -Status 404)
 
