@@ -31,6 +31,8 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     /// <inheritdoc cref="GuestManager.RunAsync"/>
     public async Task<CommandResult> RunAsync(Guest guest, GuestCommand command, CancellationToken cancellation)
     {
+        if (command.Input is { Length: > 0 })
+            await RequireInputAsync(guest, cancellation);
         CommandResult result = await SendAsync(guest, command, command.Timeout + options.StepTimeout, "answer", cancellation);
         return result.Error is null ? result : throw new GuestException(ProblemCode.HookFailed, result.Error);
     }
@@ -38,4 +40,23 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     /// <inheritdoc cref="GuestManager.EndCommandAsync"/>
     public Task EndAsync(Guest guest, string name, TimeSpan grace, CancellationToken cancellation) =>
         SendAsync(guest, GuestCommand.End(name, grace), grace + KillPatience, "end its " + name, cancellation);
+
+    // A guest keeps its agent when the daemon is upgraded, and the agent of 904ad65 would silently run the command without its
+    // input. It does not stream either, which shows in a result that has output.
+    private async Task RequireInputAsync(Guest guest, CancellationToken cancellation)
+    {
+        // That release had no guests with their own root, where echo may be missing.
+        if (guest.Spec.Manifest.Root is not null)
+            return;
+        var line = new GuestCommandLine(["/bin/echo", "probe"], options.StepTimeout.TotalSeconds);
+        CommandResult result = await RunAsync(guest, GuestCommand.Stream(line, _ => Task.CompletedTask), cancellation);
+        if (result.Output.Length > 0)
+        {
+            throw new GuestException(
+                ProblemCode.InvalidRequest,
+                $"The guest of {guest.Application} {guest.Version} was started by an earlier daemon and cannot pass input to a "
+                    + "command. Install-VmNode does not restart guests: use Remove-VmGuest and New-VmGuest, or omit the input."
+            );
+        }
+    }
 }
