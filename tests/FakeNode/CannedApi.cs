@@ -83,7 +83,7 @@ public sealed class CannedApi : IAsyncDisposable
         On(
             "GET /v1/node",
             """
-            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.1.0","started":"2026-01-02T03:04:05Z","residentBytes":20971520,"isolations":["Namespace","Uml"]}
+            {"id":"f00d","hostName":"fake","address":"192.0.2.7","uplink":"eth0","daemonVersion":"0.1.0","started":"2026-01-02T03:04:05Z","residentBytes":20971520,"isolations":["Namespace","Uml"],"requiresSignature":false}
             """
         );
         On("POST /v1/fleet/request", CertificateRequest);

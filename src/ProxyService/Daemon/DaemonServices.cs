@@ -67,6 +67,10 @@ internal static class DaemonServices
                     provider.GetRequiredService<FleetMembership>().KeylessNodes,
                     parts.Network.Ip6?.Address.ToString()
                 )
+                {
+                    DaemonBuild = DaemonFacts.OwnBuild,
+                    Capabilities = Capability.All,
+                }
         );
         // A function, since the control API, whose metrics have these loops, is one of the services that start with the daemon.
         services.AddSingleton<Func<IEnumerable<SupervisedLoop>>>(provider =>

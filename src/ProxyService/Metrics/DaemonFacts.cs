@@ -7,10 +7,18 @@ namespace VersionManager.ProxyService.Metrics;
 /// <param name="Started">When the daemon started.</param>
 internal sealed record DaemonFacts(string Version, DateTimeOffset Started)
 {
+    private const int ShortCommit = 7;
+
+    /// <summary>The version of this file and, if it was built in a Git checkout, the commit: <c>0.2.0+1a2b3c4</c>.</summary>
+    public static string OwnBuild { get; } =
+        Abbreviate(
+            typeof(DaemonFacts).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
+                ?? "0.0.0"
+        );
+
     /// <summary>The version of this file.</summary>
-    public static string OwnVersion { get; } =
-        typeof(DaemonFacts)
-            .Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()
-            ?.InformationalVersion.Split('+')[0]
-        ?? "0.0.0";
+    public static string OwnVersion { get; } = OwnBuild.Split('+')[0];
+
+    private static string Abbreviate(string build) =>
+        build.Split('+') is [string version, { Length: > ShortCommit } commit] ? $"{version}+{commit[..ShortCommit]}" : build;
 }

@@ -39,6 +39,8 @@ internal sealed class NodeMetrics(
     {
         var text = new PrometheusText();
         text.Begin("vmproxy_info", "gauge", "The daemon's version.").Add("vmproxy_info", 1, ("version", facts.Version));
+        text.Begin("vmproxy_build_info", "gauge", "The daemon's version and commit.")
+            .Add("vmproxy_build_info", 1, ("build", DaemonFacts.OwnBuild));
         text.Begin("vmproxy_start_time_seconds", "gauge", "When the daemon started.")
             .Add("vmproxy_start_time_seconds", facts.Started.ToUnixTimeMilliseconds() / 1000.0);
         text.Begin("vmproxy_resident_memory_bytes", "gauge", "The daemon's resident memory.")

@@ -48,7 +48,7 @@ internal static class ErrorRecords
             NodeErrorKind.DaemonNotInstalled or NodeErrorKind.ToolMissing => ErrorCategory.NotInstalled,
             NodeErrorKind.DaemonNotRunning => ErrorCategory.ResourceUnavailable,
             NodeErrorKind.PermissionDenied => ErrorCategory.PermissionDenied,
-            NodeErrorKind.UnsupportedNode => ErrorCategory.NotImplemented,
+            NodeErrorKind.UnsupportedNode or NodeErrorKind.CapabilityMissing => ErrorCategory.NotImplemented,
             NodeErrorKind.ProtocolError => ErrorCategory.ProtocolError,
             _ => ErrorCategory.InvalidOperation,
         };

@@ -102,7 +102,10 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
                     .ConfigureAwait(false);
                 foreach ((NodeReference node, Exception error) in survey.Failures)
                     output.WriteError(error, node.Name);
-                plan = RollbackPlan.Make(application, versions[0], survey, AllowMixed);
+                RollbackPlan proposed = RollbackPlan.Make(application, versions[0], survey, AllowMixed);
+                if (!Obsolete && !await CanWithdrawAsync(proposed, output).ConfigureAwait(false))
+                    return;
+                plan = proposed;
                 foreach (NodeReference node in plan.Absent)
                     output.WriteError(
                         new NodeException(
@@ -119,6 +122,36 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
             }
         });
         return plan;
+    }
+
+    // Checked before any node changes: a daemon that cannot withdraw would keep the version after the others have left it.
+    private async Task<bool> CanWithdrawAsync(RollbackPlan plan, PipelineOutput output)
+    {
+        bool supported = true;
+        await FleetRunner
+            .RunAsync(
+                [.. plan.Nodes.Select(step => new[] { step.Node })],
+                ThrottleLimit,
+                async (node, cancellation) =>
+                {
+                    VmNode target = await node.ConnectAsync(cancellation).ConfigureAwait(false);
+                    await target.Client.RequireWithdrawAsync(cancellation).ConfigureAwait(false);
+                },
+                (node, error) =>
+                {
+                    // An unreachable node does not block the others. Its own rollback reports the error.
+                    if (error is not NodeException { Kind: NodeErrorKind.CapabilityMissing } missing)
+                        return;
+                    supported = false;
+                    output.WriteError(
+                        new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"),
+                        node.Name
+                    );
+                },
+                Cancellation
+            )
+            .ConfigureAwait(false);
+        return supported;
     }
 
     private bool IsConfirmed(RollbackPlan plan)

@@ -32,4 +32,12 @@ public sealed record NodeInfo(
     IReadOnlyList<string>? FleetKeys = null,
     IReadOnlyList<string>? KeylessNodes = null,
     string? Ip6Address = null
-);
+)
+{
+    /// <summary>The version and the commit that the daemon was built from, such as <c>0.2.0+1a2b3c4</c>; only the version for a
+    /// build outside a Git checkout. Null from a 0.1.0 daemon.</summary>
+    public string? DaemonBuild { get; init; }
+
+    /// <summary>The daemon's features (<see cref="Capability"/>). Null from a 0.1.0 daemon.</summary>
+    public IReadOnlyList<string>? Capabilities { get; init; }
+}

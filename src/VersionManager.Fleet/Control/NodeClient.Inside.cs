@@ -13,23 +13,27 @@ internal sealed partial class NodeClient
     /// <param name="follow">Whether to go on with new lines, until the cancellation.</param>
     /// <param name="line">Gets each line.</param>
     /// <param name="cancellation">Ends the reading.</param>
-    public Task ReadLogAsync(
+    public async Task ReadLogAsync(
         string application,
         Version version,
         int? tail,
         bool follow,
         Action<string> line,
         CancellationToken cancellation
-    ) =>
-        ReadLinesAsync(
-            new HttpRequestMessage(
-                HttpMethod.Get,
-                $"/v1/guests/{Version(application, version)}/log{Query(("tail", tail), ("follow", follow ? "true" : null))}"
-            ),
-            follow ? null : Deadline,
-            line,
-            cancellation
-        );
+    )
+    {
+        await RequireAsync(Capability.GuestLogs, "reading logs", cancellation).ConfigureAwait(false);
+        await ReadLinesAsync(
+                new HttpRequestMessage(
+                    HttpMethod.Get,
+                    $"/v1/guests/{Version(application, version)}/log{Query(("tail", tail), ("follow", follow ? "true" : null))}"
+                ),
+                follow ? null : Deadline,
+                line,
+                cancellation
+            )
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Runs a command in a version's guest.</summary>
     /// <param name="application">The application.</param>
@@ -46,6 +50,7 @@ internal sealed partial class NodeClient
         CancellationToken cancellation
     )
     {
+        await RequireAsync(Capability.GuestCommands, "commands in guests", cancellation).ConfigureAwait(false);
         GuestCommandOutput? last = null;
         await ReadLinesAsync(
                 new HttpRequestMessage(HttpMethod.Post, $"/v1/guests/{Version(application, version)}/commands")

@@ -24,12 +24,21 @@ internal sealed partial class NodeClient
     /// <param name="files">Of each file the 32 bytes of its SHA-256, then its content. The length must be known.</param>
     /// <param name="cancellation">Cancels; the node keeps the files that have arrived whole.</param>
     public Task UploadFilesAsync(string application, Version version, HttpContent files, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, $"/v1/releases/{Version(application, version)}/files", files, UploadTime(files), cancellation);
+
+    /// <summary>Sends one missing file, whose length must be known.</summary>
+    public Task UploadFileAsync(
+        string application,
+        Version version,
+        string sha256,
+        HttpContent file,
+        CancellationToken cancellation
+    ) =>
         SendAsync(
-            HttpMethod.Post,
-            $"/v1/releases/{Version(application, version)}/files",
-            files,
-            // 100 KB a second is slower than any link to a fleet.
-            TimeSpan.FromSeconds(files.Headers.ContentLength!.Value / 100_000d),
+            HttpMethod.Put,
+            $"/v1/releases/{Version(application, version)}/files/{sha256}",
+            file,
+            UploadTime(file),
             cancellation
         );
 
@@ -62,12 +71,11 @@ internal sealed partial class NodeClient
         );
 
     /// <summary>Rolls back from a version to an older one.</summary>
-    public async Task<RollBackResult> RollBackAsync(
-        string application,
-        RollBackRequest request,
-        CancellationToken cancellation
-    ) =>
-        Read(
+    public async Task<RollBackResult> RollBackAsync(string application, RollBackRequest request, CancellationToken cancellation)
+    {
+        if (!request.Obsolete)
+            await RequireWithdrawAsync(cancellation).ConfigureAwait(false);
+        return Read(
             await PostAsync(
                     $"/v1/versions/{Escape(application)}/rollback",
                     request,
@@ -77,6 +85,11 @@ internal sealed partial class NodeClient
                 .ConfigureAwait(false),
             ContractsJson.Default.RollBackResult
         );
+    }
+
+    /// <summary>Fails if the daemon would make a rolled-back version obsolete without being asked to.</summary>
+    public Task RequireWithdrawAsync(CancellationToken cancellation) =>
+        RequireAsync(Capability.Withdraw, "withdrawing a version, only retiring it permanently (-Obsolete)", cancellation);
 
     /// <summary>The usage of versions of one application, or of all.</summary>
     public Task<IReadOnlyList<AppUsageInfo>> GetUsageAsync(string? application, CancellationToken cancellation) =>
@@ -85,4 +98,8 @@ internal sealed partial class NodeClient
             ContractsJson.Default.IReadOnlyListAppUsageInfo,
             cancellation
         );
+
+    // 100 KB a second is slower than any link to a fleet.
+    private static TimeSpan UploadTime(HttpContent content) =>
+        TimeSpan.FromSeconds(content.Headers.ContentLength!.Value / 100_000d);
 }

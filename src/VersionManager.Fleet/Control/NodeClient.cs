@@ -25,8 +25,20 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     }
 
     /// <summary>The node, as its daemon describes it.</summary>
-    public Task<NodeInfo> GetNodeAsync(CancellationToken cancellation) =>
-        GetAsync("/v1/node", ContractsJson.Default.NodeInfo, cancellation);
+    public async Task<NodeInfo> GetNodeAsync(CancellationToken cancellation)
+    {
+        byte[] response = await SendAsync(HttpMethod.Get, "/v1/node", null, TimeSpan.Zero, cancellation).ConfigureAwait(false);
+        NodeInfo info = Read(response, ContractsJson.Default.NodeInfo);
+        return info with { Capabilities = info.Capabilities ?? NodeCapabilities.Infer(response) };
+    }
+
+    /// <summary>What the daemon supports. Never cached, because another operator may replace the daemon.</summary>
+    public async Task<NodeCapabilities> GetCapabilitiesAsync(CancellationToken cancellation) =>
+        new(connection.Name, await GetNodeAsync(cancellation).ConfigureAwait(false));
+
+    /// <summary>Fails unless the daemon has a capability; see <see cref="NodeCapabilities.Require"/>.</summary>
+    public async Task RequireAsync(string capability, string feature, CancellationToken cancellation) =>
+        (await GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).Require(capability, feature);
 
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();

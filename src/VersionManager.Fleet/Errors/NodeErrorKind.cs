@@ -84,4 +84,7 @@ public enum NodeErrorKind
 
     /// <summary>The daemon's answer does not follow the control API's protocol.</summary>
     ProtocolError,
+
+    /// <summary>The node's daemon is too old for the requested feature.</summary>
+    CapabilityMissing,
 }

@@ -41,6 +41,13 @@ public sealed class VmNode
     /// <summary>The daemon's version; null while its daemon is not known.</summary>
     public string? DaemonVersion => _info?.DaemonVersion;
 
+    /// <summary>The daemon's version with the commit that it was built from, if it reports one: <c>0.2.0+1a2b3c4</c>. Null while
+    /// its daemon is not known.</summary>
+    public string? DaemonBuild => _info?.DaemonBuild ?? DaemonVersion;
+
+    /// <summary>The daemon's features (<see cref="Capability"/>); empty while its daemon is not known.</summary>
+    public IReadOnlyList<string> Capabilities => _info?.Capabilities ?? [];
+
     /// <summary>The id that the daemon gave the node when it first started; null while its daemon is not known.</summary>
     public string? Id => _info?.Id;
 

@@ -10,7 +10,7 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
     /// <param name="start">Whether the node upgrades to the version at once.</param>
     /// <param name="progress">Gets the number of sent bytes and the total.</param>
     /// <param name="cancellation">Cancels; sending again continues with the missing files.</param>
-    /// <exception cref="NodeException">The node cannot be reached.</exception>
+    /// <exception cref="NodeException">The node cannot be reached, or its daemon is too old for the release.</exception>
     /// <exception cref="ProblemException">The node refuses the release.</exception>
     /// <exception cref="ReleaseException">A file differs from the manifest.</exception>
     public async Task<PublishedRelease> PublishAsync(
@@ -22,13 +22,19 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
     {
         string application = release.Manifest.Application;
         Version version = release.Manifest.Version;
+        NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
+        RequireFeatures(capabilities);
         ReleaseUpload upload = await node
             .Client.BeginReleaseAsync(release.ManifestBytes, release.Signature, cancellation)
             .ConfigureAwait(false);
         IReadOnlyList<ReleaseFileSource> missing = release.Find(upload.Missing);
         long total = missing.Sum(file => file.Length);
         progress(0, total);
-        if (missing.Count > 0)
+        if (!capabilities.Has(Capability.BatchUpload))
+        {
+            await UploadEachAsync(node, missing, sent => progress(sent, total), cancellation).ConfigureAwait(false);
+        }
+        else if (missing.Count > 0)
         {
             using FilesContent content = new(missing, sent => progress(Math.Min(sent, total), total));
             await node.Client.UploadFilesAsync(application, version, content, cancellation).ConfigureAwait(false);
@@ -36,5 +42,43 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
         await node.Client.CommitReleaseAsync(application, version, start, cancellation).ConfigureAwait(false);
         int distinct = release.Manifest.Files.Select(f => f.Sha256).Distinct().Count();
         return new PublishedRelease(node.Name, application, version, missing.Count, total, distinct - missing.Count, start);
+    }
+
+    private void RequireFeatures(NodeCapabilities capabilities)
+    {
+        if (release.Signature is not null)
+            capabilities.Require(Capability.Signatures, "signed releases");
+        if (release.Manifest.Root is not null)
+            capabilities.Require(Capability.ReleaseRoot, "'root' in release.json");
+        if (release.Manifest.WorkingFolder is not null)
+            capabilities.Require(Capability.ReleaseWorkingFolder, "'workingFolder' in release.json");
+        if (release.Manifest.HostPorts.Count > 0)
+            capabilities.Require(Capability.ReleaseHostPorts, "'hostPorts' in release.json");
+        if (release.Manifest.Clustered)
+            capabilities.Require(Capability.ReleaseClustered, "'clustered' in release.json");
+    }
+
+    private async Task UploadEachAsync(
+        VmNode node,
+        IReadOnlyList<ReleaseFileSource> files,
+        Action<long> progress,
+        CancellationToken cancellation
+    )
+    {
+        long done = 0;
+        foreach (ReleaseFileSource file in files)
+        {
+            using FilesContent content = new([file], sent => progress(done + sent)) { HasDigests = false };
+            await node
+                .Client.UploadFileAsync(
+                    release.Manifest.Application,
+                    release.Manifest.Version,
+                    file.Sha256,
+                    content,
+                    cancellation
+                )
+                .ConfigureAwait(false);
+            done += file.Length;
+        }
     }
 }

@@ -50,6 +50,7 @@ public sealed class ControlApiTests
         "POST /v1/versions/{application}/rollback",
         "POST /v1/versions/{application}/{version}/stop",
         "PUT /v1/fleet",
+        "PUT /v1/releases/{application}/{version}/files/{sha256}",
     ];
 
     [Fact]
@@ -72,6 +73,9 @@ public sealed class ControlApiTests
         await using NodeHarness node = await NodeHarness.StartAsync();
         NodeInfo info = await node.GetAsync("/v1/node", ContractsJson.Default.NodeInfo);
         Assert.Equal(("10.0.0.1", "eth0", DaemonFacts.OwnVersion), (info.Address, info.Uplink, info.DaemonVersion));
+        Assert.True(Version.Parse(info.DaemonVersion) > new Version(0, 1, 0));
+        Assert.Matches($@"^{info.DaemonVersion}(\+[0-9a-f]{{7}})?$", info.DaemonBuild);
+        Assert.Equal(typeof(Capability).GetFields().Select(field => (string?)field.GetValue(null)), info.Capabilities);
         Assert.Equal([Isolation.Namespace], info.Isolations);
         Assert.True(info.ResidentBytes > 0);
         await using NodeHarness next = await node.KilledAndStartedAgainAsync();

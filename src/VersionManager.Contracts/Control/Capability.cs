@@ -1,0 +1,55 @@
+namespace VersionManager.Contracts.Control;
+
+/// <summary>The features that not every released daemon has, as <see cref="NodeInfo.Capabilities"/> names them.</summary>
+/// <remarks>They are strings so that a client can read the list of a daemon that is newer than itself.</remarks>
+public static class Capability
+{
+    /// <summary>Accepts all missing files of a release in one request.</summary>
+    public const string BatchUpload = "batch-upload";
+
+    /// <summary>Accepts a single file of a release by <c>PUT</c>.</summary>
+    public const string FileUpload = "file-upload";
+
+    /// <summary>Joins a fleet that has a key.</summary>
+    public const string FleetKey = "fleet-key";
+
+    /// <summary>Runs an operator's command in a guest.</summary>
+    public const string GuestCommands = "guest-commands";
+
+    /// <summary>Serves the logs of applications.</summary>
+    public const string GuestLogs = "guest-logs";
+
+    /// <summary>Supports <c>clustered</c> in <c>release.json</c>.</summary>
+    public const string ReleaseClustered = "release-clustered";
+
+    /// <summary>Supports <c>hostPorts</c> in <c>release.json</c>.</summary>
+    public const string ReleaseHostPorts = "release-host-ports";
+
+    /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
+    public const string ReleaseRoot = "release-root";
+
+    /// <summary>Supports <c>workingFolder</c> in <c>release.json</c>.</summary>
+    public const string ReleaseWorkingFolder = "release-working-folder";
+
+    /// <summary>Stores and verifies the signatures of releases.</summary>
+    public const string Signatures = "signatures";
+
+    /// <summary>Rolls a version back without making it permanently obsolete.</summary>
+    public const string Withdraw = "withdraw";
+
+    /// <summary>The capabilities of this build.</summary>
+    public static IReadOnlyList<string> All { get; } =
+    [
+        BatchUpload,
+        FileUpload,
+        FleetKey,
+        GuestCommands,
+        GuestLogs,
+        ReleaseClustered,
+        ReleaseHostPorts,
+        ReleaseRoot,
+        ReleaseWorkingFolder,
+        Signatures,
+        Withdraw,
+    ];
+}

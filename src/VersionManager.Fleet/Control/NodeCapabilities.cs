@@ -1,0 +1,52 @@
+using System.Text.Json;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet;
+
+/// <summary>What a node's daemon supports. A daemon ignores request fields that it does not know, so callers check first.</summary>
+internal sealed class NodeCapabilities(string node, NodeInfo info)
+{
+    private static readonly string[] Of904ad65 = [Capability.FileUpload];
+
+    private static readonly string[] Of139efe0 =
+    [
+        Capability.BatchUpload,
+        Capability.FleetKey,
+        Capability.GuestCommands,
+        Capability.GuestLogs,
+        Capability.ReleaseClustered,
+        Capability.ReleaseHostPorts,
+        Capability.ReleaseRoot,
+        Capability.ReleaseWorkingFolder,
+        Capability.Signatures,
+        Capability.Withdraw,
+    ];
+
+    /// <summary>The capabilities of a 0.1.0 daemon, which reports none.</summary>
+    /// <param name="response">Its response to <c>GET /v1/node</c>.</param>
+    public static IReadOnlyList<string> Infer(byte[] response)
+    {
+        // Two releases have that version. The later one always sends this field, and the earlier one never does.
+        using JsonDocument json = JsonDocument.Parse(response);
+        return json.RootElement.TryGetProperty("requiresSignature", out _) ? Of139efe0 : Of904ad65;
+    }
+
+    /// <summary>Whether the daemon has a <see cref="Capability"/>.</summary>
+    public bool Has(string capability) => info.Capabilities?.Contains(capability) == true;
+
+    /// <summary>Fails unless the daemon has a capability.</summary>
+    /// <param name="capability">A <see cref="Capability"/>.</param>
+    /// <param name="feature">What needs it, as a phrase that follows "does not support".</param>
+    /// <exception cref="NodeException">The daemon lacks it.</exception>
+    public void Require(string capability, string feature)
+    {
+        if (Has(capability))
+            return;
+        throw new NodeException(
+            NodeErrorKind.CapabilityMissing,
+            node,
+            $"{node}: its daemon ({info.DaemonBuild ?? info.DaemonVersion}) does not support {feature}. "
+                + "Upgrade the daemon with Install-VmNode."
+        );
+    }
+}
