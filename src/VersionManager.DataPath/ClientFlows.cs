@@ -1,6 +1,8 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.DataPath.Routes;
+using VersionManager.DataPath.Routing.Ip6;
+using VersionManager.DataPath.Routing.Offload;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Networking;
 
@@ -14,6 +16,14 @@ namespace VersionManager.DataPath;
 public sealed record ClientFlows(string Application, Version Version, IPAddress Client, int OpenFlows)
 {
     private static readonly uint Predecessor = Ipv4.ToUInt32(IPAddress.Parse(WellKnown.PredecessorAddress));
+
+    /// <summary>Reads the clients' flows from connection tracking and the flow cache.</summary>
+    internal static IReadOnlyList<ClientFlows> Read(RouteTable table, OffloadPlane? offload, Ip6Flows? ip6) =>
+        [
+            .. Of(TrackedFlows.Read(), offload?.PlainStreams(table) ?? [], table),
+            .. from client in ip6?.Clients(table) ?? []
+            select new ClientFlows(client.Guest.Application, client.Guest.Version, client.Client, client.Streams),
+        ];
 
     /// <summary>
     /// The clients' flows among the tracked ones: those that came to a managed port of the host. Another node's kernel sends to a

@@ -99,16 +99,11 @@ public sealed class Router : IAsyncDisposable
     }
 
     /// <summary>What clients without version headers have with each version now.</summary>
-    public IReadOnlyList<ClientFlows> Clients()
-    {
-        RouteTable table = _context.Table;
-        return
-        [
-            .. ClientFlows.Of(TrackedFlows.Read(), _offload?.PlainStreams(table) ?? [], table),
-            .. from client in _ip6?.Clients(table) ?? []
-            select new ClientFlows(client.Guest.Application, client.Guest.Version, client.Client, client.Streams),
-        ];
-    }
+    public IReadOnlyList<ClientFlows> Clients() => ClientFlows.Read(_context.Table, _offload, _ip6);
+
+    /// <summary>Disconnects the clients of a version that is not the default; returns how many connections it reset.</summary>
+    /// <exception cref="IOException">Clients still reach the version.</exception>
+    public int DisconnectClients(Contracts.ReleaseKey key) => Fencing.ClientDisconnector.Run(_context, _offload?.Cache, key);
 
     /// <summary>Which way new flows of each version to each host take, and why.</summary>
     public IReadOnlyList<PathInfo> Paths() => FlowPaths.Read(_context, _offload);

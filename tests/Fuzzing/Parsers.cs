@@ -1,6 +1,7 @@
 using System.Text;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
+using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Routing.Offload;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Images;
@@ -24,7 +25,14 @@ public static class Parsers
             ["release"] = ReadRelease,
             ["ssh-config"] = ReadSshConfig,
             ["stream-header"] = ReadStreamHeader,
+            ["tcp-segment"] = ReadTcpSegment,
         };
+
+    private static void ReadTcpSegment(byte[] input)
+    {
+        if (TcpSegment.Parse(input)?.ToPacket() is { } written)
+            Check(written.AsSpan().SequenceEqual(TcpSegment.Parse(written)?.ToPacket()), "A segment is read as it was written.");
+    }
 
     private static void ReadStreamHeader(byte[] input)
     {

@@ -37,7 +37,7 @@ internal static class Program
         await using Router router = new(options);
         host.Say("up");
         // Lines: "start TABLE", "table TABLE", "decide Ready", "connect ADDRESS PURPOSE", "snapshot", "resources",
-        // "paths", "clients", "repair THOROUGH", "forget ADDRESS", "remove", "quit".
+        // "paths", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit".
         while (await Console.In.ReadLineAsync() is { } line)
         {
             string[] words = line.Split(' ', 2);
@@ -100,6 +100,9 @@ internal static class Program
             case "clients":
                 foreach (ClientFlows client in router.Clients())
                     host.Say($"client {client.Version} {client.Client} {client.OpenFlows}");
+                break;
+            case "disconnect":
+                router.DisconnectClients(new ReleaseKey("App", Version.Parse(rest)));
                 break;
             case "repair":
                 foreach (string restored in await router.RepairAsync(bool.Parse(rest), default))

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using VersionManager.Kernel.Bpf;
 using VersionManager.Kernel.Networking;
 
@@ -8,7 +9,9 @@ namespace VersionManager.DataPath.FlowCaching;
 internal sealed class CarriedStreams(BpfMap ways)
 {
     // Of struct flow_key.
-    private const int KeyPortsAt = 12;
+    private const int KeySourceAt = 4,
+        KeyDestinationAt = 8,
+        KeyPortsAt = 12;
 
     // Of struct stream_way.
     private const int SeenAt = 0,
@@ -69,6 +72,35 @@ internal sealed class CarriedStreams(BpfMap ways)
             }
         );
         its.ForEach(key => ways.Delete(key));
+    }
+
+    /// <summary>Removes the matching connections of the guest behind an interface, and returns them.</summary>
+    public IReadOnlyCollection<CachedConnection> Remove(int guestLink, Func<CachedConnection, bool> matches)
+    {
+        List<(byte[] Key, CachedConnection Connection)> found = [];
+        ways.ForEach(
+            (key, way) =>
+            {
+                if (GuestOf(way) == guestLink && ConnectionOf(key, way) is var connection && matches(connection))
+                    found.Add((key.ToArray(), connection));
+            }
+        );
+        found.ForEach(entry => ways.Delete(entry.Key));
+        return [.. found.Select(entry => entry.Connection).Distinct()];
+    }
+
+    private static CachedConnection ConnectionOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> way)
+    {
+        var source = new IPAddress(key.Slice(KeySourceAt, sizeof(uint)));
+        var destination = new IPAddress(key.Slice(KeyDestinationAt, sizeof(uint)));
+        (int From, int To) before = Ports(key[KeyPortsAt..]),
+            after = Ports(way[PortsAt..]);
+        return (BinaryPrimitives.ReadInt32LittleEndian(way[DirectionAt..]) & FlowCache.TowardsGuest) != 0
+            ? new(new IPEndPoint(source, before.From), new IPEndPoint(destination, before.To), after.From, after.To)
+            : new(new IPEndPoint(destination, after.To), new IPEndPoint(source, after.From), before.To, before.From);
+
+        static (int, int) Ports(ReadOnlySpan<byte> both) =>
+            (BinaryPrimitives.ReadUInt16BigEndian(both), BinaryPrimitives.ReadUInt16BigEndian(both[2..]));
     }
 
     private static int GuestOf(ReadOnlySpan<byte> way) => BinaryPrimitives.ReadInt32LittleEndian(way[GuestInterfaceAt..]);

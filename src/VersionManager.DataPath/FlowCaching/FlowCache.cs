@@ -119,6 +119,16 @@ internal sealed class FlowCache : IDisposable
         }
     }
 
+    /// <inheritdoc cref="CarriedStreams.Remove"/>
+    public IReadOnlyCollection<CachedConnection> RemoveConnections(int guestLink, Func<CachedConnection, bool> matches)
+    {
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, this);
+            return _streams.Remove(guestLink, matches);
+        }
+    }
+
     /// <summary>The open streams that bypass the rules.</summary>
     public IReadOnlyList<OpenStreams> CountStreams()
     {

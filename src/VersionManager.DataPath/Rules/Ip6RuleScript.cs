@@ -97,6 +97,7 @@ internal static class Ip6RuleScript
               # What the daemon held back at first.
               chain label_held {
                 type filter hook output priority raw
+                meta mark {{Kernel.Networking.PacketMarks.Proxy}} notrack accept
                 ip6 saddr {{Ip6PrivateAddress.Range}} ip6 daddr @{{Nodes}} goto to_node
               }
               chain to_node {
@@ -126,6 +127,7 @@ internal static class Ip6RuleScript
               chain leave {
                 type nat hook postrouting priority srcnat
                 ip6 saddr != {{Ip6PrivateAddress.Range}} accept
+                {{string.Join('\n', guests.Where(guest => !guest.IsDefault).SelectMany(guest => Remap(guest, options, host)))}}
                 oifname != "{{options.Uplink}}" masquerade
                 snat to {{host}}
               }
@@ -206,6 +208,12 @@ internal static class Ip6RuleScript
     /// <summary>Removes an address from a set, whether it is there or not.</summary>
     public static string Remove(string set, IPAddress address) =>
         Add(set, address) + $"delete element ip6 {Table} {set} {{ {address} }}\n";
+
+    // Only the default version keeps a managed source port. Another version's packet would draw that client's traffic to it.
+    private static IEnumerable<string> Remap(Ip6Guest guest, NodeRuleOptions options, IPAddress host) =>
+        from ports in guest.From()
+        from translation in new[] { $"oifname != \"{options.Uplink}\" masquerade to ", $"snat to [{host}]" }
+        select $"ip6 saddr {guest.Address} {ports} {translation}:65000-65535";
 
     private static IEnumerable<string> Pass(Ip6Guest guest) =>
         guest

@@ -219,6 +219,7 @@ internal static class NodeRuleScript
                 {{OffloadRuleScript.Leave(options)}}
                 ip saddr . meta l4proto . th sport @serving snat ip to {{options.NodeAddress}}
                 # By another interface as the host's own programs: hosts behind it may have no way back to the node's address.
+                oifname != "{{options.Uplink}}" meta l4proto udp ip saddr . meta l4proto . th sport @managed masquerade to :65000-65535
                 oifname != "{{options.Uplink}}" ip saddr @guests masquerade
                 ip saddr @guests meta l4proto { tcp, udp } meta l4proto . th sport @registered snat ip to {{options.NodeAddress}}:65000-65535
                 ip saddr @guests snat ip to {{options.NodeAddress}}

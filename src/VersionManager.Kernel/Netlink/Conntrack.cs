@@ -63,7 +63,8 @@ internal static class Conntrack
         Forget(FlowDump.Ip4, tuple);
     }
 
-    private static void Forget(byte family, byte[] tuple) =>
+    /// <summary>Deletes the flow with the given original tuple.</summary>
+    public static void Forget(byte family, byte[] tuple) =>
         _ = Send(Netfilter, DeleteFlows, [family, 0, 0, 0, .. Attribute(Original | Nested, tuple)]);
 
     private static byte[] BigEndian(uint value)

@@ -14,6 +14,9 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     /// <summary>Whether an earlier daemon left open streams.</summary>
     public bool HasEarlierStreams { get; private set; }
 
+    /// <summary>The flow cache; null if the node has none.</summary>
+    public FlowCache? Cache => _cache;
+
     /// <summary>What the cache knows of flows over IPv6; null where there is none.</summary>
     public LabelledFlows? Labelled => _cache?.Labelled;
 

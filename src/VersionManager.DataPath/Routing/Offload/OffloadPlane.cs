@@ -255,6 +255,9 @@ internal sealed class OffloadPlane : IOffload, IDisposable
         where counted.Open.IsPlain
         select (counted.Guest, counted.Open.Peer, counted.Open.Count);
 
+    /// <inheritdoc cref="FlowCacheKeeper.Cache"/>
+    public FlowCache? Cache => _cached.Cache;
+
     /// <summary>Ends the streams past the rules of a guest that left: the next one may have its link.</summary>
     public void EndStreamsOf(RouteGuest guest) => _cached.EndStreamsOf(guest);
 
