@@ -30,6 +30,7 @@ internal sealed record ControlContext(
     FleetWrites Fleet,
     VersionReport Versions,
     StopRunner StopRunner,
+    ClientFence Fence,
     VersionRollback Rollback,
     VersionDivergences VersionDivergences,
     UsageReport Usages,

@@ -36,5 +36,19 @@ internal static class VersionEndpoints
                 http.Response.StatusCode = StatusCodes.Status202Accepted;
             }
         );
+        routes.MapDelete(
+            "/v1/versions/{application}/{version}/clients",
+            async http =>
+            {
+                ReleaseKey key = context.Releases.Require(Requests.Key(http)).Key;
+                if (!await context.Fence.TryCloseAsync(key, http.RequestAborted))
+                    throw new RefusalException(
+                        ProblemCode.VersionInUse,
+                        $"{key} is the default version, so its clients would reconnect to it.",
+                        "Complete the upgrade to a newer version first."
+                    );
+                http.Response.StatusCode = StatusCodes.Status204NoContent;
+            }
+        );
     }
 }

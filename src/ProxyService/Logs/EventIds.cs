@@ -74,6 +74,7 @@ internal static class EventIds
     public const int GatewayNotTold = 1414;
     public const int MarksRoundFailed = 1415;
     public const int VersionKept = 1416;
+    public const int ClientsDisconnected = 1417;
 
     public const int PortRegistered = 1500;
     public const int PortReleased = 1501;

@@ -42,12 +42,7 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
             release?.Bytes ?? 0,
             since,
             reason,
-            MigratingTo: life switch
-            {
-                VersionState.Ending ending => ending.Migrate.Version,
-                VersionState.Stopping stopping => stopping.Migrate?.Version,
-                _ => null,
-            },
+            MigratingTo: life.PendingMigration?.Version,
             IsCurrent: view.Current.Contains(key)
         );
     }
@@ -73,7 +68,7 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
                     life.Since
                 );
             case VersionState.Stopping or VersionState.Ending:
-                return (AppVersionState.Stopping, null, life.Since);
+                return (AppVersionState.Stopping, (life as VersionState.Stopping)?.Failure, life.Since);
         }
         // The last step, the migration, goes on while the version runs already.
         if (view.Running.Contains(key))

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
 using VersionManager.DataPath.Peers;
@@ -27,6 +28,9 @@ internal interface IDataPath : IRouterUsage, IAsyncDisposable
     /// <returns>What to do about it, a sentence for each.</returns>
     Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation);
 
+    /// <inheritdoc cref="Router.DisconnectClients"/>
+    Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation);
+
     /// <summary>The path of new flows of each version to each host.</summary>
     IReadOnlyList<PathInfo> Paths();
 
@@ -53,6 +57,9 @@ internal sealed class RouterDataPath(Router router) : IDataPath
     public RouterSnapshot Snapshot() => router.Snapshot();
 
     public IReadOnlyList<ClientFlows> Clients() => router.Clients();
+
+    public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation) =>
+        Task.Run(() => router.DisconnectClients(key), cancellation);
 
     public IReadOnlyList<PathInfo> Paths() => router.Paths();
 

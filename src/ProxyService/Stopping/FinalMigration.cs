@@ -1,16 +1,26 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Stopping;
 
 /// <summary>
-/// Migrates a version's state once more before the version is stopped for good. Writes that came through nodes without the newer
-/// version are only in the older one, also on nodes that had migrated before.
+/// Copies a version's last writes to its successor. The copy starts after the version's clients were disconnected, so that the
+/// version acknowledges no write that the copy could miss.
 /// </summary>
-internal sealed class FinalMigration(VersionTable versions, MigrationRunner runner, ReleaseStore store)
+internal sealed class FinalMigration(
+    VersionTable versions,
+    MigrationRunner runner,
+    ReleaseStore store,
+    ClientFence fence,
+    IGateways gateways,
+    UpgradeOptions options,
+    TimeProvider clock
+)
 {
     /// <summary>The version that the state goes to: the next newer one that runs here and has a migrate hook; or else the next
     /// that shall run; null for none.</summary>
@@ -31,14 +41,68 @@ internal sealed class FinalMigration(VersionTable versions, MigrationRunner runn
     /// <summary>A migration to a version, which must begin after now.</summary>
     public FinalMigrationTarget To(ReleaseKey to) => new(to.Version, runner.AfterAll(to));
 
-    /// <summary>Runs the migration, or joins it where this daemon or an earlier one has begun it. Returns when it has succeeded,
-    /// or when an operator stops the version without it.</summary>
+    /// <summary>Whether the gateway writes to a version but not to its successor. Otherwise it needs no fence, because it
+    /// acknowledges only writes that the successor has committed.</summary>
+    public bool LosesGateway(ReleaseKey key, Version successor) =>
+        store.Find(key)?.Manifest.Gateway is not null && store.Find(key with { Version = successor })?.Manifest.Gateway is null;
+
+    /// <summary>Fences the version and runs its pending migration, or joins the one that an earlier daemon started. Returns when
+    /// it has succeeded, or when an operator skips it.</summary>
     /// <param name="key">The version that is to be stopped.</param>
-    /// <param name="wanted">The version that the state goes to, and the time after which the migration must begin.</param>
-    /// <param name="cancellation">Ends the waiting, and not the migration.</param>
-    /// <exception cref="RefusalException">The migration failed for good or was cancelled, or the newer version is being stopped
-    /// itself.</exception>
-    public async Task RunAsync(ReleaseKey key, FinalMigrationTarget wanted, CancellationToken cancellation)
+    /// <param name="cancellation">Cancels the wait, but not the migration.</param>
+    /// <exception cref="RefusalException">The migration failed or was cancelled, or the successor is being stopped.</exception>
+    public async Task RunAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        while (versions.View.StateOf(key).PendingMigration is { } target)
+        {
+            ReleaseKey successor = key with { Version = target.Version };
+            if (target.Fenced)
+            {
+                await MigrateAsync(key, target, cancellation);
+                // If the successor crashed meanwhile, clients came back and the fence is gone.
+                if (versions.View.StateOf(key).PendingMigration == target)
+                    return;
+            }
+            else if (!CanFence(key, successor))
+            {
+                // A successful migration promotes the successor, which gives clients a version to reconnect to.
+                await MigrateAsync(key, To(successor), cancellation);
+            }
+            else if (await TryFenceAsync(key, successor, cancellation))
+            {
+                versions.Apply(key, new VersionEvent.MigrationChosen(To(successor) with { Fenced = true }));
+            }
+        }
+    }
+
+    private bool CanFence(ReleaseKey key, ReleaseKey successor) =>
+        !versions.View.IsDefault(key) && versions.View.Serves(successor);
+
+    private async Task<bool> TryFenceAsync(ReleaseKey key, ReleaseKey successor, CancellationToken cancellation)
+    {
+        long start = clock.GetTimestamp();
+        TimeSpan timeout = options.MarkedDrain;
+        var end = new DrainEnd(clock);
+        await fence.DrainAsync(key, () => IsWanted() && HasTimeLeft(), cancellation);
+        if (!IsWanted())
+            return false;
+        if (versions.View.StateOf(key) is VersionState.Stopping && LosesGateway(key, successor.Version))
+            await gateways.DrainAsync(key, timeout, cancellation);
+        return await fence.TryCloseAsync(key, cancellation);
+
+        bool IsWanted() => versions.View.StateOf(key).PendingMigration is not null && CanFence(key, successor);
+
+        // A second request can change the timeout. A peer's tombstone does not shorten it.
+        bool HasTimeLeft()
+        {
+            VersionState state = versions.View.StateOf(key);
+            if (state is VersionState.Ending ending)
+                timeout = TimeSpan.FromSeconds(ending.Request.DrainSeconds);
+            return clock.GetElapsedTime(start) < timeout || end.Left(state) > TimeSpan.Zero;
+        }
+    }
+
+    private async Task MigrateAsync(ReleaseKey key, FinalMigrationTarget wanted, CancellationToken cancellation)
     {
         ReleaseKey to = key with { Version = wanted.Version };
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -7,9 +7,9 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Stopping;
 
 /// <summary>
-/// Stops a version (paper, section 4.5). Its state is migrated once more, messages without a header go to another version, the
-/// version drains, its guest ends, and its mark stays. Every step can be run again. A stop is tried until it succeeds; only where
-/// an operator asked for it and the final migration fails, it is given up.
+/// Stops a version (paper, section 4.5): disconnects its clients, runs the final migration, drains its peers and stops its guest.
+/// Every step can be repeated. A stop is retried until it succeeds, unless the final migration fails before the version has a
+/// tombstone.
 /// </summary>
 /// <param name="key">The version.</param>
 /// <param name="parts">What stops work with.</param>
@@ -60,22 +60,26 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
         await WaitForReadsAsync(migrate.Version, cancellation);
         try
         {
-            await parts.FinalMigration.RunAsync(key, migrate, cancellation);
+            await parts.FinalMigration.RunAsync(key, cancellation);
         }
         catch (RefusalException e)
         {
             string reason =
                 $"{key} was not stopped: its state could not be migrated to {migrate.Version} once more. {e.Message} "
-                + "Mend that and stop it again, or stop it without (Stop-AppVersion -SkipMigration): what only it has is then not in the newer version.";
-            if (parts.Versions.Apply(key, new VersionEvent.EndRefused(reason)) is VersionState.Ending)
-                StopLog.GoesOn(parts.Log, key.ToString(), e.Message);
-            else
-                // The next attempt chooses anew, among the versions that run then.
-                parts.Versions.Apply(key, new VersionEvent.MigrationChosen(null));
+                + "It keeps running with its data. Fix the cause and stop it again, or use Stop-AppVersion -SkipMigration "
+                + "to stop it without copying its last writes.";
+            parts.Versions.Apply(key, new VersionEvent.EndRefused(reason));
+            StopLog.GoesOn(parts.Log, key.ToString(), e.Message);
             throw;
         }
         if (parts.Versions.View.StateOf(key) is VersionState.Ending { Request: var request })
-            parts.SetStopping(key, request, request.Obsolete ? MarkKind.Obsolete : null);
+        {
+            // The gateway is drained only once the stop is certain.
+            FinalMigrationNeed need = parts.FinalMigration.LosesGateway(key, migrate.Version)
+                ? FinalMigrationNeed.Required
+                : FinalMigrationNeed.Completed;
+            parts.SetStopping(key, request, request.Obsolete ? MarkKind.Obsolete : null, need);
+        }
         else
             parts.Versions.Apply(key, new VersionEvent.Migrated(parts.Clock.GetUtcNow() + parts.Options.MarkedDrain));
     }

@@ -54,8 +54,15 @@ internal sealed record StopParts(
     /// <param name="key">The version.</param>
     /// <param name="request">How it is stopped.</param>
     /// <param name="mark">The mark that it gets; null for none.</param>
+    /// <param name="migration">Whether the stop still needs a final migration.</param>
     /// <param name="endsApplication">Whether the operator knows that no other version serves here.</param>
-    public void SetStopping(ReleaseKey key, StopVersionRequest request, MarkKind? mark, bool endsApplication = false)
+    public void SetStopping(
+        ReleaseKey key,
+        StopVersionRequest request,
+        MarkKind? mark,
+        FinalMigrationNeed migration,
+        bool endsApplication = false
+    )
     {
         DateTimeOffset now = Clock.GetUtcNow();
         Versions.Apply(
@@ -69,6 +76,7 @@ internal sealed record StopParts(
             )
             {
                 EndsApplication = endsApplication,
+                Migration = migration,
             }
         );
         StopLog.Stopping(Log, key.ToString(), request.DrainSeconds);

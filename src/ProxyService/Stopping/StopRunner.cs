@@ -55,7 +55,15 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
             return;
         }
         bool endsApplication = isLast && request.Force;
-        parts.SetStopping(key, request, mark, endsApplication);
+        // A peer's tombstone may arrive before the operator's request, which must not cancel the migration that it started.
+        bool migrates = !request.SkipMigration && (request.Obsolete || state.IsMarked);
+        parts.SetStopping(
+            key,
+            request,
+            mark,
+            migrates ? FinalMigrationNeed.Required : FinalMigrationNeed.Skipped,
+            endsApplication
+        );
         if (endsApplication)
             parts.Versions.SetLeft(key.Application);
         await parts.Upgrades.TryCancelAsync(key, UpgradeRunner.Stopped);

@@ -8,6 +8,7 @@ internal static class StoppingServices
     /// <summary>How versions end, and uploads, which wait for the end of the version that they replace.</summary>
     public static IServiceCollection AddStopping(this IServiceCollection services) =>
         services
+            .AddSingleton<ClientFence>()
             .AddSingleton<FinalMigration>()
             .AddSingleton<VersionDrain>()
             .AddSingleton<StopParts>()

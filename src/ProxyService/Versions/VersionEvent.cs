@@ -47,6 +47,9 @@ internal abstract record VersionEvent
 
         /// <summary>Whether the operator knows that no other version serves here.</summary>
         public bool EndsApplication { get; init; }
+
+        /// <summary>Whether the stop still needs a final migration.</summary>
+        public FinalMigrationNeed Migration { get; init; }
     }
 
     /// <summary>During a stop: the migration that must succeed before; null to choose again later.</summary>
@@ -77,4 +80,17 @@ internal abstract record VersionEvent
 
     /// <summary>Another version took its place, or an operator took the node out of the application.</summary>
     internal sealed record Succeeded : VersionEvent;
+}
+
+/// <summary>What a stop request says about the final migration.</summary>
+internal enum FinalMigrationNeed
+{
+    /// <summary>The version stops without one.</summary>
+    Skipped,
+
+    /// <summary>One must run, if there is a version to migrate to.</summary>
+    Required,
+
+    /// <summary>It has just succeeded.</summary>
+    Completed,
 }

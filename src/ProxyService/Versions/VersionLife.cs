@@ -23,11 +23,18 @@ internal static class VersionLife
                 Reason = e.Reason,
                 Turn = state.Turn,
             },
+            (VersionState.Stopping { Migrated: false } stopping, EndRefused e) => stopping with
+            {
+                Migrate = null,
+                Failure = e.Reason,
+            },
+            (Ending ending, MigrationChosen { Migrate: { } chosen }) => ending with { Migrate = chosen },
             (_, StopAsked e) => Stop(state, e),
             (VersionState.Stopping { Migrated: false } stopping, MigrationChosen e) => stopping with { Migrate = e.Migrate },
             (VersionState.Stopping stopping, Migrated e) => stopping with
             {
                 Migrate = null,
+                Failure = null,
                 Migrated = true,
                 DrainUntil = stopping.DrainUntil > e.DrainUntil ? stopping.DrainUntil : e.DrainUntil,
             },
@@ -59,7 +66,12 @@ internal static class VersionLife
             MarkKind.Withdrawn => StopOutcome.Withdrawn,
             _ => state is VersionState.Stopping { Then: StopOutcome.Replaced } ? StopOutcome.Replaced : StopOutcome.Available,
         };
-        // An operator's stop has migrated the state before, or does without.
+        bool migrated = asked.Migration switch
+        {
+            FinalMigrationNeed.Required => state.IsMarked && state is not VersionState.Stopping { Migrated: false },
+            FinalMigrationNeed.Completed => state.PendingMigration is not { Fenced: false },
+            _ => true,
+        };
         return keepsMark
             ? new VersionState.Stopping(then, asked.RemoveState || state.LosesState, asked.DrainUntil)
             {
@@ -68,7 +80,8 @@ internal static class VersionLife
                 Turn = state.Turn,
                 AwaitsSuccessor = state.AwaitsSuccessor,
                 EndsApplication = state.EndsApplication || asked.EndsApplication,
-                Migrated = true,
+                Migrate = migrated ? null : state.PendingMigration,
+                Migrated = migrated,
             }
             : new VersionState.Stopping(then, asked.RemoveState, asked.DrainUntil)
             {
@@ -81,7 +94,7 @@ internal static class VersionLife
                     _ => state.Turn,
                 },
                 EndsApplication = asked.EndsApplication,
-                Migrated = true,
+                Migrated = migrated,
             };
     }
 
@@ -127,7 +140,7 @@ internal static class VersionLife
                 stopping is null ? heard.DrainUntil : stopping.DrainUntil
             )
             {
-                Migrate = state.IsMarked ? stopping?.Migrate : null,
+                Migrate = state.IsMarked || heard.DrainUntil is not null ? state.PendingMigration : null,
                 Migrated = state.IsMarked && stopping?.Migrated != false,
             }
         );

@@ -62,6 +62,16 @@ internal abstract record VersionState
     [JsonIgnore]
     public virtual bool LosesState => false;
 
+    /// <summary>The final migration that a stop waits for; null for none.</summary>
+    [JsonIgnore]
+    public FinalMigrationTarget? PendingMigration =>
+        this switch
+        {
+            Ending ending => ending.Migrate,
+            Stopping { Migrated: false } stopping => stopping.Migrate,
+            _ => null,
+        };
+
     /// <summary>The version should not run; its release may be here.</summary>
     internal sealed record Idle : VersionState;
 
@@ -85,6 +95,9 @@ internal abstract record VersionState
 
         /// <summary>Whether the last migration has succeeded, or is not wanted.</summary>
         public bool Migrated { get; init; }
+
+        /// <summary>Why the final migration failed and is being retried; null if it has not failed.</summary>
+        public string? Failure { get; init; }
 
         /// <inheritdoc/>
         [JsonIgnore]
@@ -148,4 +161,10 @@ internal enum StopOutcome
 /// <summary>A version's last migration before its stop.</summary>
 /// <param name="Version">The version to migrate to.</param>
 /// <param name="After">A migration that began before this time does not count.</param>
-internal sealed record FinalMigrationTarget(Version Version, DateTimeOffset After);
+internal sealed record FinalMigrationTarget(Version Version, DateTimeOffset After)
+{
+    /// <summary>Whether the stopping version has had no clients since <see cref="After"/>. If not, the migration can miss
+    /// writes and does not count as the final one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Fenced { get; init; }
+}

@@ -39,6 +39,9 @@ internal sealed record VersionView(
     /// <summary>The state of a version.</summary>
     public VersionState StateOf(ReleaseKey key) => States.GetValueOrDefault(key, VersionState.Unknown);
 
+    /// <summary>Whether new client connections go to this version.</summary>
+    public bool IsDefault(ReleaseKey key) => Defaults.GetValueOrDefault(key.Application) == key.Version;
+
     /// <summary>Whether a version runs and is not being stopped.</summary>
     public bool Serves(ReleaseKey key) => Running.Contains(key) && StateOf(key).ShallRun;
 
@@ -134,8 +137,10 @@ internal sealed record VersionView(
         return happened switch
         {
             VersionEvent.Started when state.ShallRun => next.WithRunning(key),
+            VersionEvent.MigrationChosen when IsDefault(key) => next.WithoutFence(key),
             VersionEvent.Found => next with { Running = next.Running.Add(key) },
             VersionEvent.Failed or VersionEvent.Stopped => (next with { Running = next.Running.Remove(key) })
+                .WithoutFencesFor(key)
                 .WithServingDefault(key.Application)
                 .WithPossibleAgreement(key.Application),
             VersionEvent.StopAsked or VersionEvent.MarkHeard => next.WithServingDefault(key.Application)
@@ -175,11 +180,23 @@ internal sealed record VersionView(
 
     /// <summary>The view in which a version is the default: newer ones lack the writes that it gets from now on.</summary>
     private VersionView WithDefault(ReleaseKey key) =>
-        this with
+        WithoutFence(key) with
         {
             Defaults = Defaults.SetItem(key.Application, key.Version),
             Current = Current.Except(Current.Where(other => other.Application == key.Application && other.Version > key.Version)),
         };
+
+    /// <summary>Records that clients may reach a stopping version again, so that its final migration is repeated.</summary>
+    private VersionView WithoutFence(ReleaseKey key) =>
+        StateOf(key) is { PendingMigration: { Fenced: true } target } state
+            ? With(key, VersionLife.Next(state, new VersionEvent.MigrationChosen(target with { Fenced = false })))
+            : this;
+
+    // While a successor is down, the gateway may write to the stopping version alone.
+    private VersionView WithoutFencesFor(ReleaseKey successor) =>
+        Of(successor.Application)
+            .Where(version => version.Value.PendingMigration?.Version == successor.Version)
+            .Aggregate(this, (view, version) => view.WithoutFence(version.Key));
 
     private VersionView WithRunning(ReleaseKey key)
     {

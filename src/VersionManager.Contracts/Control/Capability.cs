@@ -7,6 +7,9 @@ public static class Capability
     /// <summary>Accepts all missing files of a release in one request.</summary>
     public const string BatchUpload = "batch-upload";
 
+    /// <summary>Disconnects a version's clients on request, and before its final migration.</summary>
+    public const string ClientFence = "client-fence";
+
     /// <summary>Accepts a single file of a release by <c>PUT</c>.</summary>
     public const string FileUpload = "file-upload";
 
@@ -41,6 +44,7 @@ public static class Capability
     public static IReadOnlyList<string> All { get; } =
     [
         BatchUpload,
+        ClientFence,
         FileUpload,
         FleetKey,
         GuestCommands,

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
 using VersionManager.DataPath.Peers;
@@ -35,6 +36,13 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
     public IReadOnlyList<ClientFlows> Native { get; set; } = [];
 
     public IReadOnlyList<ClientFlows> Clients() => Native;
+
+    public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        ClientFlows[] clients = [.. Native.Where(client => new ReleaseKey(client.Application, client.Version) == key)];
+        Native = [.. Native.Except(clients)];
+        return Task.FromResult(clients.Sum(client => client.OpenFlows));
+    }
 
     public RouterSnapshot Snapshot()
     {

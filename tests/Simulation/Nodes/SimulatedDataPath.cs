@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
 using VersionManager.DataPath.Peers;
@@ -91,6 +92,9 @@ internal sealed class SimulatedDataPath : IDataPath
 
     /// <inheritdoc/>
     public IReadOnlyList<ClientFlows> Clients() => [];
+
+    /// <inheritdoc/>
+    public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation) => Task.FromResult(0);
 
     /// <inheritdoc/>
     public bool Forget(IPAddress host) => false;
