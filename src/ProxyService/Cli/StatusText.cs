@@ -31,7 +31,8 @@ internal static class StatusText
         var text = new StringBuilder();
         text.Append(
                 CultureInfo.InvariantCulture,
-                $"node {node.Id} ({node.HostName}) {node.Address} on {node.Uplink}, vmproxy {node.DaemonBuild ?? node.DaemonVersion}, "
+                $"node {node.Id} ({node.HostName}) {node.Address} on {node.Uplink}, "
+                    + $"vmproxy {node.DaemonBuild ?? node.DaemonVersion}, "
             )
             .Append(
                 CultureInfo.InvariantCulture,

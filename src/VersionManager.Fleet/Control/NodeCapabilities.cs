@@ -3,7 +3,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.Fleet;
 
-/// <summary>What a node's daemon supports. A daemon ignores request fields that it does not know, so callers check first.</summary>
+/// <summary>What a node's daemon supports. A daemon ignores unknown request fields, so callers check first.</summary>
 internal sealed class NodeCapabilities(string node, NodeInfo info)
 {
     private static readonly string[] Of904ad65 = [Capability.FileUpload];
