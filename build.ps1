@@ -8,6 +8,7 @@
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
+      Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
       Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
       Bench    builds, then measures the data path (bench/, which takes the other arguments)
@@ -26,7 +27,7 @@
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
-        'Clean')]
+        'Compat', 'Clean')]
     [string] $Task = 'Build'
 )
 
@@ -89,6 +90,11 @@ function Invoke-Faults {
     param()
     Invoke-Build -Sample irislog
     & (Join-Path $PSScriptRoot 'scripts/Start-FaultSuite.ps1') -Artifacts $out @args
+}
+
+function Invoke-Compat {
+    Invoke-Build
+    & (Join-Path $PSScriptRoot 'scripts/Test-Compatibility.ps1') -Artifacts $out @args
 }
 
 function Invoke-Fuzz {

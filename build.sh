@@ -49,7 +49,7 @@ needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
         demo | faults) printf '%s\n' "$build_needs" "$node_needs" ;;
-        compat) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" ;;
+        compat) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;

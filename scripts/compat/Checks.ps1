@@ -1,0 +1,79 @@
+# What must hold during and after the replacement of the daemons.
+
+function Get-GuestIdentity {
+    param([psobject] $Run)
+    $Run.VmNodes | Get-VmGuest | ForEach-Object { "$($_.Node) $($_.Application) $($_.Version) $($_.State) pid $($_.Pid)" }
+}
+
+function Assert-SameGuest {
+    param([psobject] $Run, [string[]] $Expected)
+    $now = @(Get-GuestIdentity $Run)
+    $lost = $Expected | Where-Object { $_ -notin $now }
+    if ($lost) { throw "Guests did not survive: $($lost -join '; '). Now there are: $($now -join '; ')" }
+}
+
+# Waits until the kernel carries SourceRouter's connections between all nodes, whichever daemons they have.
+function Wait-Offload {
+    param([psobject] $Run)
+    foreach ($node in $Run.Hosts) {
+        Wait-Condition -Demo $Run -What "$($node.Name) offloads to all its peers" -Condition {
+            $paths = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/paths' | ConvertFrom-Json |
+                Where-Object { $_.application -eq 'sourcerouter' -and $_.reason -eq 'Offloaded' }
+            @($paths | Sort-Object peer -Unique).Count -eq $Run.Nodes - 1
+        }
+    }
+}
+
+# Every write acknowledged so far must be readable: from Redis's primary and replicas, or through the gateway that took it.
+function Assert-Written {
+    param([psobject] $Run)
+    foreach ($client in $Run.Clients) {
+        $keys = [Collections.Generic.HashSet[string]]::new([string[]](Read-Client $client).Keys)
+        foreach ($address in $client.StoredAt) {
+            # Replication is asynchronous.
+            Wait-Condition -Demo $Run -What "$address has all $($keys.Count) writes of $($client.Name)" -Condition {
+                $stored = if ($client.Application -eq 'redis') { Invoke-Tool timeout 30 redis-cli -h $address smembers written }
+                else { Invoke-Tool curl -fsS --noproxy $address --max-time 30 "http://${address}:8080/cgi-bin/notes.sh" }
+                $keys.IsSubsetOf([string[]]@($stored))
+            }
+        }
+    }
+}
+
+function Assert-Healthy {
+    param([psobject] $Run)
+    foreach ($node in $Run.Hosts) {
+        $null = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/health'
+        $warnings = (Get-VmNode $node.Name).Warnings
+        if ($warnings) { throw "$($node.Name) warns: $warnings" }
+        $gateway = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/gateways' | ConvertFrom-Json
+        if ($gateway.divergences) { throw "The gateway of $($node.Name) has $($gateway.divergences) divergences." }
+        $null = Invoke-NodeCommand -Node $node -Command "cmp /proc/$($gateway.processId)/exe /usr/local/bin/vmgateway"
+    }
+}
+
+# An adopted guest still has the earlier build's agent, which runs commands and hooks.
+function Assert-AgentUsable {
+    param([psobject] $Run)
+    foreach ($node in $Run.VmNodes) {
+        $redis = @{ Node = $node; Application = 'redis'; Version = '1.0' }
+        if ((Invoke-VmGuest @redis -Command redis-cli, ping) -ne 'PONG') { throw "A command on $node returned no PONG." }
+        if (-not (Get-VmLog @redis)) { throw "The log of Redis on $node is empty." }
+        # An agent may be too old for input, but must not drop it.
+        $echo = Invoke-VmGuest @redis -Command cat -InputLine hello -ErrorAction SilentlyContinue -ErrorVariable refused
+        if ($echo -ne 'hello' -and "$refused" -notlike '*cannot pass input*') { throw "$node lost a command's input. $refused" }
+    }
+    foreach ($migration in $Run.VmNodes | Start-StateMigration notes -To '2.0' -Wait) {
+        if ("$($migration.State)" -ne 'Succeeded') { throw "The migration on $($migration.Node) failed: $($migration.Reason)" }
+    }
+}
+
+function Stop-Version {
+    param([psobject] $Run, [string] $Application, [version] $Version, [switch] $HasStopHook)
+    $null = $Run.VmNodes | Stop-AppVersion $Application $Version -Confirm:$false -WarningAction SilentlyContinue
+    if ($Run.VmNodes | Get-VmGuest $Application $Version) { throw "$Application $Version still has guests." }
+    foreach ($node in $Run.Hosts) {
+        $marker = Join-Path $node.Folder "var/lib/vmproxy/guests/$Application/$Version/state/0/stop-hook-ran"
+        if ($HasStopHook -and -not (Test-Path $marker)) { throw "$Application $Version on $($node.Name) ran no stop hook." }
+    }
+}
