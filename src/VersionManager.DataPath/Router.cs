@@ -9,9 +9,7 @@ using VersionManager.DataPath.Routing.Offload;
 using VersionManager.DataPath.Routing.Tcp;
 using VersionManager.DataPath.Routing.Udp;
 using VersionManager.DataPath.Rules;
-using VersionManager.DataPath.Sockets;
 using VersionManager.DataPath.Usage;
-using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
@@ -24,7 +22,6 @@ namespace VersionManager.DataPath;
 /// </summary>
 public sealed class Router : IAsyncDisposable
 {
-    private const uint Loopback = 0x7F000001;
     private static readonly TimeSpan SaveInterval = TimeSpan.FromSeconds(1);
 
     private readonly RouterOptions _options;
@@ -36,15 +33,12 @@ public sealed class Router : IAsyncDisposable
     private readonly OffloadPlane? _offload;
     private readonly RouterLog _log;
     private readonly SemaphoreSlim _turn = new(1, 1);
-    private readonly List<TcpLoop> _loops = [];
-    private readonly List<int> _listeners = [];
-    private readonly Ip6Listeners _ip6Clients;
+    private readonly TcpRelay _tcp;
     private readonly Ip6Flows? _ip6;
     private RouteTable _applied = RouteTable.Empty;
     private HashSet<HeldPort> _held = [];
     private UdpRouter? _udp;
-    private ITimer? _saver,
-        _silence;
+    private ITimer? _saver;
     private bool _stopped;
 
     /// <summary>A router that does nothing until it is started.</summary>
@@ -64,7 +58,7 @@ public sealed class Router : IAsyncDisposable
                 _rules,
                 new SharedRefresh<RuleChange>(_turn, also => RenderAsync(also, _context.Stopping.Token)).RunAsync
             );
-        _ip6Clients = new Ip6Listeners(_loops, _log);
+        _tcp = new TcpRelay(_context);
         if (options is { Ip6Address: { } ip6, Offload: true })
             _context.Ip6 = _ip6 = new Ip6Flows(
                 _context,
@@ -127,27 +121,11 @@ public sealed class Router : IAsyncDisposable
     public Task StartAsync(RouteTable initial, CancellationToken cancellation)
     {
         Publish(initial);
-        for (int index = 0; index < _options.Threads; index++)
-        {
-            TcpLoop loop = new(_context, index, _log.Defect);
-            _loops.Add(loop);
-            new StreamListener(
-                loop,
-                Kept(FlowSockets.Listen(_context.NodeAddress, _options.OverlayPort, transparent: false, _options.PeerSilence)),
-                (descriptor, address, port) => PeerFlow.Accept(loop, descriptor, address, port)
-            ).Listen();
-            new StreamListener(
-                loop,
-                Kept(FlowSockets.Listen(Loopback, _options.InterceptPort, transparent: true, _options.PeerSilence)),
-                (descriptor, address, port) => GuestFlow.Accept(loop, descriptor, address, port)
-            ).Listen();
-        }
-
+        _tcp.Listen();
         Ip6Identity.Begin(_context);
         _ip6?.Start();
         _udp = new UdpRouter(_context, _options.Threads, _log.Defect);
-        foreach (TcpLoop loop in _loops)
-            loop.Events.Start();
+        _tcp.Start();
         _udp.Start();
         return BeginAsync(initial, cancellation);
     }
@@ -169,7 +147,7 @@ public sealed class Router : IAsyncDisposable
             _udp?.Follow();
             _held = Held(table);
             await RenderAsync([], cancellation);
-            ServeOverIp6();
+            _tcp.ServeOverIp6();
         }
         finally
         {
@@ -196,7 +174,7 @@ public sealed class Router : IAsyncDisposable
         try
         {
             // A program of the host may have had a port, and has ended since; or the other way around.
-            ServeOverIp6();
+            _tcp.ServeOverIp6();
             HashSet<HeldPort> held = Held(_context.Table);
             if (!held.SetEquals(_held))
             {
@@ -228,14 +206,7 @@ public sealed class Router : IAsyncDisposable
         _stopped = true;
         _options.Authentication.Joined -= AskOlder;
         await _context.Stopping.CancelAsync();
-        if (_silence is not null)
-            await _silence.DisposeAsync();
-        foreach (TcpLoop loop in _loops)
-            await loop.StopAsync();
-        _ip6Clients.Close();
-        _loops.ForEach(loop => loop.Dispose());
-
-        _listeners.ForEach(listener => LibC.Close(listener));
+        await _tcp.StopAsync();
         if (_udp is not null)
         {
             await _udp.StopAsync();
@@ -285,8 +256,6 @@ public sealed class Router : IAsyncDisposable
         _sets.Start();
         _offload?.Start();
         _saver = _options.Time.CreateTimer(_ => SavePeers(), null, SaveInterval, SaveInterval);
-        TimeSpan look = _options.PeerSilence / 4;
-        _silence = _options.Time.CreateTimer(_ => _loops.ForEach(loop => loop.Events.Post(loop.EndSilent)), null, look, look);
         _log.Started(_options.NodeAddress, _options.Uplink, _options.OverlayPort, _options.Threads);
     }
 
@@ -338,24 +307,11 @@ public sealed class Router : IAsyncDisposable
     private static bool IsStill(RouteGuest guest, RouteTable table) =>
         table.GuestAt(guest.Address) is { } now && now.Application == guest.Application && now.Version == guest.Version;
 
-    private void ServeOverIp6()
-    {
-        // Without a loop, only the kernel has been given rules.
-        if (_loops.Count > 0)
-            _ip6Clients.Serve(_context.Table);
-    }
-
     private void Publish(RouteTable table)
     {
         foreach (RouteGuest guest in table.Guests)
             guest.Counters = _usage.Of(guest.Application, guest.Version);
         _context.Table = table;
-    }
-
-    private int Kept(int listener)
-    {
-        _listeners.Add(listener);
-        return listener;
     }
 
     private void PeerChanged(uint address, PeerState state, TimeSpan lifetime)
