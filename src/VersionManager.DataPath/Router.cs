@@ -33,6 +33,7 @@ public sealed class Router : IAsyncDisposable
     private readonly OffloadPlane? _offload;
     private readonly RouterLog _log;
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly UnversionedPackets _unversioned;
     private readonly TcpRelay _tcp;
     private readonly Ip6Flows? _ip6;
     private RouteTable _applied = RouteTable.Empty;
@@ -66,6 +67,7 @@ public sealed class Router : IAsyncDisposable
                 () => _offload?.Labelled,
                 ip6
             );
+        _unversioned = new UnversionedPackets(options.Tools, hasIp6: _ip6 is not null);
         _peers.Changed += PeerChanged;
         _peers.Full += () => _log.PeersFull(PeerTable.MaximalNodes);
         options.Authentication.Joined += AskOlder;
@@ -86,6 +88,8 @@ public sealed class Router : IAsyncDisposable
     {
         if (_offload is { IsUsed: true } offload && !_stopped)
             offload.Usage.Read();
+        if (!_stopped && _unversioned.IsStale)
+            CountDropsAsync(CancellationToken.None).GetAwaiter().GetResult();
         return new RouterSnapshot(_usage.Read(), _peers.Read(), _usage.ReadDropped())
         {
             Paths = FlowPaths.Read(_context, _offload),
@@ -163,11 +167,15 @@ public sealed class Router : IAsyncDisposable
     /// <exception cref="ToolException">A tool refused: it is tried again with the next call.</exception>
     public async Task<IReadOnlyList<string>> RepairAsync(bool thorough, CancellationToken cancellation)
     {
+        // A repair replaces tables and so resets their counters.
+        await CountDropsAsync(cancellation);
         IReadOnlyList<string> restored =
         [
             .. await _rules.RepairAsync(() => [.. LiveChanges()], thorough, cancellation),
             .. _ip6 is { } ip6 ? await ip6.RepairAsync(cancellation) : [],
         ];
+        if (restored.Count > 0)
+            await CountDropsAsync(cancellation);
         if (!thorough)
             return restored;
         await _turn.WaitAsync(cancellation);
@@ -236,10 +244,14 @@ public sealed class Router : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await StopAsync();
+        _unversioned.Dispose();
         _rules.Dispose();
         _turn.Dispose();
         _context.Stopping.Dispose();
     }
+
+    private async Task CountDropsAsync(CancellationToken cancellation) =>
+        _usage.Dropped(DropReason.Unversioned, await _unversioned.CollectAsync(cancellation));
 
     private async Task RemoveIp6RulesAsync(CancellationToken cancellation)
     {

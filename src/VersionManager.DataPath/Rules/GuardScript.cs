@@ -17,13 +17,18 @@ internal static class GuardScript
     /// <summary>The table, of family ip.</summary>
     public const string Table = "vmproxy_guard";
 
+    /// <summary>The priority of the main tables' source NAT: just ahead of <see cref="Untranslated"/>.</summary>
+    public const string SourceNatPriority = "srcnat - 2";
+
     /// <summary>The first kernel that has such tables; others may, since distributions port them back.</summary>
     public static readonly Version FirstKernel = new(5, 12);
 
     /// <summary>The whole table, replacing an earlier one in the same transaction.</summary>
     /// <param name="options">What the rules depend on.</param>
     /// <param name="served">The ports at which guests get what arrives for the host.</param>
-    public static string Full(NodeRuleOptions options, IReadOnlySet<RulePort> served) =>
+    /// <param name="hasMainTable">Whether this daemon has installed its main table. That of an older daemon may translate
+    /// sources after <see cref="Untranslated"/>.</param>
+    public static string Full(NodeRuleOptions options, IReadOnlySet<RulePort> served, bool hasMainTable) =>
         $$"""
             table ip {{Table}} { flags owner; }
             delete table ip {{Table}}
@@ -46,11 +51,26 @@ internal static class GuardScript
                 socket wildcard 0 accept
                 meta l4proto . th dport @served drop
               }
+              {{UnversionedPackets.Declarations}}
+              {{(hasMainTable ? Untranslated(options, $"ip saddr {{ {NodeRuleScript.GuestAddresses(options)} }}") : "")}}
               chain leave {
                 type filter hook postrouting priority srcnat + 1
-                oifname != "{{options.GuestLinkPrefix}}*" ip saddr { {{NodeRuleScript.GuestAddresses(options)}} } drop
+                oifname != "{{options.GuestLinkPrefix}}*" ip saddr { {{NodeRuleScript.GuestAddresses(options)}} } {{UnversionedPackets.Drop}}
               }
             }
 
+            """;
+
+    /// <summary>The chain that drops a guest's new flow if the main table did not translate its source. Another program's
+    /// masquerading would otherwise send it to the peer as a client's. The kernel stops at the first NAT chain that
+    /// translates.</summary>
+    /// <param name="options">What the rules depend on.</param>
+    /// <param name="fromGuest">Matches the private addresses of guests.</param>
+    public static string Untranslated(NodeRuleOptions options, string fromGuest) =>
+        $$"""
+            chain untranslated {
+              type nat hook postrouting priority srcnat - 1
+              oifname != "{{options.GuestLinkPrefix}}*" {{fromGuest}} {{UnversionedPackets.Drop}}
+            }
             """;
 }

@@ -17,14 +17,15 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
     private const TransportProtocol Tcp = TransportProtocol.Tcp,
         Udp = TransportProtocol.Udp;
     private const string Errors = Ip6Errors.Match,
-        LabelAtFault = $"{Ip6Errors.Head} & 0xfffff ==";
+        LabelAtFault = $"{Ip6Errors.Head} & 0xfffff ==",
+        AnswersClient = "ip6 daddr . udp dport . udp sport @plain";
 
     private static readonly string Ordinary = RuleText.Of(FlowLabel.FirstOrdinary);
 
     /// <summary>For what guests send to nodes, before it is tracked.</summary>
     public string ToNode =>
         Lines([
-            "ip6 daddr . udp dport . udp sport @plain accept",
+            $"{AnswersClient} accept",
             .. from guest in guests
             from ports in guest.To().Concat(guest.From(Udp))
             select $"ip6 saddr {guest.Address} {ports} {SetLabel(guest.Label)} notrack accept",
@@ -35,6 +36,16 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
             .. from guest in guests select $"ip6 saddr {guest.Address} {Errors} {LabelAtFault} {guest.Label} notrack accept",
             // To another application's port, as a client. A guest's kernel may choose any label.
             $"ip6 flowlabel < {Ordinary} {SetLabel(FlowLabel.FirstOrdinary)}",
+        ]);
+
+    /// <summary>For what guests send to nodes, as it leaves: drops what <see cref="ToNode"/> failed to label.</summary>
+    public string Verify =>
+        Lines([
+            "ct direction reply accept",
+            .. from guest in guests from ports in guest.To() select DropUnlabelled(guest, ports),
+            $"{AnswersClient} accept",
+            .. from guest in guests from ports in guest.From(Udp) select DropUnlabelled(guest, ports),
+            $"ct state != untracked ip6 flowlabel < {Ordinary} {UnversionedPackets.Drop}",
         ]);
 
     /// <summary>For what nodes send to the host's address, before it is tracked.</summary>
@@ -73,6 +84,9 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
     /// <remarks><c>ip6 flowlabel set</c> writes 3 bytes at offset 1. Linux 7.3 loads such a rule, but abandons it for each
     /// packet. Writing the whole first word works on old and new kernels.</remarks>
     public static string SetLabel(int label) => $"@nh,0,32 set @nh,0,32 & 0xfff00000 | {RuleText.Of(label)}";
+
+    private static string DropUnlabelled(Ip6Guest guest, string ports) =>
+        $"ip6 saddr {guest.Address} {ports} ip6 flowlabel != {guest.Label} {UnversionedPackets.Drop}";
 
     private static string Lines(IEnumerable<string> rules) => string.Join('\n', rules);
 }

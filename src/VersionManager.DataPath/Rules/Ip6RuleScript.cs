@@ -84,6 +84,7 @@ internal static class Ip6RuleScript
                 flags dynamic,timeout
                 timeout 3m
               }
+              {{UnversionedPackets.Declarations}}
 
               # As for IPv4, a guest is not behind a router: see the divert chain there.
               chain label {
@@ -109,6 +110,14 @@ internal static class Ip6RuleScript
               chain from_node {
                 {{labels.FromNode}}
               }
+              chain verify_label {
+                {{labels.Verify}}
+              }
+              # Before source NAT, while the address still identifies the guest.
+              chain verify {
+                type filter hook postrouting priority filter
+                ip6 saddr {{Ip6PrivateAddress.Range}} ip6 daddr @{{Nodes}} goto verify_label
+              }
               chain leave_labelled {
                 type filter hook postrouting priority srcnat
                 ct state != untracked accept
@@ -124,8 +133,8 @@ internal static class Ip6RuleScript
                 socket wildcard 0 accept
                 {{string.Join('\n', from guest in defaults from ports in guest.To() select $"{ports} dnat to {guest.Address}")}}
               }
-              chain leave {
-                type nat hook postrouting priority srcnat
+              chain leave_tracked {
+                type nat hook postrouting priority {{GuardScript.SourceNatPriority}}
                 ip6 saddr != {{Ip6PrivateAddress.Range}} accept
                 {{string.Join('\n', guests.Where(guest => !guest.IsDefault).SelectMany(guest => Remap(guest, options, host)))}}
                 oifname != "{{options.Uplink}}" masquerade
@@ -146,6 +155,8 @@ internal static class Ip6RuleScript
               chain pass_to_guest {
                 ip6 hoplimit 254 ip6 hoplimit set 255
                 ct state { established, related, untracked } accept
+                # It names a version, but was about to reach the default one.
+                ip6 saddr @{{Nodes}} ct original ip6 daddr {{host}} ip6 flowlabel < {{FlowLabel.FirstOrdinary}} {{UnversionedPackets.Drop}}
                 ct status dnat accept
                 drop
               }
@@ -189,9 +200,11 @@ internal static class Ip6RuleScript
                 socket wildcard 0 accept
                 {{string.Join('\n', from guest in guests where guest.IsDefault from ports in guest.To() select $"{ports} drop")}}
               }
+              {{UnversionedPackets.Declarations}}
+              {{GuardScript.Untranslated(options, $"ip6 saddr {Ip6PrivateAddress.Range}")}}
               chain leave {
                 type filter hook postrouting priority srcnat + 1
-                oifname != "{{options.GuestLinkPrefix}}*" ip6 saddr {{Ip6PrivateAddress.Range}} drop
+                oifname != "{{options.GuestLinkPrefix}}*" ip6 saddr {{Ip6PrivateAddress.Range}} {{UnversionedPackets.Drop}}
               }
             }
 

@@ -90,6 +90,7 @@ internal static class NodeRuleScript
                 flags timeout
               }
               {{OffloadRuleScript.Sets(elements.Offload)}}
+              {{UnversionedPackets.Declarations}}
 
               # The node's routing takes one off the time to live, as if a guest were behind a router. But neighbours send 1, or
               # heed only 255 (RFC 5082).
@@ -134,7 +135,7 @@ internal static class NodeRuleScript
                 meta l4proto tcp tproxy to 127.0.0.1:{{options.InterceptPort}} meta mark set {{PacketMarks.Divert}} notrack accept
                 meta l4proto udp tproxy to 127.0.0.1:{{options.InterceptPort}} meta mark set {{PacketMarks.Divert}} notrack accept
                 # No daemon: dropped, for plainly sent it could reach another version.
-                drop
+                {{UnversionedPackets.Drop}}
               }
 
               {{OffloadRuleScript.LateChains()}}
@@ -147,7 +148,7 @@ internal static class NodeRuleScript
               }
               chain take_tracked {
                 meta l4proto udp tproxy to 127.0.0.1:{{options.InterceptPort}} meta mark set {{PacketMarks.Divert}} accept
-                drop
+                {{UnversionedPackets.Drop}}
               }
               chain untrack {
                 type filter hook output priority raw
@@ -208,7 +209,7 @@ internal static class NodeRuleScript
                 update @clients { ip saddr : ip daddr }
               }
               chain leave {
-                type nat hook postrouting priority srcnat
+                type nat hook postrouting priority {{GuardScript.SourceNatPriority}}
                 oifname "{{options.GuestLinkPrefix}}*" meta l4proto tcp ct status dnat jump remember
                 # A guest takes its own address as a source for a forgery. What comes from other guests comes as from the host.
                 oifname "{{options.GuestLinkPrefix}}*" meta mark {{PacketMarks.ToHost}} snat ip to {{WellKnown.DaemonAddress}}
@@ -245,6 +246,15 @@ internal static class NodeRuleScript
                 {{OffloadRuleScript.PassUntranslated}}
                 # Only daemons speak on the overlay: a guest could forge a version.
                 ip daddr @nodes meta l4proto { tcp, udp } th dport {{options.OverlayPort}} reject
+                ip daddr != @unmanaged goto pass_unmanaged_ports
+              }
+              # Neither relayed nor translated, and the host may be a node, which would deliver it to its default version.
+              chain pass_unmanaged_ports {
+                meta l4proto tcp ct state established accept
+                ct direction reply accept
+                ip saddr . meta l4proto . th dport @managed {{UnversionedPackets.Drop}}
+                meta l4proto udp ct state new ip daddr @nodes ip saddr . meta l4proto . th sport @managed {{UnversionedPackets.Drop}}
+                tcp flags & (syn | ack) == syn tcp dport {{EphemeralPort.Range}} meta l4proto . th dport != @registered {{UnversionedPackets.Drop}}
               }
               # Between two versions of an application, on their own account: no version header says who may speak to whom here.
               chain pass_predecessor {

@@ -257,8 +257,8 @@ internal static class OffloadRuleScript
     /// <summary>Forwarding what guests send and was not translated.</summary>
     public static readonly string PassUntranslated = $$"""
         # The kernel was to carry it, and that is over: the proxy has the next one.
-        ct state new meta l4proto udp ip daddr @nodes ip saddr . meta l4proto . th dport @managed delete @{{DatagramsOut}} { {{DatagramFlow}} } update @{{DatagramsAstray}} { {{DatagramFlow}} } drop
-        ct state new ip daddr @nodes ip saddr . meta l4proto . th dport @managed drop
+        ct state new meta l4proto udp ip daddr @nodes ip saddr . meta l4proto . th dport @managed delete @{{DatagramsOut}} { {{DatagramFlow}} } update @{{DatagramsAstray}} { {{DatagramFlow}} } {{UnversionedPackets.Drop}}
+        ct state new ip daddr @nodes ip saddr . meta l4proto . th dport @managed {{UnversionedPackets.Drop}}
         # A version's port at a peer is for its version: a guest could pretend to be another.
         ip daddr . meta l4proto . th dport @{{PeerPorts}} reject
         """;

@@ -13,15 +13,18 @@ internal readonly record struct RuleCounter(CountedFlows Flows, long Packets, lo
 {
     /// <summary>Reads nft's JSON of a set whose elements count.</summary>
     /// <exception cref="JsonException">nft printed something else.</exception>
-    public static IReadOnlyList<RuleCounter> Parse(string json)
+    public static IReadOnlyList<RuleCounter> Parse(string json) => Parse(json, Of);
+
+    /// <summary>The same for a set of any type; <paramref name="read"/> converts each element.</summary>
+    public static IReadOnlyList<T> Parse<T>(string json, Func<JsonElement, T> read)
     {
-        List<RuleCounter> counters = [];
+        List<T> counters = [];
         using JsonDocument document = JsonDocument.Parse(json);
         foreach (JsonElement item in document.RootElement.GetProperty("nftables").EnumerateArray())
         {
             if (!item.TryGetProperty("set", out JsonElement set) || !set.TryGetProperty("elem", out JsonElement elements))
                 continue;
-            counters.AddRange(elements.EnumerateArray().Select(element => Of(element.GetProperty("elem"))));
+            counters.AddRange(elements.EnumerateArray().Select(element => read(element.GetProperty("elem"))));
         }
         return counters;
     }

@@ -36,4 +36,7 @@ public enum DropReason
 
     /// <summary>The kernel would not take a datagram.</summary>
     SendFailed,
+
+    /// <summary>Between guests, but it missed the kernel rule that ties it to its version.</summary>
+    Unversioned,
 }

@@ -17,7 +17,7 @@ internal sealed class UsageTable(int threads, TimeProvider time)
         );
 
     /// <summary>Counts a dropped packet or a refused flow.</summary>
-    public void Dropped(DropReason reason) => Interlocked.Increment(ref _dropped[(int)reason]);
+    public void Dropped(DropReason reason, long count = 1) => Interlocked.Add(ref _dropped[(int)reason], count);
 
     /// <summary>The usage of every version, summed over threads.</summary>
     public IReadOnlyList<VersionUsage> Read() => [.. _versions.OrderBy(v => v.Key).Select(v => v.Value.Read(time))];

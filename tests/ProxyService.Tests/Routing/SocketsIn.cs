@@ -122,14 +122,15 @@ internal static class SocketsIn
 
     /// <summary>Binds a socket. The port of one that was just closed stays taken for a moment while another test starts a
     /// process: until it runs its program, it has this process's sockets.</summary>
-    private static void Bind(Socket socket, int port)
+    public static void Bind(Socket socket, int port)
     {
         long deadline = Environment.TickCount64 + 10_000;
         while (true)
         {
             try
             {
-                socket.Bind(new IPEndPoint(IPAddress.Any, port));
+                bool isIp6 = socket.AddressFamily == AddressFamily.InterNetworkV6;
+                socket.Bind(new IPEndPoint(isIp6 ? IPAddress.IPv6Any : IPAddress.Any, port));
                 return;
             }
             catch (SocketException error)
