@@ -13,36 +13,32 @@ public static class PrivateAddress
     /// <summary>The highest slot; slots begin at 1.</summary>
     public const int MaximalSlot = 63;
 
-    // 100.64.0.0/10 has 64 values in its upper half: that is the slot, and the lower half corrects the checksum.
-    private const uint FirstUpperHalf = 0x6440;
+    // A range has 64 values in its upper half: that is the slot, and the lower half corrects the checksum.
     private const int RangePrefix = 10;
+
+    private static readonly IPNetwork Shared = IPNetwork.Parse(WellKnown.PrivateRange),
+        Alternate = IPNetwork.Parse(WellKnown.AlternatePrivateRange);
 
     /// <summary>The private address of <paramref name="slot"/> on a host.</summary>
     /// <param name="host">The host's IPv4 address.</param>
     /// <param name="slot">1 to <see cref="MaximalSlot"/>.</param>
-    /// <exception cref="ArgumentException">The host's address is itself in the private range, or is none that a host can
-    /// have.</exception>
+    /// <exception cref="ArgumentException">The host's address is not an IPv4 address.</exception>
     /// <exception cref="ArgumentOutOfRangeException">There is no such slot.</exception>
-    public static IPAddress Of(IPAddress host, int slot)
-    {
-        if (slot is < 1 or > MaximalSlot)
-            throw new ArgumentOutOfRangeException(nameof(slot), slot, $"Slots are 1 to {MaximalSlot}.");
-        uint address = ToUInt32(host),
-            number = Calculate(address, slot);
-        if (address == number)
-            throw new ArgumentException(
-                $"The host's own address {host} lies in {WellKnown.PrivateRange}, which guests' private addresses are taken from.",
-                nameof(host)
-            );
-        return ToAddress(number);
-    }
+    public static IPAddress Of(IPAddress host, int slot) => In(RangeOf(host), host, slot);
+
+    /// <summary>The range of a host's private addresses. It never contains the host's own address.</summary>
+    public static IPNetwork RangeOf(IPAddress host) => Shared.Contains(host) ? Alternate : Shared;
+
+    /// <summary>Four bytes that identify a slot in hardware addresses. They do not depend on <see cref="RangeOf"/>, so a running
+    /// guest stays reachable if an older daemon gave it an address of the other range.</summary>
+    public static byte[] HardwareIdOf(IPAddress host, int slot) => In(Shared, host, slot).GetAddressBytes();
 
     /// <summary>Every private address of a host's guests.</summary>
     /// <exception cref="ArgumentException">As for <see cref="Of"/>.</exception>
     public static IEnumerable<IPAddress> AllOf(IPAddress host) => Enumerable.Range(1, MaximalSlot).Select(slot => Of(host, slot));
 
     /// <summary>The slot whose private address this is, on any host.</summary>
-    public static int SlotOf(IPAddress address) => (int)((ToUInt32(address) >> 16) - FirstUpperHalf);
+    public static int SlotOf(IPAddress address) => (int)((ToUInt32(address) >> 16) & MaximalSlot);
 
     /// <summary>
     /// The first of the host's own networks that a private address of its guests is in: traffic for that network would reach a
@@ -53,7 +49,7 @@ public static class PrivateAddress
     /// <param name="networks">The destinations of the host's routes, as <c>ip route</c> writes them; others do not count.</param>
     public static string? FindOverlap(IPAddress host, IEnumerable<string> networks)
     {
-        uint address = ToUInt32(host);
+        uint[] guests = [.. AllOf(host).Select(ToUInt32)];
         return networks.FirstOrDefault(text =>
         {
             string[] parts = text.Split('/');
@@ -66,17 +62,19 @@ public static class PrivateAddress
             )
                 return false;
             uint mask = uint.MaxValue << (32 - prefix);
-            return Enumerable.Range(1, MaximalSlot).Any(slot => (Calculate(address, slot) & mask) == (ToUInt32(first) & mask));
+            return guests.Any(guest => (guest & mask) == (ToUInt32(first) & mask));
         });
     }
 
-    private static uint Calculate(uint address, int slot)
+    private static IPAddress In(IPNetwork range, IPAddress host, int slot)
     {
+        if (slot is < 1 or > MaximalSlot)
+            throw new ArgumentOutOfRangeException(nameof(slot), slot, $"Slots are 1 to {MaximalSlot}.");
+        uint address = ToUInt32(host);
         uint sum = Fold((address >> 16) + (address & 0xffff));
-        uint upper = FirstUpperHalf + (uint)slot;
+        uint upper = (ToUInt32(range.BaseAddress) >> 16) + (uint)slot;
         uint lower = sum > upper ? sum - upper : sum + 0xffff - upper;
-        // The halves are never both all ones: sum is at most 0xffff and upper at least 0x6441.
-        return (upper << 16) | lower;
+        return ToAddress((upper << 16) | lower);
     }
 
     private static uint Fold(uint sum) => (sum & 0xffff) + (sum >> 16);

@@ -34,6 +34,9 @@ public static class WellKnown
     /// <summary>The range from which slots take their private addresses (shared address space, RFC 6598).</summary>
     public const string PrivateRange = "100.64.0.0/10";
 
+    /// <summary>Replaces <see cref="PrivateRange"/> on a node whose own address is in that range (reserved, RFC 1112).</summary>
+    public const string AlternatePrivateRange = "240.0.0.0/10";
+
     /// <summary>The control API's socket on a node.</summary>
     public const string ControlSocket = "/run/vmproxy/vmproxy.sock";
 

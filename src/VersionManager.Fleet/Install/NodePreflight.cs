@@ -1,5 +1,3 @@
-using VersionManager.Contracts;
-
 namespace VersionManager.Fleet.Install;
 
 /// <summary>Checks whether a node can run the daemon, before anything is changed on it.</summary>
@@ -40,7 +38,7 @@ internal static class NodePreflight
                 true,
                 facts.Overlap is string overlap
                     ? $"the host has a route to {overlap}, and the addresses of its guests lie there: remove the route or make it narrower"
-                    : $"those of guests, in {WellKnown.PrivateRange}, are free"
+                    : "the private addresses of guests are free"
             ),
             new(node, "Supervisor", true, false, facts.HasSystemd ? "systemd" : "none: nothing restarts the daemon if it ends"),
         ];

@@ -57,7 +57,7 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     /// packets leave an interface.</summary>
     internal bool TranslatesAfterRouting { get; init; } = Environment.OSVersion.Version < new Version(5, 16);
 
-    /// <summary>The guest's hardware address. It is locally administered and made of the private address, so it is the same at
+    /// <summary>The guest's hardware address. It is locally administered and derived from the slot, so it is the same at
     /// every boot.</summary>
     public string HardwareAddress => HardwareAddressOf("02:76:");
 
@@ -190,7 +190,7 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     }
 
     private string HardwareAddressOf(string prefix) =>
-        prefix + string.Join(':', PrivateAddress.GetAddressBytes().Select(b => b.ToString("x2", CultureInfo.InvariantCulture)));
+        prefix + string.Join(':', Contracts.PrivateAddress.HardwareIdOf(Network.Address, Slot).Select(b => b.ToString("x2", CultureInfo.InvariantCulture)));
 
     private IEnumerable<(string Key, string Value)> Settings =>
         [

@@ -11,6 +11,7 @@ public sealed class PrivateAddressTests
     [InlineData("10.77.0.1", 1, "100.65.166.12")]
     [InlineData("10.77.0.2", 2, "100.66.166.12")]
     [InlineData("192.168.1.20", 3, "100.67.93.121")]
+    [InlineData("100.101.102.103", 37, "240.37.218.166")]
     public void Of_KnownHost_IsTheAddressComputedByHand(string host, int slot, string expected) =>
         Assert.Equal(expected, PrivateAddress.Of(IPAddress.Parse(host), slot).ToString());
 
@@ -18,10 +19,10 @@ public sealed class PrivateAddressTests
     public bool Of_AnyHost_HasTheSameChecksumAndLiesInTheRange(uint host, byte anySlot)
     {
         int slot = anySlot % PrivateAddress.MaximalSlot + 1;
-        if (host >> 22 == 0x64400000 >> 22 || host == 0)
+        if (host == 0)
             return true;
         uint number = Ipv4.ToUInt32(PrivateAddress.Of(Ipv4.ToAddress(host), slot));
-        return Sum(number) == Sum(host) && number >> 22 == 0x64400000 >> 22 && number >> 16 == 0x6440 + slot;
+        return Sum(number) == Sum(host) && number >> 16 == (host >> 22 == 0x64400000 >> 22 ? 0xf000 : 0x6440) + slot;
     }
 
     [Property]
@@ -29,7 +30,7 @@ public sealed class PrivateAddressTests
     {
         int first = one % PrivateAddress.MaximalSlot + 1,
             second = other % PrivateAddress.MaximalSlot + 1;
-        if (host >> 22 == 0x64400000 >> 22 || host == 0 || first == second)
+        if (host == 0 || first == second)
             return true;
         IPAddress address = Ipv4.ToAddress(host);
         return !PrivateAddress.Of(address, first).Equals(PrivateAddress.Of(address, second));
@@ -60,6 +61,16 @@ public sealed class PrivateAddressTests
             overlaps ? network : null,
             PrivateAddress.FindOverlap(IPAddress.Parse("10.77.0.1"), ["default", "192.168.0.0/16", network])
         );
+
+    [Theory]
+    [InlineData("100.101.102.103")]
+    [InlineData("100.64.0.1")]
+    public void Of_HostInTheSharedRange_AvoidsThatRange(string address)
+    {
+        IPAddress host = IPAddress.Parse(address);
+        Assert.Null(PrivateAddress.FindOverlap(host, ["100.64.0.0/10", address]));
+        Assert.Equal(Enumerable.Range(1, PrivateAddress.MaximalSlot), PrivateAddress.AllOf(host).Select(PrivateAddress.SlotOf));
+    }
 
     private static uint Sum(uint address)
     {
