@@ -200,8 +200,8 @@ public sealed class Router : IAsyncDisposable
     /// <summary>Finds other firewalls of the host that drop packets of guests or of other nodes, and changes none.</summary>
     /// <returns>Which rules to add to them, a sentence for each; empty where there is no such firewall.</returns>
     /// <exception cref="ToolException">nft failed.</exception>
-    public Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
-        new OtherFirewalls(_options.Tools, _ip6 is not null).FindObstaclesAsync(cancellation);
+    public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
+        [.. await new OtherFirewalls(_options.Tools, _options.NodeAddress, _ip6 is not null).FindObstaclesAsync(cancellation), .. _rules.Obstacles];
 
     /// <summary>
     /// Ends all flows. The kernel rules stay, so that guests' packets to managed ports are dropped, never sent plainly, until the

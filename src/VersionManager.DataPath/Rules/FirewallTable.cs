@@ -1,3 +1,4 @@
+using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
 
@@ -9,7 +10,8 @@ namespace VersionManager.DataPath.Rules;
 /// </summary>
 /// <param name="Name">The table's family and name, such as <c>ip filter</c>.</param>
 /// <param name="Listing">The printed table.</param>
-internal sealed record FirewallTable(string Name, string Listing)
+/// <param name="Guests">The range of the guests' private addresses.</param>
+internal sealed record FirewallTable(string Name, string Listing, IPNetwork Guests)
 {
     private const string Links = GuestLinkName.Prefix + "*",
         // As iptables, ufw and firewalld write the same.
@@ -27,7 +29,7 @@ internal sealed record FirewallTable(string Name, string Listing)
     /// <remarks>It is enough for a table to name the guests' links: an operator has then decided about them.</remarks>
     public string? Advice()
     {
-        string[] rules = [.. Chains().SelectMany(Missing)];
+        string[] rules = [.. Chains().Where(chain => chain.DropsByDefault || DropsGuestRange).SelectMany(Missing)];
         if (rules.Length == 0)
             return null;
         string commands =
@@ -45,9 +47,15 @@ internal sealed record FirewallTable(string Name, string Listing)
         return $"The host's firewall (nft table '{Name}') drops packets of guests or of other nodes. Let them pass: {commands}";
     }
 
+    // Tailscale drops 100.64.0.0/10 unless it comes from the tunnel.
+    private bool DropsGuestRange =>
+        Listing
+            .Split('\n')
+            .Any(rule => rule.Contains($"ip saddr {Guests} ", StringComparison.Ordinal) && rule.EndsWith(" drop", StringComparison.Ordinal));
+
     private bool Has(string text) => Listing.Contains(text, StringComparison.Ordinal);
 
-    private IEnumerable<string> Missing((string Name, string Hook) chain)
+    private IEnumerable<string> Missing((string Name, string Hook, bool DropsByDefault) chain)
     {
         string decisive = chain.Hook == "input" && Has($"chain {UfwBeforeInput} ") ? ListingOf(UfwBeforeInput) : Listing;
         string[] sides =
@@ -64,7 +72,7 @@ internal sealed record FirewallTable(string Name, string Listing)
                     )
             )
                 yield return Rule(chain.Name, $"{(side == "iifname" ? "-i" : "-o")} {LinksOfIptables}", $"{side} \"{Links}\"");
-        if (chain.Hook == "input" && !Has(OverlayPort))
+        if (chain is { Hook: "input", DropsByDefault: true } && !Has(OverlayPort))
             foreach (string protocol in new[] { "tcp", "udp" })
                 yield return Rule(chain.Name, $"-p {protocol} --dport {OverlayPort}", $"{protocol} dport {OverlayPort}");
     }
@@ -82,8 +90,8 @@ internal sealed record FirewallTable(string Name, string Listing)
             ? $"{(IsOfIp6(Name) ? "ip6tables" : "iptables")} -I {(chain == "FORWARD" && Has("chain DOCKER-USER") ? "DOCKER-USER" : chain)} {iptables} -j ACCEPT"
             : $"nft insert rule {Name} {chain} {nft} accept";
 
-    /// <summary>The chains at the hooks that guests' packets pass, as far as these drop what no rule accepts.</summary>
-    private IEnumerable<(string Name, string Hook)> Chains()
+    /// <summary>The chains at the hooks that guests' packets pass, and whether each drops what no rule accepts.</summary>
+    private IEnumerable<(string Name, string Hook, bool DropsByDefault)> Chains()
     {
         string name = "",
             hook = "",
@@ -100,8 +108,8 @@ internal sealed record FirewallTable(string Name, string Listing)
                 last = line;
             else
             {
-                if (hook is "forward" or "input" && (drops || DropsAll(last)))
-                    yield return (name, hook);
+                if (hook is "forward" or "input")
+                    yield return (name, hook, drops || DropsAll(last));
                 hook = "";
             }
         }

@@ -15,6 +15,7 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Ip6Forwarding _forwarding = new(tools);
+    private readonly PolicyRules _policy = PolicyRules.OfIp6(tools);
     private IReadOnlyList<Ip6Guest> _guests = [];
     private IReadOnlyList<ManagedPort> _registered = [];
     private string _script = "",
@@ -41,7 +42,10 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
                 if (script == _script)
                     return;
                 if (_script.Length == 0)
+                {
                     await ClearAsync(cancellation);
+                    await _policy.EnsureAsync(cancellation);
+                }
                 await PutUpAsync(script, nodes, cancellation);
             },
             cancellation
@@ -67,6 +71,7 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
                 damaged = listed.Output != _listing;
                 if (damaged || script != _script)
                     await PutUpAsync(script, nodes, cancellation);
+                await _policy.EnsureAsync(cancellation);
             },
             cancellation
         );
@@ -81,6 +86,7 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
             return;
         await tools.Nft.CheckAsync($"delete table ip6 {Table}", cancellation: cancellation);
         await tools.Nft.RunAsync($"delete table ip6 {GuardTable}", cancellation: cancellation);
+        await _policy.RemoveAsync(cancellation);
         _forwarding.Restore();
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
@@ -10,11 +9,10 @@ namespace VersionManager.DataPath.Rules;
 /// packets are delivered to this host.</summary>
 internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
 {
-    /// <summary>Number of the routing table, and the priority of the rule, that deliver diverted packets.</summary>
+    /// <summary>Number of the routing table that delivers diverted packets.</summary>
     public const int Table = 7077;
 
     private static readonly string TableNumber = RuleText.Of(Table);
-    private static readonly string Mark = "0x" + PacketMarks.Divert.ToString("x", CultureInfo.InvariantCulture);
 
     /// <summary>The kernel's settings.</summary>
     public KernelSettings Settings => settings;
@@ -30,11 +28,6 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
             ["route", "replace", "local", "default", "dev", "lo", "table", TableNumber],
             cancellation: cancellation
         );
-        // systemd-networkd removes every rule that it does not know when it starts, except those of the kernel.
-        ToolResult added = await tools.RunAsync("ip", [.. Rule("add"), "protocol", "kernel"], cancellation: cancellation);
-        // Kept from an earlier daemon: never removed first, or packets of that moment would go plainly.
-        if (!added.Succeeded && !added.Error.Contains("File exists", StringComparison.Ordinal))
-            throw new InvalidOperationException($"The routing rule for guests' flows cannot be added: {added.Error.Trim()}");
     }
 
     /// <summary>What of it is not there any more, each as operators know it; empty where all is.</summary>
@@ -42,14 +35,12 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
     {
         // Of all tables: one that holds nothing is an error to ip.
         string[] answers = await tools.AskIpAsync(
-            [$"rule show priority {TableNumber}", "route show table all", "addr show dev lo"],
+            ["route show table all", "addr show dev lo"],
             networkNamespace: null,
             cancellation
         );
-        (string rules, string routes, string addresses) = (answers[0], answers[1], answers[2]);
+        (string routes, string addresses) = (answers[0], answers[1]);
         List<string> damage = [.. settings.FindDamage()];
-        if (!Any(rules, rule => Says(rule, "fwmark", Mark) && Says(rule, "table", TableNumber)))
-            damage.Add($"the routing rule 'fwmark {Mark} lookup {TableNumber}'");
         if (!Any(routes, route => Says(route, "dst", "default") && Says(route, "dev", "lo") && Says(route, "table", TableNumber)))
             damage.Add($"the local route of table {TableNumber}");
         if (!addresses.Contains($"\"{WellKnown.DaemonAddress}\"", StringComparison.Ordinal))
@@ -57,17 +48,13 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
         return damage;
     }
 
-    /// <summary>Removes rule, route and address, and puts back the settings of before.</summary>
+    /// <summary>Removes route and address, and puts back the settings of before.</summary>
     public async Task RemoveAsync(CancellationToken cancellation)
     {
-        // There are two where an earlier daemon added one without the protocol.
-        while ((await tools.RunAsync("ip", Rule("del"), cancellation: cancellation)).Succeeded) { }
         await tools.RunAsync("ip", ["route", "flush", "table", TableNumber], cancellation: cancellation);
         await tools.RunAsync("ip", Address("del"), cancellation: cancellation);
         settings.Restore();
     }
-
-    private static string[] Rule(string verb) => ["rule", verb, "priority", TableNumber, "fwmark", Mark, "lookup", TableNumber];
 
     private static string[] Address(string verb) => ["addr", verb, WellKnown.DaemonAddress + "/32", "dev", "lo"];
 

@@ -17,10 +17,21 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
 
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly NodeRouting _routing = new(new KernelSettings(tools, options.SettingsRecord), tools);
+    private readonly PolicyRules _policy = PolicyRules.OfIp4(tools, options.NodeAddress);
     private NodeElements? _current;
     private IReadOnlySet<RulePort> _guarded = FrozenSet<RulePort>.Empty;
     private string _listing = "";
     private bool _hostRoutes;
+
+    /// <summary>Warns of a routing rule that may take packets away from the daemon and its guests.</summary>
+    internal IEnumerable<string> Obstacles =>
+        _policy.IsOvertaken
+            ?
+            [
+                "Another program has a routing rule of priority 0 (see 'ip rule'), which may capture the packets of guests. "
+                    + "Give it a priority of 3 or more.",
+            ]
+            : [];
 
     /// <summary>Puts everything up, in place of what an earlier daemon left, or changes what differs; and <paramref name="also"/>
     /// with it.</summary>
@@ -41,6 +52,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
                 else
                 {
                     await _routing.PrepareAsync(cancellation);
+                    await _policy.EnsureAsync(cancellation);
                     await PutUpTableAsync(elements, also ?? [], cancellation);
                 }
                 if (_current is null || !served.SetEquals(_guarded))
@@ -89,6 +101,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
                 if (routing.Count > 0)
                     await _routing.PrepareAsync(cancellation);
                 damage.AddRange(routing);
+                damage.AddRange(await _policy.EnsureAsync(cancellation));
                 if (_routing.Settings.HostRoutes != _hostRoutes)
                     await PutUpTableAsync(current, live(), cancellation);
             },
@@ -114,6 +127,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
                 await TransactAsync($"table ip {Table} {{}}\ndelete table ip {Table}\n", cancellation);
                 await tools.Nft.RunAsync($"delete table ip {GuardScript.Table}", cancellation: cancellation);
                 _current = null;
+                await _policy.RemoveAsync(cancellation);
                 await _routing.RemoveAsync(cancellation);
             },
             cancellation

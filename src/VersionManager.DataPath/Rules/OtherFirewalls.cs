@@ -1,4 +1,6 @@
+using System.Net;
 using System.Text.Json;
+using VersionManager.Contracts;
 using VersionManager.Kernel.Tools;
 
 namespace VersionManager.DataPath.Rules;
@@ -6,8 +8,9 @@ namespace VersionManager.DataPath.Rules;
 /// <summary>Reads the rules of the host's other firewalls, and changes none: which packets pass is the operator's
 /// decision.</summary>
 /// <param name="tools">Runs <c>nft</c>.</param>
+/// <param name="node">The node's address.</param>
 /// <param name="hasIp6">Whether guests have IPv6.</param>
-internal sealed class OtherFirewalls(ToolRunner tools, bool hasIp6 = false)
+internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasIp6 = false)
 {
     /// <summary>Which rules they lack for guests and other nodes, a sentence for each table; empty where they drop nothing that
     /// the node needs.</summary>
@@ -24,7 +27,7 @@ internal sealed class OtherFirewalls(ToolRunner tools, bool hasIp6 = false)
                 cancellation: cancellation
             );
             // One that has just been removed drops nothing.
-            if (listed.Succeeded && new FirewallTable(table, listed.Output).Advice() is { } advice)
+            if (listed.Succeeded && new FirewallTable(table, listed.Output, PrivateAddress.RangeOf(node)).Advice() is { } advice)
                 obstacles.Add(advice);
         }
         return obstacles;

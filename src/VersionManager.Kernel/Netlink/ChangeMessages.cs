@@ -3,7 +3,8 @@ using System.Buffers.Binary;
 namespace VersionManager.Kernel.Netlink;
 
 /// <summary>Tells the kernel's notices of removals from those of additions, which are far more frequent and harmless. Of
-/// additions, only new routes to networks matter: guests get them too.</summary>
+/// additions, two matter: routes to networks, which guests get too, and routing rules, which may overtake the
+/// daemon's.</summary>
 internal static class ChangeMessages
 {
     private const int HeaderLength = 16;
@@ -14,6 +15,7 @@ internal static class ChangeMessages
         RemovedAddress = 21,
         NewRoute = 24,
         RemovedRoute = 25,
+        NewRule = 32,
         RemovedRule = 33,
         NewSettings = 80;
 
@@ -25,8 +27,8 @@ internal static class ChangeMessages
         RemovedSet = Nftables | 11,
         RemovedElements = Nftables | 14;
 
-    /// <summary>Whether any of the messages reports a removal, an interface taken down, a changed setting, or a new route to a
-    /// network.</summary>
+    /// <summary>Whether any of the messages reports a removal, an interface taken down, a changed setting, a new routing rule, or
+    /// a new route to a network.</summary>
     public static bool AreOfInterest(ReadOnlySpan<byte> messages)
     {
         while (messages.Length >= HeaderLength)
@@ -44,7 +46,7 @@ internal static class ChangeMessages
     private static bool IsOfInterest(ushort type, ReadOnlySpan<byte> content) =>
         type switch
         {
-            RemovedLink or RemovedAddress or RemovedRoute or RemovedRule => true,
+            RemovedLink or RemovedAddress or RemovedRoute or NewRule or RemovedRule => true,
             RemovedTable or RemovedChain or RemovedNftRule or RemovedSet => true,
             // The daemon itself removes elements all the time; missing ones are found by the periodic check.
             RemovedElements => false,

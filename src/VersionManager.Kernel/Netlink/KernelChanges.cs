@@ -7,16 +7,16 @@ namespace VersionManager.Kernel.Netlink;
 
 /// <summary>
 /// Reports, from netlink's multicast groups, that packet rules, links, addresses, routes or routing rules of the network
-/// namespace were removed or its settings changed, or a route to a network was added, by any process. The caller finds out what
-/// was changed.
+/// namespace were removed or its settings changed, or a routing rule or a route to a network was added, by any process. The
+/// caller finds out what was changed.
 /// </summary>
 public sealed class KernelChanges : IDisposable
 {
     private const int Routing = 0,
         Netfilter = 12;
 
-    // linux/rtnetlink.h: links, IPv4 addresses, routes, rules and settings. linux/netfilter/nfnetlink.h: nftables.
-    private static readonly int[] RoutingGroups = [1, 5, 7, 8, 24];
+    // linux/rtnetlink.h: links, IPv4 addresses, routes, rules and settings, IPv6 rules. linux/netfilter/nfnetlink.h: nftables.
+    private static readonly int[] RoutingGroups = [1, 5, 7, 8, 24, 19];
     private static readonly int[] NetfilterGroups = [7];
 
     private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(

@@ -28,6 +28,7 @@ internal sealed record IpNeighbour(string? Dst, string? Dev, string? Lladdr);
 /// <summary>Parses the output of <c>ip -j</c>.</summary>
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
 [JsonSerializable(typeof(IReadOnlyList<IpRoute>))]
+[JsonSerializable(typeof(IReadOnlyList<IpRule>))]
 [JsonSerializable(typeof(IReadOnlyList<IpInterface>))]
 [JsonSerializable(typeof(IReadOnlyList<IpNeighbour>))]
 internal sealed partial class KernelJson : JsonSerializerContext;

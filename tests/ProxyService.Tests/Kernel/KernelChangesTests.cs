@@ -11,6 +11,7 @@ public sealed class KernelChangesTests
     [InlineData("nft", "delete set ip t s")]
     [InlineData("sysctl", "-qw net.ipv4.ip_forward=0")]
     [InlineData("ip", "rule del priority 9")]
+    [InlineData("ip", "rule add priority 5270 lookup 52")]
     [InlineData("ip", "route del 10.0.1.0/24")]
     [InlineData("ip", "route add 10.0.2.0/24 dev lo")]
     [InlineData("ip", "addr del 10.0.0.1/32 dev lo")]

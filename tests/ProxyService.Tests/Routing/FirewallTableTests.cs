@@ -109,6 +109,21 @@ public sealed class FirewallTableTests : IDisposable
     }
 
     [Fact]
+    public async Task Firewall_ThatDropsTheSharedRange_IsAnObstacleWhereGuestsUseIt()
+    {
+        _host.Nft(
+            """
+            table ip filter {
+              chain ts-input { iifname != "tailscale0" ip saddr 100.64.0.0/10 counter drop; }
+              chain INPUT { type filter hook input priority filter; jump ts-input; }
+            }
+            """
+        );
+        Assert.EndsWith("pass: iptables -I INPUT -i vg+ -j ACCEPT", Assert.Single(await FindAsync()), StringComparison.Ordinal);
+        Assert.Empty(await FindAsync(node: "100.101.102.103"));
+    }
+
+    [Fact]
     public async Task Firewall_ThatDropsNothingByDefault_IsNoObstacle()
     {
         Assert.Empty(await FindAsync());
@@ -116,6 +131,6 @@ public sealed class FirewallTableTests : IDisposable
         Assert.Empty(await FindAsync());
     }
 
-    private Task<IReadOnlyList<string>> FindAsync(bool hasIp6 = false) =>
-        new OtherFirewalls(new ToolRunner(_host.FilePath), hasIp6).FindObstaclesAsync(TestContext.Current.CancellationToken);
+    private Task<IReadOnlyList<string>> FindAsync(bool hasIp6 = false, string node = "10.77.0.1") =>
+        new OtherFirewalls(new ToolRunner(_host.FilePath), System.Net.IPAddress.Parse(node), hasIp6).FindObstaclesAsync(TestContext.Current.CancellationToken);
 }

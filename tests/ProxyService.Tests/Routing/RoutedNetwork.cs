@@ -47,6 +47,24 @@ public class RoutedNetwork : IAsyncLifetime
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Adds a node that runs 1.0, the default version, and 2.0; the caller disposes of it.</summary>
+    internal async Task<RoutedNode> StartNodeAsync(string name, IPAddress address)
+    {
+        RoutedNode node = Add(name, address);
+        try
+        {
+            await node.AddGuestAsync("1.0", 1);
+            await node.AddGuestAsync("2.0", 2);
+            await node.Router.DoAsync("start " + node.Table("1.0", "1.0", "2.0"));
+            return node;
+        }
+        catch
+        {
+            node.Dispose();
+            throw;
+        }
+    }
+
     /// <summary>Adds a node without guests, like the others; the caller disposes of it.</summary>
     internal RoutedNode Add(string name, IPAddress address) => Add(name, address, OptionsOf);
 
