@@ -106,6 +106,9 @@ public sealed class Router : IAsyncDisposable
     /// <summary>Which way new flows of each version to each host take, and why.</summary>
     public IReadOnlyList<PathInfo> Paths() => FlowPaths.Read(_context, _offload);
 
+    /// <summary>A warning for each kernel path that is not in use although it is configured.</summary>
+    public IReadOnlyList<string> Fallbacks() => _offload?.Fallbacks() ?? [];
+
     /// <summary>The hosts that guests or other nodes spoke to, and what they are taken for.</summary>
     public IReadOnlyList<PeerInfo> Peers() => _peers.Read();
 
@@ -127,6 +130,8 @@ public sealed class Router : IAsyncDisposable
         Publish(initial);
         _tcp.Listen();
         Ip6Identity.Begin(_context);
+        if (_offload is not null)
+            PortProbeResponder.Start(_context);
         _ip6?.Start();
         _udp = new UdpRouter(_context, _options.Threads, _log.Defect);
         _tcp.Start();

@@ -37,7 +37,7 @@ internal static class Program
         await using Router router = new(options);
         host.Say("up");
         // Lines: "start TABLE", "table TABLE", "decide Ready", "connect ADDRESS PURPOSE", "snapshot", "resources",
-        // "paths", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit".
+        // "paths", "warnings", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit".
         while (await Console.In.ReadLineAsync() is { } line)
         {
             string[] words = line.Split(' ', 2);
@@ -96,6 +96,10 @@ internal static class Program
             case "paths":
                 foreach (PathInfo path in router.Paths())
                     host.Say($"path {path.Peer} {path.Application} {path.Version} {path.Reason} {string.Join(',', path.Ports)}");
+                break;
+            case "warnings":
+                foreach (string warning in router.Fallbacks())
+                    host.Say("warning " + warning);
                 break;
             case "clients":
                 foreach (ClientFlows client in router.Clients())

@@ -44,4 +44,7 @@ public enum PathReason
 
     /// <summary>Plain, without a header: the host has no daemon.</summary>
     Unmanaged,
+
+    /// <summary>Userspace: the peer's version ports are unreachable, usually because of a firewall.</summary>
+    PortsBlocked,
 }

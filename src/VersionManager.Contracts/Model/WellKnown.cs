@@ -22,6 +22,9 @@ public static class WellKnown
     /// <summary>The last version port. Those above it are source ports of translated flows.</summary>
     public const int LastVersionPort = 64999;
 
+    /// <summary>The version port that no version gets. Peers use it to test whether the range is reachable.</summary>
+    public const int ProbePort = LastVersionPort;
+
     /// <summary>The daemon's address as every guest sees it (link-local, RFC 3927), the same on all nodes.</summary>
     public const string DaemonAddress = "169.254.77.1";
 

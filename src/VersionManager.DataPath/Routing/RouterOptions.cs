@@ -97,7 +97,7 @@ public sealed record RouterOptions
     /// The version ports, first and last. They lie outside of the range that the kernel gives to local programs
     /// (<c>net.ipv4.ip_local_port_range</c>), and nothing else on the node may use them.
     /// </summary>
-    public (int First, int Last) VersionPorts { get; init; } = (WellKnown.FirstVersionPort, WellKnown.LastVersionPort);
+    public (int First, int Last) VersionPorts { get; init; } = (WellKnown.FirstVersionPort, WellKnown.ProbePort - 1);
 
     /// <summary>Remembers version ports; null where they are remembered by this process only.</summary>
     public IVersionPortStore? VersionPortStore { get; init; }

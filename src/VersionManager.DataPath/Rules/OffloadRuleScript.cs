@@ -231,6 +231,8 @@ internal static class OffloadRuleScript
               meta l4proto udp dnat ip to ip saddr . ip daddr . meta l4proto . th dport map @outward
             }
             chain from_peer {
+              # To the overlay's port number, which the host's own firewall has to allow anyway.
+              meta l4proto { tcp, udp } th dport {{WellKnown.ProbePort}} dnat ip to {{WellKnown.DaemonAddress}}:{{options.OverlayPort}}
               tcp flags & (syn | ack) == syn dnat ip to meta l4proto . th dport map @inward
               meta l4proto udp dnat ip to meta l4proto . th dport map @inward
             }

@@ -110,6 +110,7 @@ internal sealed class RouterProcess : IDisposable
                         or "error"
                         or "usage"
                         or "path"
+                        or "warning"
                         or "client"
                         or "peer"
                         or "dropped"

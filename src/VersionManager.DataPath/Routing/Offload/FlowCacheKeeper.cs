@@ -11,6 +11,9 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     private FlowCache? _cache;
     private bool _refused;
 
+    /// <summary>Why the kernel rejected the cache; null if it did not.</summary>
+    public string? Failure { get; private set; }
+
     /// <summary>Whether an earlier daemon left open streams.</summary>
     public bool HasEarlierStreams { get; private set; }
 
@@ -97,6 +100,7 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
         _cache?.Dispose();
         _cache = null;
         FlowCache.Clean();
+        Failure = why.Message.Split('\n')[0];
         log.NoFlowCache(why.Message);
     }
 }

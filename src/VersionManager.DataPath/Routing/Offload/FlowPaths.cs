@@ -54,6 +54,9 @@ internal static class FlowPaths
                 .Where(c => c.Guest == guest)
                 .Select(c => new ManagedPort(c.Offer.Protocol, c.Offer.Port).ToString()),
         ];
-        return (ports.Length == 0 ? PathReason.NoOffer : PathReason.Offloaded, ports);
+        if (ports.Length > 0)
+            return (PathReason.Offloaded, ports);
+        bool isBlocked = agreement.Blocked.Any(offer => offer.Application == guest.Application && offer.Version == guest.Version);
+        return (isBlocked ? PathReason.PortsBlocked : PathReason.NoOffer, []);
     }
 }

@@ -34,4 +34,7 @@ internal sealed partial class OffloadLog(ILogger logger)
         "Every packet that the kernel carries meets the node's rules, for it has no flow cache here: {Why}"
     )]
     public partial void NoFlowCache(string why);
+
+    [LoggerMessage(2108, LogLevel.Warning, "Version ports of {Peer} are unreachable; traffic to them uses the relay")]
+    public partial void PortsBlocked(IPAddress peer);
 }

@@ -28,6 +28,8 @@ internal enum OffloadMessageKind
 /// <param name="Addresses">In <see cref="OffloadMessageKind.Offers"/>: the sender's IPv6 addresses, if its guests have
 /// IPv6.</param>
 /// <param name="TakesIp6">In <see cref="OffloadMessageKind.Offers"/>: whether the sender takes flows over IPv6.</param>
+/// <param name="ProbePort">In <see cref="OffloadMessageKind.Open"/>: where the sender responds to a <see cref="PortProbe"/>; null
+/// from older daemons.</param>
 /// <param name="Maximal">In a beat: the sender's maximal version of each application, as in a version header.</param>
 /// <param name="Marks">In a beat: the digest of the sender's marks of each application, as in a version header.</param>
 /// <param name="Releases">In a beat: what stands for the releases of the maximal versions.</param>
@@ -39,7 +41,8 @@ internal sealed record OffloadMessage(
     IReadOnlyDictionary<string, ulong>? Marks = null,
     IReadOnlyDictionary<string, string>? Releases = null,
     IReadOnlyList<string>? Addresses = null,
-    bool? TakesIp6 = null
+    bool? TakesIp6 = null,
+    int? ProbePort = null
 )
 {
     /// <summary>The <see cref="Addresses"/>, without what is none; at most 16.</summary>

@@ -76,6 +76,10 @@ internal sealed class OffloadPlane : IOffload, IDisposable
     /// earlier daemon.</summary>
     public bool IsUsed => !_met.IsEmpty || _cached.HasEarlierStreams;
 
+    /// <summary>A warning for each kernel path that is not in use although it is configured.</summary>
+    public IReadOnlyList<string> Fallbacks() =>
+        [.. FallbackWarnings.Of(_subscriptions.Values, _cached.Failure, hasIp6: _context.Ip6 is not null)];
+
     /// <summary>Begins to renew the elements that expire.</summary>
     public void Start() => _context.Background.Run(_ => RenewAsync(), _context.Log.Defect);
 
@@ -188,15 +192,17 @@ internal sealed class OffloadPlane : IOffload, IDisposable
         Log.Subscribed(Ipv4.ToAddress(peer));
     }
 
-    /// <summary>Makes the kernel send flows by these offers, by which the peer's kernel takes them.</summary>
-    public async Task OpenedAsync(uint peer, ImmutableArray<VersionOffer> offers, CancellationToken cancellation)
+    /// <summary>Makes the kernel send flows by the open offers of an agreement.</summary>
+    public async Task OpenedAsync(uint peer, Agreement agreement, CancellationToken cancellation)
     {
         _met.TryAdd(peer, true);
         await RefreshAsync(
-            [RuleChange.Alive(peer, AliveLifetime), .. offers.Select(offer => PeerPort(peer, offer))],
+            [RuleChange.Alive(peer, AliveLifetime), .. PeerPorts(peer, agreement)],
             cancellation
         );
-        Log.Agreed(Ipv4.ToAddress(peer), offers.Length);
+        Log.Agreed(Ipv4.ToAddress(peer), agreement.Open.Length);
+        if (!agreement.Blocked.IsEmpty)
+            Log.PortsBlocked(Ipv4.ToAddress(peer));
     }
 
     /// <summary>The message that makes these offers.</summary>
@@ -372,14 +378,15 @@ internal sealed class OffloadPlane : IOffload, IDisposable
             yield return RuleChange.Alive(subscription.Peer, AliveLifetime);
             if (!ports)
                 continue;
-            foreach (VersionOffer offer in subscription.Agreement.Open)
-                yield return PeerPort(subscription.Peer, offer);
+            foreach (RuleChange change in PeerPorts(subscription.Peer, subscription.Agreement))
+                yield return change;
         }
 
         foreach (uint peer in _sessions.Keys.Where(s => s.IsOpen).Select(s => s.Peer).Distinct())
             yield return RuleChange.Subscriber(peer, SubscriberLifetime);
     }
 
-    private static RuleChange PeerPort(uint peer, VersionOffer offer) =>
-        RuleChange.PeerPort(peer, new ManagedPort(offer.Protocol, offer.At), PeerPortLifetime);
+    private static IEnumerable<RuleChange> PeerPorts(uint peer, Agreement agreement) =>
+        from offer in agreement.Open.Concat(agreement.Blocked)
+        select RuleChange.PeerPort(peer, new ManagedPort(offer.Protocol, offer.At), PeerPortLifetime);
 }

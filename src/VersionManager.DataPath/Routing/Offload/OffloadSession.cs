@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net.Sockets;
+using VersionManager.Contracts;
 using VersionManager.DataPath.Peers;
 using VersionManager.Storage;
 
@@ -18,7 +19,8 @@ internal sealed class OffloadSession(
     private static readonly TimeSpan LongWait = TimeSpan.FromHours(1),
         OwnTurn = TimeSpan.FromSeconds(1);
 
-    private readonly TaskCompletionSource _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    // Completes with the peer's probe port.
+    private readonly TaskCompletionSource<int?> _opened = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>The other node.</summary>
@@ -48,6 +50,7 @@ internal sealed class OffloadSession(
                 OfferAsync(messages, isOpener && takesOffers, ended.Token),
                 ReceiveAsync(messages, takesOffers, ended.Token),
                 plane.BeatAsync(messages, ended.Token),
+                ProbeAsync(ended.Token),
             ];
             Task first = await Task.WhenAny(all);
             await ended.CancelAsync();
@@ -90,6 +93,14 @@ internal sealed class OffloadSession(
         }
     }
 
+    private async Task ProbeAsync(CancellationToken cancellation)
+    {
+        if (await _opened.Task.WaitAsync(cancellation) is { } port)
+            await subscription.ProbeAsync(port, cancellation);
+        else
+            await Task.Delay(Timeout.InfiniteTimeSpan, cancellation);
+    }
+
     private async Task ReceiveAsync(OffloadStream messages, bool takesOffers, CancellationToken cancellation)
     {
         while (true)
@@ -107,11 +118,11 @@ internal sealed class OffloadSession(
                         await plane.SubscribedAsync(Peer, cancellation);
                     IsOpen = true;
                     await plane.OpenIp6Async(cancellation, Peer);
-                    await messages.SendAsync(new OffloadMessage(OffloadMessageKind.Open, message.Number), cancellation);
+                    await messages.SendAsync(new OffloadMessage(OffloadMessageKind.Open, message.Number, ProbePort: WellKnown.ProbePort), cancellation);
                     break;
                 case OffloadMessageKind.Open when takesOffers:
                     await subscription.OpenedAsync(message, cancellation);
-                    _opened.TrySetResult();
+                    _opened.TrySetResult(message.ProbePort);
                     break;
                 default:
                     plane.Heard(Peer, message);

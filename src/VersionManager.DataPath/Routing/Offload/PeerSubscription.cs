@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
@@ -18,10 +19,18 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan DeclinedRetry = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(10);
 
+    private readonly Lock _lock = new();
     private Agreement _agreement = Agreement.None(PathReason.Agreeing);
     private OffloadSession? _session;
     private ImmutableArray<VersionOffer> _offers = [];
+
+    // The offers by which the peer's kernel takes flows; default until it has confirmed any.
+    private ImmutableArray<VersionOffer> _confirmed;
+
+    // The protocols over which the peer's version ports are unreachable; null until they have been probed.
+    private TransportProtocol[]? _blocked;
     private long _number = -1;
     private bool _opened;
     private long _wanted;
@@ -48,7 +57,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     public async Task LeaveAsync(Exception why)
     {
         bool opened = _opened;
-        (_opened, _number) = (false, -1);
+        (_opened, _number, _confirmed, _blocked) = (false, -1, default, null);
         Volatile.Write(ref _agreement, Agreement.None(PathReason.PeerDown));
         Volatile.Write(ref _session, null);
         if (opened)
@@ -85,11 +94,9 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     {
         _number = message.Number;
         _offers = [.. (message.Offers ?? []).Where(IsValid)];
-        Agreement agreement = Agreement;
-        ImmutableArray<VersionOffer> still = [.. agreement.Open.Where(_offers.Contains)];
-        if (still.Length < agreement.Open.Length)
+        if (!_confirmed.IsDefault && _confirmed.Except(_offers).Any())
         {
-            Volatile.Write(ref _agreement, agreement with { Open = still });
+            Update(() => _confirmed = [.. _confirmed.Intersect(_offers)]);
             await plane.RefreshAsync([], cancellation);
         }
 
@@ -101,9 +108,60 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     {
         if (message.Number != _number)
             return;
+        Update(() =>
+        {
+            _confirmed = _offers;
+            // An older daemon cannot be probed.
+            if (message.ProbePort is null)
+                _blocked = [];
+        });
+        await ApplyAsync(cancellation);
+    }
+
+    /// <summary>Probes the peer's version ports until it is cancelled. Offers are used only while their ports are
+    /// reachable.</summary>
+    public async Task ProbeAsync(int port, CancellationToken cancellation)
+    {
+        var probe = new PortProbe(context, new IPEndPoint(Ipv4.ToAddress(peer), port));
+        while (true)
+        {
+            if (await probe.FindBlockedAsync(cancellation) is { } blocked && _blocked?.SequenceEqual(blocked) != true)
+            {
+                Update(() => _blocked = blocked);
+                await ApplyAsync(cancellation);
+                // Tracked UDP flows would keep going to a blocked port.
+                await plane.ForgetContradictionsAsync(
+                    peer,
+                    [.. _offers.Where(offer => !blocked.Contains(offer.Protocol))],
+                    cancellation
+                );
+            }
+            await Task.Delay(_blocked is null ? FirstRetry : ProbeInterval, context.Options.Time, cancellation);
+        }
+    }
+
+    /// <summary>Derives the agreement after a change. The session's messages and the probe change it concurrently.</summary>
+    private void Update(Action change)
+    {
+        lock (_lock)
+        {
+            change();
+            Agreement next = Agreement.None(PathReason.Agreeing);
+            if (!_confirmed.IsDefault && _blocked is { } blocked)
+            {
+                ILookup<bool, VersionOffer> isBlocked = _confirmed.ToLookup(offer => blocked.Contains(offer.Protocol));
+                next = new Agreement(PathReason.Offloaded, [.. isBlocked[false]]) { Blocked = [.. isBlocked[true]] };
+            }
+            Volatile.Write(ref _agreement, next);
+        }
+    }
+
+    private async Task ApplyAsync(CancellationToken cancellation)
+    {
+        if (Agreement is not { Reason: PathReason.Offloaded } agreement)
+            return;
         _opened = true;
-        Volatile.Write(ref _agreement, new Agreement(PathReason.Offloaded, _offers));
-        await plane.OpenedAsync(peer, _offers, cancellation);
+        await plane.OpenedAsync(peer, agreement, cancellation);
     }
 
     /// <summary>Opens a session and has it to its end.</summary>
