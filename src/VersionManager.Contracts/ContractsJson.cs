@@ -12,6 +12,7 @@ namespace VersionManager.Contracts;
     UnmappedMemberHandling = JsonUnmappedMemberHandling.Skip
 )]
 [JsonSerializable(typeof(NodeInfo))]
+[JsonSerializable(typeof(HealthWarnings))]
 [JsonSerializable(typeof(JoinFleetRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GuestInfo>))]
 [JsonSerializable(typeof(NewGuestRequest))]

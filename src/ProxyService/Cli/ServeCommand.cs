@@ -51,7 +51,8 @@ internal static class ServeCommand
         FailPoint.EndAt(configuration.FailPoint);
         using ILoggerFactory logs = LogSetup.Create(options.LogFile, options.Verbose);
         NodeNetwork network = await NodeNetwork.DiscoverAsync(tools, configuration.Among, cancellation);
-        (Ip6Network? ip6, string? obstacle) = configuration.Ipv6
+        KernelSupport kernel = KernelSupport.Probe(configuration.Offload, configuration.Ipv6, probe => probe.Run());
+        (Ip6Network? ip6, string? obstacle) = kernel.Ip6
             ? await Ip6Discovery.FindAsync(tools, network.Uplink, cancellation)
             : default;
         network = network with { Ip6 = ip6 };
@@ -90,7 +91,7 @@ internal static class ServeCommand
             Identity = identity,
             Authentication = authentication,
             Network = network,
-            Warnings = obstacle is null ? [] : [obstacle],
+            Kernel = obstacle is null ? kernel : kernel.WithoutIp6(obstacle),
             Isolations = guests.Isolations,
             Guests = new GuestHost(guests),
             Tools = tools,
@@ -122,7 +123,7 @@ internal static class ServeCommand
                             PeerStore = store,
                             Authentication = authentication,
                             Unmanaged = configuration.Unmanaged,
-                            Offload = configuration.Offload,
+                            Offload = kernel.Offload,
                             FlowCache = configuration.FlowCache,
                             SettingsRecord = NodeCleaner.SettingsRecordIn(options.RunFolder),
                             VersionPortStore = new VersionPortStore(folder, TimeProvider.System),

@@ -40,6 +40,8 @@ internal static class NodeEndpoints
             "/v1/health",
             http =>
             {
+                if (context.Network.KernelFault is { } fault)
+                    throw new RefusalException(ProblemCode.NetworkDamaged, "This kernel cannot keep versions apart.", fault);
                 if (context.Network.Damage is { } damage)
                     throw new RefusalException(
                         ProblemCode.NetworkDamaged,
@@ -52,6 +54,8 @@ internal static class NodeEndpoints
                         $"{unsaved} The daemon goes on from memory.",
                         "Make room on the node's disk, or mend it: the daemon saves its state as soon as it can."
                     );
+                if (context.Network.Warnings is { Count: > 0 } warnings)
+                    return Answers.WriteAsync(http, new HealthWarnings(warnings), ContractsJson.Default.HealthWarnings);
                 http.Response.StatusCode = StatusCodes.Status204NoContent;
                 return Task.CompletedTask;
             }

@@ -37,8 +37,8 @@ internal sealed record DaemonParts
     /// <summary>The host's address and uplink.</summary>
     public required NodeNetwork Network { get; init; }
 
-    /// <summary>What was found at the start that an operator should mend.</summary>
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    /// <summary>Which paths work on this kernel.</summary>
+    public KernelSupport Kernel { get; init; } = KernelSupport.Full;
 
     public required IReadOnlyList<Isolation> Isolations { get; init; }
 

@@ -87,9 +87,8 @@ internal static class DaemonServices
     {
         string[] warnings =
         [
-            .. parts.Warnings,
             .. parts.Data.Health.Warnings,
-            .. provider.GetRequiredService<NetworkHealth>().Obstacles,
+            .. provider.GetRequiredService<NetworkHealth>().Warnings,
             .. provider.GetRequiredService<UnsignedVersions>().Warnings,
             .. provider.GetRequiredService<PeerReleases>().Warnings,
             .. provider.GetRequiredService<FleetMembership>().Warnings,
@@ -102,6 +101,7 @@ internal static class DaemonServices
         services.AddSingleton(parts.Data);
         services.AddSingleton(parts.Guests);
         services.AddSingleton(parts.Tools);
+        services.AddSingleton(parts.Kernel);
         services.AddSingleton(parts.SyncConnect);
         services.AddSingleton(parts.MarkConnect);
         services.AddSingleton(parts.Syncs);

@@ -34,6 +34,9 @@ internal interface IDataPath : IRouterUsage, IAsyncDisposable
     /// <summary>The path of new flows of each version to each host.</summary>
     IReadOnlyList<PathInfo> Paths();
 
+    /// <summary>A warning for each kernel path that is not in use although it is configured.</summary>
+    IReadOnlyList<string> Fallbacks();
+
     /// <summary>The hosts that are known, nodes and others.</summary>
     IReadOnlyList<PeerInfo> Peers();
 
@@ -62,6 +65,8 @@ internal sealed class RouterDataPath(Router router) : IDataPath
         Task.Run(() => router.DisconnectClients(key), cancellation);
 
     public IReadOnlyList<PathInfo> Paths() => router.Paths();
+
+    public IReadOnlyList<string> Fallbacks() => router.Fallbacks();
 
     public IReadOnlyList<PeerInfo> Peers() => router.Peers();
 

@@ -1,7 +1,7 @@
 namespace VersionManager.ProxyService.Routes;
 
 /// <summary>Whether the kernel had all rules and routes that the data path needs, at the last check.</summary>
-internal sealed class NetworkHealth
+internal sealed class NetworkHealth(KernelSupport kernel, IDataPath dataPath)
 {
     private volatile string? _damage;
     private long _restored;
@@ -11,6 +11,13 @@ internal sealed class NetworkHealth
 
     /// <summary>What to do about packets that are dropped, or soon will be, a sentence for each cause.</summary>
     public IReadOnlyList<string> Obstacles { get; private set; } = [];
+
+    /// <summary>Why guests cannot reach their peers on this kernel; null if they can.</summary>
+    public string? KernelFault => kernel.Fault;
+
+    /// <summary>Everything that drops traffic or moves it to a slower path, with what to do about it.</summary>
+    public IReadOnlyList<string> Warnings =>
+        [.. kernel.Fault is { } fault ? new[] { fault } : [], .. kernel.Fallbacks, .. dataPath.Fallbacks(), .. Obstacles];
 
     /// <summary>How many rules, routes, addresses and settings were put back since the daemon started.</summary>
     public long Restored => Interlocked.Read(ref _restored);

@@ -93,6 +93,9 @@ internal static unsafe partial class LibC
     [LibraryImport(Library, EntryPoint = "setns", SetLastError = true)]
     public static partial int EnterNamespace(SafeFileHandle descriptor, int kind);
 
+    [LibraryImport(Library, EntryPoint = "unshare", SetLastError = true)]
+    public static partial int Unshare(int kinds);
+
     /// <summary>The last failed call's errno.</summary>
     public static int Error => Marshal.GetLastPInvokeError();
 }

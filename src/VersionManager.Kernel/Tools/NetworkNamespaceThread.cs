@@ -12,7 +12,13 @@ internal static class NetworkNamespaceThread
 
     /// <summary>Runs <paramref name="work"/> and returns its result. Sockets that it opens stay in the namespace.</summary>
     /// <exception cref="Win32Exception">The kernel does not let this process enter the namespace.</exception>
-    public static T Run<T>(string path, Func<T> work)
+    public static T Run<T>(string path, Func<T> work) => Run(() => Enter(path), work);
+
+    /// <summary>Runs <paramref name="work"/> in a new, empty namespace, which processes that it starts share.</summary>
+    /// <exception cref="Win32Exception">The kernel does not let this process create a namespace.</exception>
+    public static T RunInNew<T>(Func<T> work) => Run(Create, work);
+
+    private static T Run<T>(Action enter, Func<T> work)
     {
         T result = default!;
         ExceptionDispatchInfo? failure = null;
@@ -20,7 +26,7 @@ internal static class NetworkNamespaceThread
         {
             try
             {
-                Enter(path);
+                enter();
                 result = work();
             }
 #pragma warning disable CA1031 // Thrown again on the caller's thread.
@@ -34,6 +40,12 @@ internal static class NetworkNamespaceThread
         thread.Join();
         failure?.Throw();
         return result;
+    }
+
+    private static void Create()
+    {
+        if (LibC.Unshare(NewNetwork) != 0)
+            throw new Win32Exception(LibC.Error, "A network namespace cannot be created.");
     }
 
     private static void Enter(string path)

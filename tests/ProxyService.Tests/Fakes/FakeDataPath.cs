@@ -55,6 +55,8 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
 
     public IReadOnlyList<PathInfo> Paths() => Offers;
 
+    public IReadOnlyList<string> Fallbacks() => [];
+
     /// <summary>The other nodes that this one knows.</summary>
     public IReadOnlyList<IPAddress> Nodes { get; set; } = [];
 

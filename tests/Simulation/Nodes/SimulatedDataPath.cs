@@ -85,6 +85,9 @@ internal sealed class SimulatedDataPath : IDataPath
         ];
 
     /// <inheritdoc/>
+    public IReadOnlyList<string> Fallbacks() => [];
+
+    /// <inheritdoc/>
     public IReadOnlyList<PeerInfo> Peers() => [.. _node.Peers.Select(peer => new PeerInfo(peer.Address, PeerState.Node))];
 
     /// <inheritdoc/>
