@@ -7,5 +7,5 @@ internal interface IPeerVersions
 {
     /// <summary>The addresses of the nodes that take an older version's flows from here, and do not run the newer one
     /// yet.</summary>
-    IReadOnlyList<string> Without(ReleaseKey key, Version older);
+    Task<IReadOnlyList<string>> WithoutAsync(ReleaseKey key, Version older);
 }

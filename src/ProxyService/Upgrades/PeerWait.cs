@@ -33,7 +33,7 @@ internal sealed class PeerWait(
         TimeSpan patience = options.PeerPatience + TimeSpan.FromSeconds(release.Bytes / SlowestPace);
         for (
             TimeSpan pause = FirstPause;
-            Behind(key) is { Count: > 0 } behind;
+            await BehindAsync(key).WaitAsync(cancellation) is { Count: > 0 } behind;
             pause = pause * 2 < LastPause ? pause * 2 : LastPause
         )
         {
@@ -48,12 +48,12 @@ internal sealed class PeerWait(
         }
     }
 
-    private IReadOnlyList<string> Behind(ReleaseKey key)
+    private async Task<IReadOnlyList<string>> BehindAsync(ReleaseKey key)
     {
         VersionView view = versions.View;
         Version? older = view.Defaults.GetValueOrDefault(key.Application);
         return older is not null && older < key.Version && view.Serves(key with { Version = older })
-            ? peers.Without(key, older)
+            ? await peers.WithoutAsync(key, older)
             : [];
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using VersionManager.Contracts.Control;
+using VersionManager.DataPath.Usage;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Upgrades;
 
@@ -20,6 +21,32 @@ public sealed class PeerWaitTests
         Assert.Equal(UpgradeState.Running, node.Upgrades.Find(Two.Key)!.Info.State);
 
         node.DataPath.Offers = [.. node.DataPath.Offers, Offer("2.0")];
+        await node.UpgradeAsync(Two.Key, UpgradeState.Succeeded);
+        Assert.True(node.Version(Two.Key)!.IsDefault);
+    }
+
+    [Theory]
+    [InlineData(PathReason.Disabled)]
+    [InlineData(PathReason.PeerDeclines)]
+    public async Task Default_WhileARelayedPeerLacksTheNewVersion_IsTheOlderOne(PathReason reason)
+    {
+        var peers = new FakePeers();
+        var options = new UpgradeOptions { PeerPatience = TimeSpan.FromHours(1) };
+        await using NodeHarness node = await NodeHarness.StartAsync(peers, "10.0.0.1", options),
+            peer = await NodeHarness.StartAsync(peers, "10.0.0.2");
+        await node.RunAsync(One);
+        await peer.RunAsync(One);
+        var boot = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        peer.Guests.Before = (_, _, cancellation) => boot.Task.WaitAsync(cancellation);
+        await peer.PublishAsync(Two, start: true);
+        node.DataPath.Offers = [Offer("1.0") with { Reason = reason }];
+        node.DataPath.Usage.Add(new VersionUsage("router", One.Key.Version, 1, 1, 0, 0, 0, 0, null, [new PeerUse(peer.Address, default)]));
+
+        await node.PublishAsync(Two, start: true);
+        await Wait.UntilAsync(() => node.Version(Two.Key)?.IsDefault == true || peers.Asked.Count(asked => asked.To.Equals(peer.Address)) > 4);
+        Assert.True(node.Version(One.Key)!.IsDefault);
+
+        boot.SetResult();
         await node.UpgradeAsync(Two.Key, UpgradeState.Succeeded);
         Assert.True(node.Version(Two.Key)!.IsDefault);
     }

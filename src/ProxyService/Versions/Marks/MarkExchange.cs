@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
 
@@ -54,6 +55,16 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             Turn turn = TurnOf(peer, application);
             return turn.Task.IsCompleted ? Begin(turn, peer, application) : turn.Task;
         }
+    }
+
+    /// <summary>Exchanges marks with a peer to learn the highest version that it runs.</summary>
+    /// <returns>The version; null if the peer runs none or does not respond.</returns>
+    public async Task<Version?> AskMaximalAsync(IPAddress peer, string application)
+    {
+        if (!await ExchangeAsync(peer, application))
+            return null;
+        lock (_lock)
+            return TurnOf(peer, application).Maximal;
     }
 
     /// <summary>Exchanges marks with several peers, a few at a time.</summary>
@@ -117,6 +128,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
         catch (PeerConnectException e) when (e.Status == StreamStatus.NoSuchVersion)
         {
             table.Unknown(peer, application);
+            turn.Maximal = null;
             answered = true;
         }
         catch (OperationCanceledException)
@@ -149,7 +161,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             await MarkStream.SendAsync(stream, table.Of(application, format), cancellation);
             if (await MarkStream.ReadAsync(stream, cancellation) is { } told)
             {
-                turn.Format = format;
+                (turn.Format, turn.Maximal) = (format, VersionCode.Decode(told.Maximal));
                 return table.Merge(peer, application, told);
             }
         }
@@ -167,6 +179,9 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
         public TimeSpan Wait { get; set; }
 
         public ulong Digest { get; set; }
+
+        /// <summary>The highest version that the peer runs; null for none.</summary>
+        public Version? Maximal { get; set; }
 
         /// <summary>The format that the peer answers; 0 where that is not known.</summary>
         public int Format { get; set; }
