@@ -206,7 +206,10 @@ public sealed class Router : IAsyncDisposable
     /// <returns>Which rules to add to them, a sentence for each; empty where there is no such firewall.</returns>
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
-        [.. await new OtherFirewalls(_options.Tools, _options.NodeAddress, _ip6 is not null).FindObstaclesAsync(cancellation), .. _rules.Obstacles];
+        [
+            .. await new OtherFirewalls(_options.Tools, _options.NodeAddress, _ip6 is not null).FindObstaclesAsync(cancellation),
+            .. _rules.Obstacles,
+        ];
 
     /// <summary>
     /// Ends all flows. The kernel rules stay, so that guests' packets to managed ports are dropped, never sent plainly, until the

@@ -51,7 +51,9 @@ internal sealed record FirewallTable(string Name, string Listing, IPNetwork Gues
     private bool DropsGuestRange =>
         Listing
             .Split('\n')
-            .Any(rule => rule.Contains($"ip saddr {Guests} ", StringComparison.Ordinal) && rule.EndsWith(" drop", StringComparison.Ordinal));
+            .Any(rule =>
+                rule.Contains($"ip saddr {Guests} ", StringComparison.Ordinal) && rule.EndsWith(" drop", StringComparison.Ordinal)
+            );
 
     private bool Has(string text) => Listing.Contains(text, StringComparison.Ordinal);
 

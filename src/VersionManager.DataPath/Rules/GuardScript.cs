@@ -55,7 +55,9 @@ internal static class GuardScript
               {{(hasMainTable ? Untranslated(options, $"ip saddr {{ {NodeRuleScript.GuestAddresses(options)} }}") : "")}}
               chain leave {
                 type filter hook postrouting priority srcnat + 1
-                oifname != "{{options.GuestLinkPrefix}}*" ip saddr { {{NodeRuleScript.GuestAddresses(options)}} } {{UnversionedPackets.Drop}}
+                oifname != "{{options.GuestLinkPrefix}}*" ip saddr { {{NodeRuleScript.GuestAddresses(
+                options
+            )}} } {{UnversionedPackets.Drop}}
               }
             }
 

@@ -177,7 +177,10 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
 
     private async Task GuardAsync(IReadOnlySet<RulePort> served, CancellationToken cancellation)
     {
-        ToolResult made = await tools.Nft.RunAsync(GuardScript.Full(options, served, hasMainTable: _listing.Length > 0), cancellation: cancellation);
+        ToolResult made = await tools.Nft.RunAsync(
+            GuardScript.Full(options, served, hasMainTable: _listing.Length > 0),
+            cancellation: cancellation
+        );
         // Kernels before 5.12 cannot: there the host refuses connections for the moment between a flush and the repair.
         if (!made.Succeeded && Environment.OSVersion.Version >= GuardScript.FirstKernel)
             throw new InvalidOperationException($"The guard of the node's rules cannot be put up: {made.Error.Trim()}");

@@ -190,7 +190,13 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     }
 
     private string HardwareAddressOf(string prefix) =>
-        prefix + string.Join(':', Contracts.PrivateAddress.HardwareIdOf(Network.Address, Slot).Select(b => b.ToString("x2", CultureInfo.InvariantCulture)));
+        prefix
+        + string.Join(
+            ':',
+            Contracts
+                .PrivateAddress.HardwareIdOf(Network.Address, Slot)
+                .Select(b => b.ToString("x2", CultureInfo.InvariantCulture))
+        );
 
     private IEnumerable<(string Key, string Value)> Settings =>
         [

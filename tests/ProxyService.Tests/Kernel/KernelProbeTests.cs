@@ -28,7 +28,10 @@ public sealed class KernelProbeTests
     [InlineData("flow label", "0xfff00000", "0xf0000000", "no effect")]
     public void Run_WithAStatementThatDoesNotWork_Fails(string name, string statement, string replacement, string reason)
     {
-        KernelProbe broken = Probes[name] with { Rules = Probes[name].Rules.Replace(statement, replacement, StringComparison.Ordinal) };
+        KernelProbe broken = Probes[name] with
+        {
+            Rules = Probes[name].Rules.Replace(statement, replacement, StringComparison.Ordinal),
+        };
         Assert.Contains(reason, broken.Run(), StringComparison.Ordinal);
     }
 
@@ -41,7 +44,11 @@ public sealed class KernelProbeTests
         KernelSupport kernel = KernelSupport.Probe(offload: true, ip6: true, probe => probe == Probes[name] ? "broken" : null);
         Assert.Equal((offload, ip6), (kernel.Offload, kernel.Ip6));
 
-        await using NodeHarness node = await NodeHarness.StartAsync(new FakePeers(), "10.0.0.1", configure: parts => parts with { Kernel = kernel });
+        await using NodeHarness node = await NodeHarness.StartAsync(
+            new FakePeers(),
+            "10.0.0.1",
+            configure: parts => parts with { Kernel = kernel }
+        );
         string expected = $"failed the {name} probe (broken)";
         (HttpStatusCode status, byte[] body) = await node.SendAsync("GET", "/v1/health");
         Assert.Equal(health, status);

@@ -132,5 +132,7 @@ public sealed class FirewallTableTests : IDisposable
     }
 
     private Task<IReadOnlyList<string>> FindAsync(bool hasIp6 = false, string node = "10.77.0.1") =>
-        new OtherFirewalls(new ToolRunner(_host.FilePath), System.Net.IPAddress.Parse(node), hasIp6).FindObstaclesAsync(TestContext.Current.CancellationToken);
+        new OtherFirewalls(new ToolRunner(_host.FilePath), System.Net.IPAddress.Parse(node), hasIp6).FindObstaclesAsync(
+            TestContext.Current.CancellationToken
+        );
 }

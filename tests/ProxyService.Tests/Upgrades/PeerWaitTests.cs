@@ -32,7 +32,8 @@ public sealed class PeerWaitTests
     {
         var peers = new FakePeers();
         var options = new UpgradeOptions { PeerPatience = TimeSpan.FromHours(1) };
-        await using NodeHarness node = await NodeHarness.StartAsync(peers, "10.0.0.1", options),
+        await using NodeHarness node =
+                await NodeHarness.StartAsync(peers, "10.0.0.1", options, parts => parts with { Clock = TimeProvider.System }),
             peer = await NodeHarness.StartAsync(peers, "10.0.0.2");
         await node.RunAsync(One);
         await peer.RunAsync(One);
@@ -40,10 +41,14 @@ public sealed class PeerWaitTests
         peer.Guests.Before = (_, _, cancellation) => boot.Task.WaitAsync(cancellation);
         await peer.PublishAsync(Two, start: true);
         node.DataPath.Offers = [Offer("1.0") with { Reason = reason }];
-        node.DataPath.Usage.Add(new VersionUsage("router", One.Key.Version, 1, 1, 0, 0, 0, 0, null, [new PeerUse(peer.Address, default)]));
+        node.DataPath.Usage.Add(
+            new VersionUsage("router", One.Key.Version, 1, 1, 0, 0, 0, 0, null, [new PeerUse(peer.Address, default)])
+        );
 
         await node.PublishAsync(Two, start: true);
-        await Wait.UntilAsync(() => node.Version(Two.Key)?.IsDefault == true || peers.Asked.Count(asked => asked.To.Equals(peer.Address)) > 4);
+        await Wait.UntilAsync(() =>
+            node.Version(Two.Key)?.IsDefault == true || peers.Asked.Count(asked => asked.To.Equals(peer.Address)) > 4
+        );
         Assert.True(node.Version(One.Key)!.IsDefault);
 
         boot.SetResult();

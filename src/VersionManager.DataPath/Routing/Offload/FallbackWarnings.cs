@@ -26,7 +26,10 @@ internal static class FallbackWarnings
     }
 
     private static string ProtocolsOf(IEnumerable<VersionOffer> offers) =>
-        string.Join(" and ", offers.Select(offer => offer.Protocol).Distinct().Order().Select(p => p.ToString().ToUpperInvariant()));
+        string.Join(
+            " and ",
+            offers.Select(offer => offer.Protocol).Distinct().Order().Select(p => p.ToString().ToUpperInvariant())
+        );
 
     private static string Names(uint[] peers) =>
         string.Join(", ", peers.Order().Take(NamedPeers).Select(Ipv4.ToText))

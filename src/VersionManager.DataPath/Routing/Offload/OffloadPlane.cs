@@ -196,10 +196,7 @@ internal sealed class OffloadPlane : IOffload, IDisposable
     public async Task OpenedAsync(uint peer, Agreement agreement, CancellationToken cancellation)
     {
         _met.TryAdd(peer, true);
-        await RefreshAsync(
-            [RuleChange.Alive(peer, AliveLifetime), .. PeerPorts(peer, agreement)],
-            cancellation
-        );
+        await RefreshAsync([RuleChange.Alive(peer, AliveLifetime), .. PeerPorts(peer, agreement)], cancellation);
         Log.Agreed(Ipv4.ToAddress(peer), agreement.Open.Length);
         if (!agreement.Blocked.IsEmpty)
             Log.PortsBlocked(Ipv4.ToAddress(peer));

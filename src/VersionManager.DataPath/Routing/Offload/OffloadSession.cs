@@ -118,7 +118,10 @@ internal sealed class OffloadSession(
                         await plane.SubscribedAsync(Peer, cancellation);
                     IsOpen = true;
                     await plane.OpenIp6Async(cancellation, Peer);
-                    await messages.SendAsync(new OffloadMessage(OffloadMessageKind.Open, message.Number, ProbePort: WellKnown.ProbePort), cancellation);
+                    await messages.SendAsync(
+                        new OffloadMessage(OffloadMessageKind.Open, message.Number, ProbePort: WellKnown.ProbePort),
+                        cancellation
+                    );
                     break;
                 case OffloadMessageKind.Open when takesOffers:
                     await subscription.OpenedAsync(message, cancellation);

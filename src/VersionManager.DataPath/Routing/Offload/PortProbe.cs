@@ -48,7 +48,11 @@ internal sealed class PortProbe(RouterContext context, IPEndPoint target)
         bool isTcp = protocol == TransportProtocol.Tcp;
         try
         {
-            using var socket = new Socket(AddressFamily.InterNetwork, isTcp ? SocketType.Stream : SocketType.Dgram, (ProtocolType)protocol);
+            using var socket = new Socket(
+                AddressFamily.InterNetwork,
+                isTcp ? SocketType.Stream : SocketType.Dgram,
+                (ProtocolType)protocol
+            );
             // Offloaded flows come from this address, whichever the host would choose.
             socket.Bind(new IPEndPoint(context.Options.NodeAddress, 0));
             await socket.ConnectAsync(target, deadline.Token);

@@ -48,7 +48,12 @@ internal sealed class TcpRelay
         foreach (TcpLoop loop in _loops)
             loop.Events.Start();
         TimeSpan interval = _context.Options.PeerSilence / 4;
-        _silence = _context.Options.Time.CreateTimer(_ => _loops.ForEach(loop => loop.Events.Post(loop.EndSilent)), null, interval, interval);
+        _silence = _context.Options.Time.CreateTimer(
+            _ => _loops.ForEach(loop => loop.Events.Post(loop.EndSilent)),
+            null,
+            interval,
+            interval
+        );
     }
 
     /// <summary>Accepts IPv6 clients at the ports of the current route table.</summary>

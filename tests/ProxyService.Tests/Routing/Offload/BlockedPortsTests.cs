@@ -62,7 +62,9 @@ public sealed class BlockedPortsTests : IAsyncLifetime
 
     // Ahead of the node's address translation, so it sees packets as a router between the nodes would.
     private void Block(string rule) =>
-        _b.Namespace.Nft($"table ip between {{ chain in {{ type filter hook prerouting priority -160; iifname eth0 {rule}; }}; }}");
+        _b.Namespace.Nft(
+            $"table ip between {{ chain in {{ type filter hook prerouting priority -160; iifname eth0 {rule}; }}; }}"
+        );
 
     private async Task AssertReachesAsync()
     {
