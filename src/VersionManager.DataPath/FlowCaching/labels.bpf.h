@@ -1,5 +1,5 @@
-// Flows over IPv6 between guests of two nodes. Each packet says its version in its flow label, so nothing is remembered of a
-// flow, and no packet has to meet the rules first. Those do the same where these programs are not (see Ip6RuleScript.cs).
+// Flows over IPv6 between guests of two nodes. Each packet says its version in its flow label, so no packet has to meet the
+// rules first. Those do the same where these programs are not (see Ip6RuleScript.cs).
 
 #pragma once
 
@@ -45,8 +45,8 @@ struct labelled_guest {
     __u32 is_ready;
 };
 
-// A datagram of a program of another node's host, which is a client.
-struct plain_datagram {
+// A flow from another node to a managed port.
+struct incoming_flow {
     struct in6_addr client;
     __be16 client_port;
     __be16 port;
@@ -68,11 +68,20 @@ struct map labelled_ports SECTION("maps") = {
     .flags = BPF_F_NO_PREALLOC,
 };
 
+// Until when a program of another node's host, which is a client, may get responses to its datagram.
 struct map plain_datagrams SECTION("maps") = {
     .type = BPF_MAP_TYPE_LRU_HASH,
-    .key_length = sizeof(struct plain_datagram),
+    .key_length = sizeof(struct incoming_flow),
     .value_length = sizeof(__u64),
     .capacity = 65536,
+};
+
+// The labels of TCP connections that guests of other nodes opened, for the responses. Only a cache: the rules decide on the rest.
+struct map accepted_labels SECTION("maps") = {
+    .type = BPF_MAP_TYPE_LRU_HASH,
+    .key_length = sizeof(struct incoming_flow),
+    .value_length = sizeof(__u32),
+    .capacity = 16384,
 };
 
 struct labelled_packet {
@@ -124,7 +133,7 @@ INLINE __u32 label_of(const struct __sk_buff *skb, const struct labelled_packet 
     bool is_stream = packet->protocol == IPPROTO_TCP;
     port.port = packet->source_port;
     struct labelled_guest *from = is_stream && to ? 0 : map_lookup(&labelled_ports, &port);
-    struct plain_datagram question = {
+    struct incoming_flow question = {
         .client = packet->destination,
         .client_port = packet->destination_port,
         .port = packet->source_port,
@@ -136,8 +145,20 @@ INLINE __u32 label_of(const struct __sk_buff *skb, const struct labelled_packet 
     }
     if (to)
         return (is_stream && !packet->is_first) || nanoseconds() < host->open_until ? to->label : 0;
-    // The answer on a stream has the label of the question.
-    return from && (!is_stream || __constant_ntohl(packet->head & LABEL) == from->label) ? from->label : 0;
+    if (!from)
+        return 0;
+    // A response on a connection has the label of the request. Not every kernel reflects it.
+    if (!is_stream || __constant_ntohl(packet->head & LABEL) == from->label)
+        return from->label;
+    __u32 *accepted = map_lookup(&accepted_labels, &question);
+    return accepted && *accepted == from->label ? from->label : 0;
+}
+
+INLINE void remember_label(const struct incoming_flow *connection, __u32 label)
+{
+    __u32 *known = map_lookup(&accepted_labels, connection);
+    if (!known || *known != label)
+        map_update(&accepted_labels, connection, &label, BPF_ANY);
 }
 
 INLINE int labelled_from_guest(struct __sk_buff *skb, const struct labelled_packet *packet)
@@ -184,6 +205,15 @@ INLINE int labelled_from_node(struct __sk_buff *skb, const struct labelled_packe
     __u32 label = __constant_ntohl(packet->head & LABEL);
     struct labelled_port port = {.label = label, .port = packet->destination_port, .protocol = packet->protocol};
     struct labelled_guest *guest = map_lookup(&labelled_ports, &port);
+    struct incoming_flow question = {
+        .client = packet->source,
+        .client_port = packet->source_port,
+        .port = packet->destination_port,
+    };
+    if (guest && packet->protocol == IPPROTO_TCP)
+        remember_label(&question, label);
+    else if (packet->is_first)
+        map_delete(&accepted_labels, &question);
     if (!guest) {
         port.port = packet->source_port;
         guest = map_lookup(&labelled_ports, &port);
@@ -196,11 +226,6 @@ INLINE int labelled_from_node(struct __sk_buff *skb, const struct labelled_packe
     port.label = 0;
     port.port = packet->destination_port;
     if (label >= FIRST_ORDINARY && packet->protocol == IPPROTO_UDP && map_lookup(&labelled_ports, &port)) {
-        struct plain_datagram question = {
-            .client = packet->source,
-            .client_port = packet->source_port,
-            .port = packet->destination_port,
-        };
         __u64 until = nanoseconds() + PLAIN_LIFETIME;
         map_update(&plain_datagrams, &question, &until, BPF_ANY);
     }

@@ -18,7 +18,10 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
         Udp = TransportProtocol.Udp;
     private const string Errors = Ip6Errors.Match,
         LabelAtFault = $"{Ip6Errors.Head} & 0xfffff ==",
-        AnswersClient = "ip6 daddr . udp dport . udp sport @plain";
+        AnswersClient = "ip6 daddr . udp dport . udp sport @plain",
+        // A connection in the set 'accepted', by a packet of either direction.
+        Request = "ip6 daddr . tcp dport . ip6 saddr . tcp sport",
+        Response = "ip6 saddr . tcp sport . ip6 daddr . tcp dport";
 
     private static readonly string Ordinary = RuleText.Of(FlowLabel.FirstOrdinary);
 
@@ -29,7 +32,9 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
             .. from guest in guests
             from ports in guest.To().Concat(guest.From(Udp))
             select $"ip6 saddr {guest.Address} {ports} {SetLabel(guest.Label)} notrack accept",
-            // An answer on a stream has the label of the question.
+            // A response on a connection has the label of the request. Linux 7.3 reflects it only in the handshake.
+            .. from guest in guests
+            select $"ip6 saddr {guest.Address} {Response} @accepted {SetLabel(guest.Label)} notrack accept",
             .. from guest in guests
             from ports in guest.From(Tcp)
             select $"ip6 saddr {guest.Address} {ports} ip6 flowlabel {guest.Label} notrack accept",
@@ -38,9 +43,30 @@ internal sealed class Ip6LabelScript(IPAddress host, IReadOnlyList<Ip6Guest> gue
             $"ip6 flowlabel < {Ordinary} {SetLabel(FlowLabel.FirstOrdinary)}",
         ]);
 
+    /// <summary>For TCP responses to nodes that <see cref="ToNode"/> did not recognize, as after a long silence or a firewall
+    /// flush. Connections with clients are translated, so every other one is with a guest of the same version.</summary>
+    public string ToNodeTracked =>
+        Lines([
+            "ct status snat,dnat accept",
+            "tcp flags & (syn | ack) == syn accept",
+            .. from guest in guests
+            from ports in guest.From(Tcp)
+            select $"ip6 saddr {guest.Address} {ports} {SetLabel(guest.Label)} meta mark set {PacketMarks.Labelled} accept",
+        ]);
+
+    /// <summary>For what is forwarded to guests: remembers the connections of other nodes' guests, until a client reuses their
+    /// ports.</summary>
+    public string ToGuest =>
+        Lines([
+            .. from ports in RuleText.Match("dport", registered, Tcp)
+            select $"ct state untracked {ports} update @accepted {{ {Request} }}",
+            $"ct state new delete @accepted {{ {Request} }}",
+        ]);
+
     /// <summary>For what guests send to nodes, as it leaves: drops what <see cref="ToNode"/> failed to label.</summary>
     public string Verify =>
         Lines([
+            $"meta mark {PacketMarks.Labelled} ip6 saddr set {host} accept",
             "ct direction reply accept",
             .. from guest in guests from ports in guest.To() select DropUnlabelled(guest, ports),
             $"{AnswersClient} accept",

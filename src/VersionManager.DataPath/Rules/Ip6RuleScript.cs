@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
+using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Rules;
 
@@ -84,6 +85,14 @@ internal static class Ip6RuleScript
                 flags dynamic,timeout
                 timeout 3m
               }
+              # Active TCP connections that other nodes' guests opened: guest, managed port, node, port. They stay longer than
+              # connection tracking remembers a client that had the same ports.
+              set accepted {
+                type ipv6_addr . inet_service . ipv6_addr . inet_service
+                size 65536
+                flags dynamic,timeout
+                timeout 3m
+              }
               {{UnversionedPackets.Declarations}}
 
               # As for IPv4, a guest is not behind a router: see the divert chain there.
@@ -98,11 +107,18 @@ internal static class Ip6RuleScript
               # What the daemon held back at first.
               chain label_held {
                 type filter hook output priority raw
-                meta mark {{Kernel.Networking.PacketMarks.Proxy}} notrack accept
+                meta mark {{PacketMarks.Proxy}} notrack accept
                 ip6 saddr {{Ip6PrivateAddress.Range}} ip6 daddr @{{Nodes}} goto to_node
               }
               chain to_node {
                 {{labels.ToNode}}
+              }
+              chain label_tracked {
+                type filter hook prerouting priority mangle
+                ct state != untracked iifname {{links}} ip6 daddr @{{Nodes}} goto to_node_tracked
+              }
+              chain to_node_tracked {
+                {{labels.ToNodeTracked}}
               }
               chain about_guests {
                 {{labels.AboutGuests}}
@@ -154,6 +170,7 @@ internal static class Ip6RuleScript
               }
               chain pass_to_guest {
                 ip6 hoplimit 254 ip6 hoplimit set 255
+                {{labels.ToGuest}}
                 ct state { established, related, untracked } accept
                 # It names a version, but was about to reach the default one.
                 ip6 saddr @{{Nodes}} ct original ip6 daddr {{host}} ip6 flowlabel < {{FlowLabel.FirstOrdinary}} {{UnversionedPackets.Drop}}
@@ -164,6 +181,7 @@ internal static class Ip6RuleScript
                 ip6 hoplimit 254 ip6 hoplimit set 255
                 meta l4proto tcp ct state established accept
                 oifname {{links}} drop
+                meta mark {{PacketMarks.Labelled}} accept
                 ct state invalid drop
                 ct state untracked tcp flags & (syn | ack) != syn accept
                 {{string.Join('\n', guests.SelectMany(Pass))}}

@@ -15,4 +15,7 @@ internal static class PacketMarks
 
     /// <summary>On packets from guests to other programs of their node, which the guests' releases name; "vm" 4.</summary>
     public const int ToHost = 0x766d0004;
+
+    /// <summary>On guests' IPv6 packets that got their version's flow label after connection tracking; "vm" 5.</summary>
+    public const int Labelled = 0x766d0005;
 }

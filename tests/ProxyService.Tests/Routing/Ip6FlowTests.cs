@@ -158,6 +158,26 @@ public abstract class Ip6FlowTests(Ip6Nodes network)
     }
 
     [Fact]
+    public async Task Server_ThatSendsFirstAfterTheNodeForgotTheConnection_ReachesItsPeerAndItsClient()
+    {
+        using Socket listener = Network.B["1.0"].Inside(() => Bound(SocketType.Stream, 7012));
+        listener.Listen();
+        using Socket peer = await ConnectAsync(Network.A["1.0"], B, 7012),
+            toPeer = await listener.AcceptAsync(SocketsIn.Patience),
+            client = await ConnectAsync(Network.A.Namespace, B, 7012),
+            toClient = await listener.AcceptAsync(SocketsIn.Patience);
+        Network.B.Restart();
+        await Network.B.Router.DoAsync("start " + Network.B.Table("1.0", "1.0", "2.0"));
+        Network.B.Namespace.Nft("flush set ip6 vmproxy accepted");
+
+        toPeer.Send("peer"u8);
+        toClient.Send("client"u8);
+
+        Assert.Equal("peer", await peer.AskAsync(""));
+        Assert.Equal("client", await client.AskAsync(""));
+    }
+
+    [Fact]
     public async Task Restart_OfARouter_DisturbsNoFlow()
     {
         using IDisposable two = Serve(Network.B["2.0"], 7007, "2.0");
