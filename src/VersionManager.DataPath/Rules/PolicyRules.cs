@@ -46,7 +46,7 @@ internal sealed class PolicyRules
     /// <exception cref="ToolException"><c>ip</c> failed.</exception>
     public async Task<IReadOnlyList<string>> EnsureAsync(CancellationToken cancellation)
     {
-        IReadOnlyList<IpRule> present = await ReadAsync(cancellation);
+        IReadOnlyList<IpRule> present = await IpRule.ReadAsync(_tools, _family, cancellation);
         long firstForeign = present
             .Where(rule => !rule.IsLocal && !_known.Any(own => own.Matches(rule)))
             .Select(rule => rule.Priority)
@@ -76,10 +76,10 @@ internal sealed class PolicyRules
     /// <summary>Removes the rules.</summary>
     /// <exception cref="ToolException"><c>ip</c> failed.</exception>
     public async Task RemoveAsync(CancellationToken cancellation) =>
-        await ChangeAsync([.. Removals(await ReadAsync(cancellation))], cancellation);
+        await ChangeAsync([.. Removals(await IpRule.ReadAsync(_tools, _family, cancellation))], cancellation);
 
     private static bool IsAt((OwnRule Own, long Priority) place, IpRule rule) =>
-        rule.Priority == place.Priority && place.Own.Matches(rule);
+        rule.Priority == place.Priority && rule.IsOfKernel && place.Own.Matches(rule);
 
     // Only host routes count, so the rest of the range is still routed by the rules that follow.
     private static OwnRule ToGuests(string range)
@@ -97,9 +97,6 @@ internal sealed class PolicyRules
         from own in _known
         where own.Matches(rule)
         select $"rule del priority {rule.Priority} {own.Text}";
-
-    private async Task<IReadOnlyList<IpRule>> ReadAsync(CancellationToken cancellation) =>
-        IpRule.Parse((await _tools.AskIpAsync([IpRule.Query], networkNamespace: null, cancellation, _family)).Single());
 
     private Task ChangeAsync(string[] commands, CancellationToken cancellation) =>
         commands.Length == 0
