@@ -10,6 +10,8 @@ public sealed class EarlierDatagramTests(RoutedNetwork network)
 {
     private const int Port = 7019;
 
+    private static int s_lastHost = 100;
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
@@ -80,10 +82,9 @@ public sealed class EarlierDatagramTests(RoutedNetwork network)
 
     private async Task<RoutedNode> AddAsync(bool offload)
     {
-        RoutedNode node = network.Add("c", IPAddress.Parse("10.77.9.3"), _ => [$"offload={offload}"]);
+        // The kernel removes a namespace in the background; until then an earlier node would answer ARP for its address.
+        RoutedNode node = network.Add("c", IPAddress.Parse($"10.77.9.{++s_lastHost}"), _ => [$"offload={offload}"]);
         await node.AddGuestAsync("1.0", 1);
-        // Another test's node had the address, on another card.
-        network.Host.Ip("neigh", "flush", "all");
         return node;
     }
 }
