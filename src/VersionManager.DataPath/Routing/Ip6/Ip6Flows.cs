@@ -233,8 +233,8 @@ internal sealed class Ip6Flows(RouterContext context, Ip6Rules rules, Func<Label
             context.Offload?.Wanted(node, Environment.TickCount64);
         else
             context.Inquiries.Ask(node, isWanted: true, told: () => { });
-        // Some guest there has no IPv6, or the node is known by another address.
-        if (!takesFlows || context.Peers.Ip6.Of(node).Count > 0)
+        // Some guest there has no IPv6, or the node is known by another address. It may have announced this one meanwhile.
+        if (!takesFlows || (context.Peers.Ip6.Of(node) is { Count: > 0 } known && !known.Contains(to)))
             await CloseAsync(to, cancellation);
     }
 
