@@ -5,6 +5,8 @@ using VersionManager.Fleet.Releases;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Sends a release to nodes, which upgrade to its version; other nodes fetch it from them.</summary>
+/// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
+/// a gateway.</remarks>
 /// <example>
 /// <code>Publish-AppVersion ./build/1.0 -Node n1, n2, n3</code>
 /// <para>Sends a release to three nodes, which start it.</para>
@@ -49,13 +51,16 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
         foreach (string path in Path)
         {
             if (Load(path) is ReleaseFolder release)
-                _asked.AddRange(Node.Where(node => IsConfirmed(node, release)).Select(node => (node, release)));
+                _asked.AddRange(Node.Select(node => (node, release)));
         }
     }
 
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
+        if (!NoStart)
+            WarnOfDataLoss();
+        _asked.RemoveAll(asked => !IsConfirmed(asked.Node, asked.Release));
         NodeReference[] nodes = [.. _asked.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
         if (Force || nodes.Length <= MostUnsigned || AreGuarded(nodes))
         {
@@ -69,6 +74,12 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
         throw new NotSupportedException("Each node takes several releases: see ProcessRecord.");
 
     private static string NameOf(ReleaseFolder release) => $"{release.Manifest.Application} {release.Manifest.Version}";
+
+    private void WarnOfDataLoss()
+    {
+        foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
+            Run(output => new DataLossWarning(output, ThrottleLimit, Cancellation).CheckAsync(nodes, nodes.Key.Manifest));
+    }
 
     private bool IsConfirmed(NodeReference node, ReleaseFolder release) =>
         ShouldProcess(node.Name, $"Send the release of {NameOf(release)}{(NoStart ? "" : " and start its guest")}");

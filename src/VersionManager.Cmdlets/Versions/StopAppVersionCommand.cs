@@ -7,10 +7,11 @@ using VersionManager.Fleet;
 namespace VersionManager.Cmdlets;
 
 /// <summary>
-/// Stops a version: drains it, stops its guest, and marks it obsolete. The mark is for good and spreads to every node, also to
-/// those that are off now. Before that, its state is migrated once more to the next newer running version, if that has a migrate
-/// hook; if the migration fails, the version goes on.
+/// Stops a version and marks it obsolete, permanently and on every node, including nodes that are not named or are off. Its
+/// clients are drained and disconnected first. Then its state is migrated once more to the next newer version that has a migrate
+/// hook. If that migration fails, the version keeps running.
 /// </summary>
+/// <remarks>One confirmation covers the whole fleet. With -NotObsolete, each node is confirmed separately.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0</code>
 /// <para>Ends a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>
@@ -35,7 +36,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
     private volatile bool _telling;
 
-    /// <summary>How long open flows may last, in seconds, 0 to 3600; 0 stops at once.</summary>
+    /// <summary>How long to wait for open connections before they are reset, in seconds, 0 to 3600. It applies first to
+    /// clients, and after the final migration to peers.</summary>
     [Parameter]
     [Alias("DrainSeconds")]
     [ValidateRange(0, 3600)]
@@ -58,8 +60,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     [Parameter]
     public string? Reason { get; set; }
 
-    /// <summary>Leaves out the last migration. The newer version may then lack writes that went through nodes without
-    /// it.</summary>
+    /// <summary>Skips the final migration. The newer version then lacks the writes that only this version received.</summary>
     [Parameter]
     public SwitchParameter SkipMigration { get; set; }
 
@@ -103,22 +104,44 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
         foreach (var version in _asked.GroupBy(a => (a.Application, a.Version)))
         {
             // All nodes are asked at once, and all warnings come before the confirmation.
-            bool isThere = false;
-            Progress.Begin($"Asking what nodes have of {version.Key.Application}", version.Count());
-            Run(async output =>
-                isThere = await LookAsync([.. version.Select(a => a.Node)], version.Key.Application, version.Key.Version, output)
-                    .ConfigureAwait(false)
-            );
-            if (isThere)
-                Enqueue([.. version.Select(a => a.Node)], version.Key.Application, version.Key.Version);
+            (string application, Version number) = version.Key;
+            NodeReference[] nodes = [.. version.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
+            VersionSurvey? survey = null;
+            Progress.Begin($"Asking what nodes have of {application}", nodes.Length);
+            Run(async output => survey = await LookAsync(nodes, application, number, output).ConfigureAwait(false));
+            if (survey is not null && Confirm(nodes, Plan(application, number)) is { Length: > 0 } confirmed)
+            {
+                DrainClients(survey, application, number);
+                Enqueue(confirmed, application, number);
+            }
         }
         _telling = true;
         base.EndProcessing();
     }
 
+    // The tombstone spreads from any one node, so there is no choice per node.
+    private NodeReference[] Confirm(NodeReference[] nodes, string plan) =>
+        NotObsolete ? [.. nodes.Where(node => Confirmed(node.Name, plan, Force))]
+        : Confirmed(string.Join(", ", nodes.Select(node => node.Name)), plan, Force) ? nodes
+        : [];
+
+    private void DrainClients(VersionSurvey survey, string application, Version version)
+    {
+        if (NotObsolete || SkipMigration || NoWait || FleetDrain.NodesOf(survey, version) is not { Length: > 0 } nodes)
+            return;
+        Progress.Begin($"Draining the clients of {application} {version}", nodes.Length);
+        Run(output =>
+            new FleetDrain(application, version, TimeSpan.FromSeconds(DrainSec), output).RunAsync(
+                nodes,
+                ThrottleLimit,
+                Cancellation
+            )
+        );
+    }
+
     private void Enqueue(IReadOnlyList<NodeReference> nodes, string application, Version version)
     {
-        foreach (NodeReference node in nodes.Where(n => Confirmed(n.Name, Plan(application, version), Force)))
+        foreach (NodeReference node in nodes)
         {
             Enqueue(
                 node,
@@ -132,8 +155,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     }
 
     /// <summary>Warns of the version's usage on each node.</summary>
-    /// <returns>False where no node has the version: a typing error must not mark a version on the whole fleet.</returns>
-    private async Task<bool> LookAsync(
+    /// <returns>Null if no node has the version: a typing error must not mark a version on the whole fleet.</returns>
+    private async Task<VersionSurvey?> LookAsync(
         IReadOnlyList<NodeReference> nodes,
         string application,
         Version version,
@@ -163,7 +186,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
                 ),
                 $"{application} {version}"
             );
-            return false;
+            return null;
         }
         ConcurrentQueue<string> uses = new();
         await FleetRunner
@@ -186,7 +209,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             output.WriteWarning(
                 $"{application} {version} is in use on {uses.Count - MaximalWarnings} more nodes; Get-AppUsage shows by whom."
             );
-        return true;
+        return survey;
     }
 
     private async Task StopAsync(
@@ -224,6 +247,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
                 node.Name,
                 $"{node.Name}: {application} {version} did not stop in {limit.TotalSeconds:0} s. It goes on stopping: see it with Get-AppVersion; the daemon's log says what it waits for."
             );
+        // A version with a tombstone stays Stopping while its node retries the migration.
+        bool IsFailure(string reason) => reason.StartsWith($"{application} {version} was not stopped", StringComparison.Ordinal);
         // The migration has no time limit here.
         Stopwatch ending = Stopwatch.StartNew();
         return Polling.UntilAsync(
@@ -234,7 +259,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
                 );
                 if (found is not null && (NoWait || found.State is not (AppVersionState.Running or AppVersionState.Stopping)))
                     return new AppVersion(node.Name, found);
-                if (found is { State: AppVersionState.Running, Reason: { } reason })
+                if (found is { Reason: { } reason } && (found.State == AppVersionState.Running || IsFailure(reason)))
                     throw new NodeException(NodeErrorKind.MigrationFailed, node.Name, $"{node.Name}: {reason}");
                 if (found?.MigratingTo is { } successor)
                 {

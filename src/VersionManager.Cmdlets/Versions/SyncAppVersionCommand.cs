@@ -9,6 +9,8 @@ namespace VersionManager.Cmdlets;
 /// Tells nodes that a version exists, as a version header would: they fetch it and upgrade to it. With -Source, an upgrade under
 /// way turns to that node at once and keeps what it has received. An upgrade that Stop-AppUpgrade cancelled begins again.
 /// </summary>
+/// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
+/// a gateway.</remarks>
 /// <example>
 /// <code>Sync-AppVersion sourcerouter 2.0 -Node n2, n3 -Source 10.0.0.1</code>
 /// <para>Tells two nodes of a version, instead of waiting until a message does; they fetch it from the third.</para>
@@ -21,6 +23,8 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(AppUpgrade))]
 public sealed class SyncAppVersionCommand : VersionActionCmdlet
 {
+    private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
+
     /// <summary>The node to fetch the release from: a connected node's name, or an address. Not needed where the nodes have the
     /// release, or know a node that has it.</summary>
     [Parameter]
@@ -33,10 +37,27 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
     private protected override string DetachAdvice =>
         $"Nodes that were told go on. See them with Get-AppUpgrade -Application {Application}.";
 
-    private protected override void ProcessNode(NodeReference node)
+    private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
+
+    /// <inheritdoc/>
+    protected override void EndProcessing()
     {
-        string application = Application;
-        Version version = Version;
+        // An address is for the nodes; this machine may have no login there.
+        NodeReference? source = Source is null || IPAddress.TryParse(Source, out _) ? null : new NodeReference(Source);
+        foreach (var nodes in _asked.GroupBy(asked => (asked.Application, asked.Version), asked => asked.Node))
+        {
+            (string application, Version version) = nodes.Key;
+            Run(output =>
+                new DataLossWarning(output, ThrottleLimit, Cancellation).CheckAsync(nodes, application, version, source)
+            );
+            foreach (NodeReference node in nodes)
+                Enqueue(node, application, version);
+        }
+        base.EndProcessing();
+    }
+
+    private void Enqueue(NodeReference node, string application, Version version)
+    {
         if (!ShouldProcess(node.Name, $"Upgrade to {application} {version}{(Source is null ? "" : $" from {Source}")}"))
             return;
         Enqueue(

@@ -70,6 +70,14 @@ internal sealed partial class NodeClient
             cancellation
         );
 
+    /// <summary>Resets the client connections of a version that is not the default.</summary>
+    public Task DisconnectClientsAsync(string application, Version version, CancellationToken cancellation) =>
+        DeleteAsync($"/v1/versions/{Version(application, version)}/clients", cancellation);
+
+    /// <summary>The <c>release.json</c> of a release on the node.</summary>
+    public Task<byte[]> GetManifestAsync(string application, Version version, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Get, $"/v1/releases/{Version(application, version)}", null, TimeSpan.Zero, cancellation);
+
     /// <summary>Rolls back from a version to an older one.</summary>
     public async Task<RollBackResult> RollBackAsync(string application, RollBackRequest request, CancellationToken cancellation)
     {

@@ -44,6 +44,31 @@ Describe 'Stop-AppVersion' -Tag Unit {
         }
     }
 
+    It 'reports a failed migration of a version that already has a tombstone' {
+        Set-FakeAnswer $node 'GET /v1/versions' $running, (
+            New-FakeList versions @{ state = 'Stopping'; reason = 'web 1.0 was not stopped: no space left.' })
+
+        Assert-OneError MigrationFailed Stop-AppVersion { Stop-AppVersion web 1.0 -Node $name -Confirm:$false }
+    }
+
+    It 'asks once for the fleet, and stops <Stops> nodes after <Answer>' -ForEach @(
+        @{ Answer = 'Yes'; Stops = 3 }, @{ Answer = 'No'; Stops = 0 }
+    ) {
+        $fleet = Start-FakeNode -Count 3
+        try {
+            Set-FakeAnswer $fleet 'GET /v1/versions' $running, $obsolete
+
+            $result = Invoke-InSession -Answer $Answer -ArgumentList (, $fleet.name) {
+                param($names) $names | Stop-AppVersion -Application web -Version 1.0
+            }
+
+            $result.Questions.Count | Should -Be 1
+            $result.Questions[0] | Should -BeLike "*obsolete on every node*$($fleet.name -join ', ')*"
+            @(Get-FakeRequest $fleet -Changing).Count | Should -Be $Stops
+        }
+        finally { Stop-FakeNode $fleet }
+    }
+
     It 'says that it is the only version' {
         Set-FakeAnswer $node 'GET /v1/versions' $running
         Set-FakeAnswer $node 'POST /v1/versions/web/1.0/stop' (New-FakeProblem VersionInUse 'It is the only version.')
