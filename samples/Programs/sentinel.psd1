@@ -1,5 +1,6 @@
 @{
-    Start = 'start.sh'
-    Port  = 'tcp/6379', 'tcp/26379'
-    State = '/var/lib/redis-main'
+    Start       = 'start.sh'
+    Port        = 'tcp/6379', 'tcp/26379'
+    State       = '/var/lib/redis-main'
+    MigrateHook = './migrate.sh'
 }

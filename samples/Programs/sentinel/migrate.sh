@@ -1,0 +1,20 @@
+#!/bin/sh
+# Copies the keys of database 0 that the new version lacks, from the old primary to the new one. Replication does the rest.
+set -eu
+old() { redis-cli -h "$VM_PREDECESSOR_ADDRESS" "$@"; }
+role=$(old -e ROLE)
+case $role in slave*) exit 0 ;; esac
+primary=$(redis-cli -p 26379 SENTINEL get-master-addr-by-name main | head -n 1)
+cd "$(mktemp -d)"
+trap 'rm -r "$PWD"' EXIT
+old --no-raw --scan >keys
+sed 's/^/PTTL /' keys | old --csv >ttls
+sed 's/^/DUMP /' keys | old --csv >dumps
+# redis-cli reports success even if commands from its input fail, so count the replies.
+expect() { [ "$(grep -cE "$1" "$2")" = "$(wc -l <"$3")" ] || { echo "incomplete $2: $(grep -vEm1 "$1" "$2")"; exit 1; }; }
+expect '^-?[0-9]+$' ttls keys
+expect '^("|NULL$)' dumps keys
+# Skip keys that have expired meanwhile. RESTORE takes 0 for a key that never expires.
+paste keys ttls dumps | sed -E '/\t(-2|0)\t|\tNULL$/d; s/\t-1\t/\t0\t/; s/^/RESTORE /' >commands
+redis-cli -h "$primary" --csv <commands >replies
+expect '^("OK"|ERROR,"BUSYKEY)' replies commands
