@@ -66,6 +66,9 @@ internal sealed class OffloadPlane : IOffload, IDisposable
     /// <summary>The clock.</summary>
     public TimeProvider Time => _context.Options.Time;
 
+    /// <summary>This node's current heartbeat.</summary>
+    public OffloadMessage Heartbeat => _beat.Value;
+
     /// <summary>The usage of offloaded flows.</summary>
     public OffloadUsage Usage { get; }
 

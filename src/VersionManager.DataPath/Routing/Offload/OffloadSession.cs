@@ -29,7 +29,7 @@ internal sealed class OffloadSession(
     /// <summary>Whether the peer has confirmed an offer, so that the kernel takes its flows.</summary>
     public bool IsOpen { get; private set; }
 
-    /// <summary>Ends with the session.</summary>
+    /// <summary>Completes when the session ends, or turns out never to bring offers.</summary>
     public Task Ended => _ended.Task;
 
     /// <summary>Runs until the stream ends or the peer is silent for too long.</summary>
@@ -48,7 +48,7 @@ internal sealed class OffloadSession(
             Task[] all =
             [
                 OfferAsync(messages, isOpener && takesOffers, ended.Token),
-                ReceiveAsync(messages, takesOffers, ended.Token),
+                ReceiveAsync(messages, isOpener, takesOffers, ended.Token),
                 plane.BeatAsync(messages, ended.Token),
                 ProbeAsync(ended.Token),
             ];
@@ -56,12 +56,12 @@ internal sealed class OffloadSession(
             await ended.CancelAsync();
             await Task.WhenAll(all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // The elements in the kernel stay when the daemon stops, and expire: the next one may be here before that.
-            if (takesOffers && !cancellation.IsCancellationRequested)
+            if (takesOffers && !Ended.IsCompleted && !cancellation.IsCancellationRequested)
                 await subscription.LeaveAsync(first.Exception?.InnerException ?? new EndOfStreamException("The stream ended."));
         }
         finally
         {
-            _ended.SetResult();
+            _ended.TrySetResult();
         }
     }
 
@@ -101,7 +101,7 @@ internal sealed class OffloadSession(
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellation);
     }
 
-    private async Task ReceiveAsync(OffloadStream messages, bool takesOffers, CancellationToken cancellation)
+    private async Task ReceiveAsync(OffloadStream messages, bool isOpener, bool takesOffers, CancellationToken cancellation)
     {
         while (true)
         {
@@ -126,6 +126,21 @@ internal sealed class OffloadSession(
                 case OffloadMessageKind.Open when takesOffers:
                     await subscription.OpenedAsync(message, cancellation);
                     _opened.TrySetResult(message.ProbePort);
+                    break;
+                // Only a daemon of release 904ad65 sends heartbeats without releases. It makes offers only on a connection that
+                // it accepted, so the subscription must move to a session that this node opens.
+                case OffloadMessageKind.Beat when message.Releases is null:
+                    plane.Heard(Peer, message);
+                    if (isOpener && !takesOffers)
+                        return;
+                    if (!isOpener && takesOffers)
+                    {
+                        takesOffers = false;
+                        subscription.Release();
+                        _ended.SetResult();
+                    }
+                    // It times out after 6 s, before the next regular heartbeat.
+                    await messages.SendAsync(plane.Heartbeat, cancellation);
                     break;
                 default:
                     plane.Heard(Peer, message);

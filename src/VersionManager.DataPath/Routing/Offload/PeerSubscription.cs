@@ -53,6 +53,9 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     /// <summary>Takes the peer's offers from a session from now on; false where another one brings them.</summary>
     public bool TryJoin(OffloadSession session) => Interlocked.CompareExchange(ref _session, session, null) is null;
 
+    /// <summary>Undoes <see cref="TryJoin"/> for a session that has brought no offers.</summary>
+    public void Release() => Volatile.Write(ref _session, null);
+
     /// <summary>The session has ended: new flows go through the daemon again.</summary>
     public async Task LeaveAsync(Exception why)
     {
