@@ -17,17 +17,28 @@ function Assert-RunHeld {
 # Requests that failed, and readings that were acknowledged and are lost.
 function Get-RequestFault {
     param($Fleet, $Run, $Report)
+    # The client counts seconds from its own start.
+    $offset = $Report.Summary.started - $Run.Started
+    $excused = 0
     foreach ($failure in $Report.Failures) {
-        # A reading that was under way when its guest ended; see Run.ps1 about queries.
-        $excuse = $Run.Strikes | Where-Object {
-            $script:faults[$_.Fault]['Loses'] -and $_.Node.Address -eq $failure.entry -and $failure.operation -eq 'reading' -and
-            $failure.seconds -lt $_.Ended -and $failure.seconds + $failure.milliseconds / 1000 + 1 -gt $_.Begun
-        }
-        if ($excuse) { $Run.Notes.Add("a reading failed during the fault: $($failure.reason)"); continue }
+        $excuse = $Run.Strikes | Where-Object { Test-ExpectedFailure -Strike $_ -Failure $failure -Offset $offset }
+        if ($excuse) { $excused++; $Run.Notes.Add("a reading failed during the fault: $($failure.reason)"); continue }
         "$($failure.operation) at $($failure.entry) failed, sent at $($failure.seconds) s: $($failure.reason)"
     }
     $readings = $Report.Lines | Where-Object kind -EQ 'readings'
     if ($readings.wrong -gt 0) { "$($readings.wrong) of $($readings.written) acknowledged readings are lost." }
+    if ($readings.retried -lt $excused) { "Only $($readings.retried) of $excused failed readings succeeded when retried." }
+}
+
+# Whether a failed request is a write that was in flight at the faulty node during the fault. See Run.ps1 about queries.
+function Test-ExpectedFailure {
+    param([psobject] $Strike, [psobject] $Failure, [double] $Offset)
+    $fault = $script:faults[$Strike.Fault]
+    $sent = $Failure.seconds + $Offset
+    $fault['Loses'] -and $Strike.Node.Address -eq $Failure.entry -and $Failure.operation -eq 'reading' -and
+    $Failure.reason -match "$($fault['Error'])" -and
+    # The client rounds to milliseconds.
+    $sent - 0.001 -lt $Strike.Ended -and $sent + $Failure.milliseconds / 1000 + 0.001 -gt $Strike.Begun
 }
 
 # What nodes have after a run without faults.

@@ -8,6 +8,7 @@
 #   Phases   the phases in which it may strike; all when absent
 #   Away     whether the node's readings cannot be reached meanwhile
 #   Loses    whether readings that are given to the node meanwhile may be refused
+#   Error    a pattern that the errors of such readings must match; any error when absent
 #   End      the end that the run must have; any when absent
 # The first four are called with the fleet, the run and the strike: a fault with its node, phase and moment.
 $script:faults = [ordered]@{}
@@ -45,6 +46,8 @@ function New-FaultPlan {
         # What went otherwise than in a run without faults, and is no failure.
         Notes     = [Collections.Generic.List[string]]::new()
         Clock     = [Diagnostics.Stopwatch]::new()
+        # When the clock started, in seconds of the machine's monotonic clock.
+        Started   = $null
         # When each phase had ended, in seconds since the run began.
         Times     = [ordered]@{}
         Failure   = $null

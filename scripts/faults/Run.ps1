@@ -36,6 +36,7 @@ function Start-RunClient {
     Start-DemoClient -Demo $Fleet.Demo -Program 'irislog/1.0/irislog' -Arguments @(
         'client', '--concurrency', 2, '--pause', 50, '--sense', 200, '--port', 8021, '--hierarchy', (Get-HierarchyFile $Fleet))
     $Run.Clock.Start()
+    $Run.Started = [Diagnostics.Stopwatch]::GetTimestamp() / [Diagnostics.Stopwatch]::Frequency - $Run.Clock.Elapsed.TotalSeconds
     Wait-DemoClient -Demo $Fleet.Demo -Kind 'sensed' -Until { $_.readings -ge 1 } -What 'readings'
 }
 

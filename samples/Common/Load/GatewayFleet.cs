@@ -41,7 +41,7 @@ internal sealed class GatewayFleet(IReadOnlyList<Uri> gateways, Reporter reporte
     public async Task<GatewayAnswer> SendAsync(GatewayRequest request, int first, CancellationToken cancellation)
     {
         var sent = Stopwatch.GetTimestamp();
-        var key = Guid.NewGuid();
+        var key = request.Key ?? Guid.NewGuid();
         while (true)
         {
             foreach (
@@ -70,7 +70,7 @@ internal sealed class GatewayFleet(IReadOnlyList<Uri> gateways, Reporter reporte
     /// <exception cref="RequestFailedException">The answer is at fault.</exception>
     public async Task<GatewayAnswer> SendToAsync(int node, GatewayRequest request, CancellationToken cancellation)
     {
-        var key = Guid.NewGuid();
+        var key = request.Key ?? Guid.NewGuid();
         while (true)
         {
             if (await TryAsync(request, node, key, Stopwatch.GetTimestamp(), cancellation) is { } answer)

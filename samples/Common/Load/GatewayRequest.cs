@@ -12,6 +12,9 @@ internal sealed record GatewayRequest(string Operation, HttpMethod Method, strin
     /// <summary>The body of a write.</summary>
     public byte[]? Body { get; init; }
 
+    /// <summary>The idempotency key of a write that may be sent again later; a new key when null.</summary>
+    public Guid? Key { get; init; }
+
     /// <summary>The body's content type.</summary>
     public string ContentType { get; init; } = "application/octet-stream";
 }

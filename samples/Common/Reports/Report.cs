@@ -95,6 +95,9 @@ internal sealed record SummaryLine(
     /// <summary>Tells the lines apart.</summary>
     [JsonPropertyOrder(-1)]
     public string Kind { get; } = "summary";
+
+    /// <summary>When the client started, in seconds of the machine's monotonic clock, which other processes can read too.</summary>
+    public double Started { get; init; }
 }
 
 /// <summary>The JSON serialization of the report's lines.</summary>

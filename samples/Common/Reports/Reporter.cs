@@ -146,7 +146,10 @@ internal sealed class Reporter(TextWriter writer)
                     [.. _versions.Values.OrderBy(v => v.FirstSeconds)],
                     _operations,
                     _failures
-                ),
+                )
+                {
+                    Started = (double)_start / Stopwatch.Frequency,
+                },
                 ReportJson.Default.SummaryLine
             );
             return _failed;

@@ -88,15 +88,16 @@ internal sealed class LoadClient
             .. sensors.Values.Select(s => s.RunAsync(sense, stop)),
             .. Enumerable.Range(0, seen.Length).Select(w => WorkAsync(w, pause, stop)),
         ]);
-        var (right, wrong) = (0, 0);
+        var (right, wrong, retried) = (0, 0, 0);
         foreach (var sensor in sensors.Values)
         {
-            var there = await ReadBackAsync(sensor.Path);
-            var found = sensor.Readings().Count(there.Contains);
+            retried += await sensor.RetryFailedAsync();
+            var there = (await ReadBackAsync(sensor.Path)).ToLookup(reading => reading);
+            var found = sensor.Readings().Count(reading => there[reading].Count() == 1);
             (right, wrong) = (right + found, wrong + sensor.Acknowledged - found);
         }
 
-        reporter.Write(new ReadingsLine(right + wrong, right, wrong), LoadJson.Default.ReadingsLine);
+        reporter.Write(new ReadingsLine(right + wrong, right, wrong, retried), LoadJson.Default.ReadingsLine);
     }
 
     private async Task WorkAsync(int worker, TimeSpan pause, CancellationToken stop)
@@ -171,7 +172,7 @@ internal sealed class LoadClient
         );
     }
 
-    private async Task<HashSet<Reading>> ReadBackAsync(string path)
+    private async Task<List<Reading>> ReadBackAsync(string path)
     {
         try
         {

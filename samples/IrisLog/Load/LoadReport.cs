@@ -25,9 +25,10 @@ internal sealed record SensedLine(string Node, int Readings, double Seconds)
 
 /// <summary>A line for the readings read back at the end.</summary>
 /// <param name="Written">The number of acknowledged readings.</param>
-/// <param name="Right">How many of them were read back unchanged.</param>
+/// <param name="Right">How many of them were read back unchanged, exactly once.</param>
 /// <param name="Wrong">How many of them were not.</param>
-internal sealed record ReadingsLine(int Written, int Right, int Wrong)
+/// <param name="Retried">How many of them failed at first, and were acknowledged when retried.</param>
+internal sealed record ReadingsLine(int Written, int Right, int Wrong, int Retried)
 {
     /// <summary>Tells the lines apart.</summary>
     [JsonPropertyOrder(-1)]

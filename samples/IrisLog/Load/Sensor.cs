@@ -26,6 +26,7 @@ internal sealed class Sensor(string path, int gateway, GatewayFleet fleet, Repor
     private const int ReadingsOfOneName = SensorDatabase.KeptPerSensor / 2;
 
     private readonly List<Reading> acknowledged = [];
+    private readonly List<(Reading Reading, Guid Key)> failed = [];
     private int begun;
 
     /// <summary>The node's path.</summary>
@@ -68,6 +69,19 @@ internal sealed class Sensor(string path, int gateway, GatewayFleet fleet, Repor
         }
     }
 
+    /// <summary>
+    /// Retries each failed reading once with its idempotency key, after <see cref="RunAsync"/> has returned. Whether or not the
+    /// first attempt was stored, the retry must succeed, and the reading then counts as acknowledged.
+    /// </summary>
+    /// <returns>The number of readings that are acknowledged now.</returns>
+    public async Task<int> RetryFailedAsync()
+    {
+        var before = Acknowledged;
+        foreach (var (reading, key) in failed)
+            await TrySendAsync("retried reading", reading, key, CancellationToken.None);
+        return Acknowledged - before;
+    }
+
     private async Task GiveAsync(int number, CancellationToken stop)
     {
         var now = DateTimeOffset.UtcNow;
@@ -78,14 +92,21 @@ internal sealed class Sensor(string path, int gateway, GatewayFleet fleet, Repor
             time,
             number.ToString(CultureInfo.InvariantCulture)
         );
-        var body = new XElement("readings", reading.ToXml()).ToString(SaveOptions.DisableFormatting);
         Interlocked.Increment(ref begun);
+        var key = Guid.NewGuid();
+        if (!await TrySendAsync("reading", reading, key, stop))
+            failed.Add((reading, key));
+    }
+
+    private async Task<bool> TrySendAsync(string operation, Reading reading, Guid key, CancellationToken stop)
+    {
+        var body = new XElement("readings", reading.ToXml()).ToString(SaveOptions.DisableFormatting);
         try
         {
             await fleet.SendToAsync(
                 gateway,
                 new GatewayRequest(
-                    "reading",
+                    operation,
                     HttpMethod.Post,
                     $"/readings?node={Uri.EscapeDataString(path)}",
                     a =>
@@ -96,16 +117,19 @@ internal sealed class Sensor(string path, int gateway, GatewayFleet fleet, Repor
                 {
                     Body = Encoding.UTF8.GetBytes(body),
                     ContentType = "application/xml",
+                    Key = key,
                 },
                 stop
             );
             lock (acknowledged)
                 acknowledged.Add(reading);
             reporter.Write(new SensedLine(path, Acknowledged, reporter.Seconds), LoadJson.Default.SensedLine);
+            return true;
         }
         catch (RequestFailedException)
         {
             // Reported; the reading may be stored or not, and does not count as acknowledged.
+            return false;
         }
     }
 }
