@@ -200,6 +200,8 @@ internal sealed class OffloadPlane : IOffload, IDisposable
     {
         _met.TryAdd(peer, true);
         await RefreshAsync([RuleChange.Alive(peer, AliveLifetime), .. PeerPorts(peer, agreement)], cancellation);
+        if (StaleDatagrams.Delete(_context, peer, agreement))
+            _cached.Forget();
         Log.Agreed(Ipv4.ToAddress(peer), agreement.Open.Length);
         if (!agreement.Blocked.IsEmpty)
             Log.PortsBlocked(Ipv4.ToAddress(peer));

@@ -1,0 +1,47 @@
+using VersionManager.Contracts;
+using VersionManager.DataPath.Routes;
+using VersionManager.Kernel.Netlink;
+
+namespace VersionManager.DataPath.Routing.Offload;
+
+/// <summary>
+/// Connection tracking entries of a peer's UDP flows that are wrong after either node has rebooted. Each retransmission refreshes
+/// such an entry, so it would discard the guests' traffic for as long as they keep trying.
+/// </summary>
+internal static class StaleDatagrams
+{
+    /// <summary>Deletes the entries. The kernel must use the agreement already, so that the next datagram makes a correct
+    /// one.</summary>
+    /// <returns>Whether there were any.</returns>
+    public static bool Delete(RouterContext context, uint peer, Agreement agreement)
+    {
+        RouteTable table = context.Table;
+        // Reading the entries takes milliseconds.
+        if (!table.Ports.Any(port => port.Port.Protocol == TransportProtocol.Udp))
+            return false;
+        (int first, int last) = context.Options.VersionPorts;
+        HashSet<(uint Guest, int PeerPort)> offloaded =
+        [
+            .. from carried in OffloadTable.Carried(table, agreement)
+            where carried.Offer.Protocol == TransportProtocol.Udp
+            select (carried.Guest.Address, carried.Offer.Port),
+        ];
+        TrackedFlow[] stale =
+        [
+            .. from flow in TrackedFlows.Read()
+            where flow.Protocol == (byte)TransportProtocol.Udp && flow.Source == peer
+            where flow.DestinationPort >= first && flow.DestinationPort <= last
+            where MissedTheRules(flow) || CapturesRequests(flow)
+            select flow,
+        ];
+        foreach (TrackedFlow flow in stale)
+            Conntrack.Forget(flow);
+        return stale.Length > 0;
+
+        // It arrived while this node was booting, so it leads to the host instead of a guest.
+        bool MissedTheRules(TrackedFlow flow) => flow.Answerer == context.NodeAddress;
+
+        // Whatever the guest sends to the peer's managed port counts as a reply in this flow, which the peer may have forgotten.
+        bool CapturesRequests(TrackedFlow flow) => offloaded.Contains((flow.Answerer, flow.SourcePort));
+    }
+}
