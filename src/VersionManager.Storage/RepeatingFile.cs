@@ -6,7 +6,8 @@ namespace VersionManager.Storage;
 /// <param name="file">The file.</param>
 /// <param name="clock">The clock of repetitions, one each second.</param>
 /// <param name="observer">Is told of failed saves, and of damage.</param>
-public sealed class RepeatingFile<T>(StateFile<T> file, TimeProvider clock, IStateObserver observer)
+/// <param name="isReadOnly">For checks: nothing is saved, and damage throws <see cref="InvalidDataException"/>.</param>
+public sealed class RepeatingFile<T>(StateFile<T> file, TimeProvider clock, IStateObserver observer, bool isReadOnly = false)
     where T : class, IVersionedState
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -31,6 +32,8 @@ public sealed class RepeatingFile<T>(StateFile<T> file, TimeProvider clock, ISta
         }
         catch (Exception e) when (e is not NewerStateException)
         {
+            if (isReadOnly)
+                throw new InvalidDataException($"{file.Path} cannot be read: {e.Message}", e);
             IsLost = true;
             observer.Damaged(file.Path, DamagedFile.TrySetAside(file.Path, clock), e);
             return null;
@@ -41,6 +44,8 @@ public sealed class RepeatingFile<T>(StateFile<T> file, TimeProvider clock, ISta
     /// <exception cref="IOException">The disk is full or failed; the old content is untouched.</exception>
     public void Save(T value)
     {
+        if (isReadOnly)
+            return;
         lock (_lock)
         {
             file.Save(value);
@@ -51,6 +56,8 @@ public sealed class RepeatingFile<T>(StateFile<T> file, TimeProvider clock, ISta
     /// <summary>Replaces the content, now or as soon as the disk accepts it.</summary>
     public void SaveSoon(T value)
     {
+        if (isReadOnly)
+            return;
         lock (_lock)
         {
             _pending = value;

@@ -28,13 +28,26 @@ public sealed class StateFile<T>(string path, JsonTypeInfo<T> type, int format)
         {
             return null;
         }
-        T? value = JsonSerializer.Deserialize(content, type);
-        if (value is not { Format: > 0 })
-            throw new JsonException("It does not say its format.");
-        return value.Format <= format ? value : throw new NewerStateException(Path, value.Format, format);
+        // The number is read first, because a newer format may have any shape and must not count as damage.
+        int found = FormatOf(content);
+        return found <= format ? StoredJson.Read(content, type) : throw new NewerStateException(Path, found, format);
     }
 
     /// <summary>Replaces the content, durably; also on a full disk, unless the content has more than doubled.</summary>
     /// <exception cref="IOException">The disk is full or failed; the old content is untouched.</exception>
     public void Save(T value) => AtomicFile.Write(Path, JsonSerializer.SerializeToUtf8Bytes(value, type), keepsRoom: true);
+
+    private int FormatOf(byte[] content)
+    {
+        const string name = nameof(IVersionedState.Format);
+        using var document = JsonDocument.Parse(content);
+        return
+            document.RootElement is { ValueKind: JsonValueKind.Object } root
+            && root.TryGetProperty(type.Options.PropertyNamingPolicy?.ConvertName(name) ?? name, out JsonElement field)
+            && field.ValueKind == JsonValueKind.Number
+            && field.TryGetInt32(out int number)
+            && number > 0
+            ? number
+            : throw new JsonException("It does not say its format.");
+    }
 }

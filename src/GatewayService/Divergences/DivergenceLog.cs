@@ -118,12 +118,7 @@ internal sealed partial class DivergenceLog : IAsyncDisposable
     {
         if (line.IsEmpty)
             return;
-        if (
-            JsonSerializer.Deserialize(line.Span, DivergenceJson.Default.DivergenceInfo)
-            is not { Id: not null, Method: not null, Target: not null, Versions: not null } divergence
-        )
-            throw new JsonException("The line is no divergence.");
-        Put(divergence);
+        Put(StoredJson.Read(line.Span, DivergenceJson.Default.DivergenceInfo));
     }
 
     private void Put(DivergenceInfo divergence)

@@ -86,11 +86,7 @@ internal sealed partial class IdempotencyStore : IAsyncDisposable
     {
         if (line.IsEmpty)
             return;
-        if (
-            JsonSerializer.Deserialize(line.Span, KeyJson.Default.KeyRecord)
-            is not { Key: not null, Fingerprint: not null, Done: not null } record
-        )
-            throw new JsonException("The line is no record of a key.");
+        KeyRecord record = StoredJson.Read(line.Span, KeyJson.Default.KeyRecord);
         lock (_gate)
         {
             if (record.Served > _servedBefore)

@@ -1,6 +1,8 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Unicode;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Routing;
@@ -11,7 +13,7 @@ using VersionManager.ProxyService.Upgrades;
 
 namespace VersionManager.ProxyService.Daemon;
 
-/// <summary><c>/etc/vmproxy/vmproxy.json</c>: a node's configuration. Every field has a default and may be absent.</summary>
+/// <summary><c>/etc/vmproxy/vmproxy.json</c>: a node's configuration. Every field may be absent or null.</summary>
 /// <remarks>The properties have setters because the generated JSON reader loses the defaults of init-only properties.</remarks>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record DaemonConfiguration
@@ -81,9 +83,7 @@ internal sealed record DaemonConfiguration
         DaemonConfiguration configuration;
         try
         {
-            configuration =
-                JsonSerializer.Deserialize(File.ReadAllBytes(path), DaemonConfigurationJson.Default.DaemonConfiguration)
-                ?? new DaemonConfiguration();
+            configuration = Parse(TextFile.ToUtf8(File.ReadAllBytes(path)));
         }
         catch (JsonException e)
         {
@@ -100,9 +100,9 @@ internal sealed record DaemonConfiguration
             "a number from 1 to 604800"
         );
         Check(configuration.StopGraceSeconds is >= 0 and <= 600, "stopGraceSeconds", "a number from 0 to 600");
-        Check(configuration.Hidden.All(folder => folder.Length > 1 && folder[0] == '/'), "hidden", "a list of absolute folders");
+        Check(configuration.Hidden.All(folder => folder is ['/', _, ..]), "hidden", "a list of absolute folders");
         Check(
-            configuration.HostPorts?.All(port => ReleaseRules.HostPort(port, []) is null) != false,
+            configuration.HostPorts?.All(port => port is not null && ReleaseRules.HostPort(port, []) is null) != false,
             "hostPorts",
             "a list of ports, such as [\"tcp/5432\"]"
         );
@@ -115,6 +115,20 @@ internal sealed record DaemonConfiguration
             if (!good)
                 throw new InvalidDataException($"{path}: '{field}' must be {wanted}.");
         }
+    }
+
+    private static DaemonConfiguration Parse(ReadOnlyMemory<byte> json)
+    {
+        if (!Utf8.IsValid(json.Span))
+            throw new JsonException("The encoding is unknown. Save the file as UTF-8.");
+        using var document = JsonDocument.Parse(json);
+        // Rewritten only if necessary, so that errors usually have the line numbers of the file.
+        if (document.RootElement is { ValueKind: JsonValueKind.Object } root && root.EnumerateObject().Any(IsNull))
+            json = Encoding.UTF8.GetBytes($"{{{string.Join(',', root.EnumerateObject().Where(field => !IsNull(field)))}}}");
+        return JsonSerializer.Deserialize(json.Span, DaemonConfigurationJson.Default.DaemonConfiguration)
+            ?? new DaemonConfiguration();
+
+        static bool IsNull(JsonProperty field) => field.Value.ValueKind == JsonValueKind.Null;
     }
 
     /// <summary>The options of migrations.</summary>

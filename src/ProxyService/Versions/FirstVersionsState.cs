@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Storage;
 
@@ -13,16 +11,13 @@ internal sealed record FirstVersionsState(
 ) : IVersionedState
 {
     /// <summary>Reads a file in that format.</summary>
-    public static VersionView Load(string path)
+    public static VersionsState Load(string path)
     {
         FirstVersionsState file = new StateFile<FirstVersionsState>(path, VersionsJson.Default.FirstVersionsState, 1).Load()!;
-        return new VersionView(
-            file.Versions.ToImmutableDictionary(
-                version => new ReleaseKey(version.Application, version.Version),
-                version => version.ToState()
-            ),
-            file.Defaults.ToImmutableDictionary(StringComparer.Ordinal),
-            []
+        return new VersionsState(
+            file.Format,
+            [.. file.Versions.Select(version => new VersionEntry(version.Application, version.Version, version.ToState()))],
+            file.Defaults
         );
     }
 }
@@ -51,7 +46,7 @@ internal sealed record FirstVersionEntry(
     FinalMigrationTarget? Migrate,
     bool Migrated,
     bool Withdrawn,
-    int Turn
+    int Turn = 0
 )
 {
     /// <summary>The state that the flags stand for.</summary>

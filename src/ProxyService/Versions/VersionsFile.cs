@@ -26,7 +26,7 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
             new StateFile<FileFormat>(file.Path, VersionsJson.Default.FileFormat, Format).Load()?.Format switch
             {
                 null => null,
-                1 => FirstVersionsState.Load(file.Path),
+                1 => View(FirstVersionsState.Load(file.Path)),
                 _ => View(file.Load()!),
             }
         )

@@ -29,7 +29,7 @@ internal static class KnownFleetFile
             if (root.GetProperty("format").GetInt32() != Format)
                 return known;
             foreach (JsonElement node in root.GetProperty("nodes").EnumerateArray())
-                known = known.With(node.GetString()!);
+                known = node.GetString() is { } name ? known.With(name) : known;
             foreach (JsonProperty application in root.GetProperty("applications").EnumerateObject())
             {
                 foreach (JsonElement version in application.Value.EnumerateArray())

@@ -44,7 +44,7 @@ public static class ReleaseManifestReader
 
     private static readonly string[] FileFields = ["path", "mode", "size", "sha256"];
 
-    /// <summary>Reads the bytes of a <c>release.json</c> (UTF-8).</summary>
+    /// <summary>Reads the bytes of a <c>release.json</c> (UTF-8, or any Unicode encoding with a byte order mark).</summary>
     /// <exception cref="ReleaseFormatException">It breaks the format; the exception lists every fault.</exception>
     public static ReleaseManifest Read(ReadOnlyMemory<byte> utf8)
     {
@@ -55,6 +55,7 @@ public static class ReleaseManifestReader
                     $"The document has {utf8.Length} bytes; at most {MaximalLength} are read. Put fewer files into the release."
                 ),
             ]);
+        utf8 = TextFile.ToUtf8(utf8);
         JsonDocument document;
         try
         {
