@@ -8,6 +8,7 @@ using VersionManager.Guests.Drivers.Uml;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Recovery;
 using VersionManager.Guests.Registry;
 using VersionManager.Hosting;
 using VersionManager.Kernel.Files;
@@ -107,10 +108,9 @@ public sealed class GuestManager : IAsyncDisposable
         await GuestLink.PrepareNodeAsync(_tools, cancellation);
         GuestFolders.CloseState(_options);
         _table.Load();
-        foreach (GuestFolders unknown in GuestFolders.Find(_options).ExceptBy(Guests.Select(guest => guest.Slot), f => f.Slot))
+        var recovery = new GuestRecovery(_options, _table, _access.Grant, _time, _log);
+        foreach (GuestFolders unknown in await recovery.RebuildRecordsAsync(cancellation))
         {
-            // The daemon that booted it could not save it, or what it saved is lost. Its version is started again.
-            GuestLog.Unknown(_log, unknown.Slot);
             await _drivers[Isolation.Uml].CleanAsync(unknown, cancellation);
             await _drivers[Isolation.Namespace].CleanAsync(unknown, cancellation);
         }
@@ -123,8 +123,8 @@ public sealed class GuestManager : IAsyncDisposable
                 Watch(guest);
                 continue;
             }
-            if (runs)
-                await guest.Record.Process!.EndAsync(KillPatience, _time, cancellation);
+            if (guest.Record.Process is { } process)
+                await process.EndAsync(_options.RecoveryStopTimeout, _time, cancellation);
             await _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, cancellation);
             if (guest.State == GuestState.Stopping)
                 Remove(guest);

@@ -31,6 +31,9 @@ public sealed record GuestOptions
     /// <summary>How long the release may take to be installed or started in a guest.</summary>
     public TimeSpan StepTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
+    /// <summary>How long a starting daemon waits for a guest that it cannot adopt to shut down.</summary>
+    public TimeSpan RecoveryStopTimeout { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>How long the application must run to count as started; one that ends sooner has failed to start.</summary>
     public TimeSpan ObservedStart { get; init; } = TimeSpan.FromMilliseconds(100);
 

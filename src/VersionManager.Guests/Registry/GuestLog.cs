@@ -21,6 +21,6 @@ internal static partial class GuestLog
     [LoggerMessage(2006, LogLevel.Warning, "The log {Path} could not be kept within its limit")]
     public static partial void NotTrimmed(ILogger log, Exception error, string path);
 
-    [LoggerMessage(2009, LogLevel.Warning, "The guest in slot {Slot} is ended: the daemon does not know which version it runs")]
-    public static partial void Unknown(ILogger log, int slot);
+    [LoggerMessage(2009, LogLevel.Warning, "The guest in slot {Slot} cannot be identified and has to shut down: {Reason}")]
+    public static partial void Unknown(ILogger log, int slot, string reason);
 }

@@ -5,6 +5,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Networking;
+using VersionManager.Kernel.Processes;
 using VersionManager.Storage;
 
 namespace VersionManager.Guests.Registry;
@@ -21,15 +22,17 @@ internal sealed class GuestTable
     private int _lastSlot;
 
     /// <summary>A table without guests, until <see cref="Load"/>.</summary>
-    public GuestTable(GuestOptions options, NodeNetwork network, TimeProvider time, IStateObserver files)
+    public GuestTable(GuestOptions options, NodeNetwork network, TimeProvider time, IStateObserver files, bool isReadOnly = false)
     {
         (_options, _network, _time) = (options, network, time);
         string path = Path.Combine(options.DataFolder, "state", "guests.json");
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        if (!isReadOnly)
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         _file = new RepeatingFile<GuestRecords>(
             new StateFile<GuestRecords>(path, GuestStoreJson.Default.GuestRecords, GuestRecords.CurrentFormat),
             time,
-            files
+            files,
+            isReadOnly
         );
     }
 
@@ -61,7 +64,7 @@ internal sealed class GuestTable
     }
 
     /// <summary>Adds a guest that begins to boot. A daemon that ends before the disk accepts it leaves a guest that the next one
-    /// does not know, and ends.</summary>
+    /// has no record of.</summary>
     /// <exception cref="GuestException">The version has a guest already, or every slot is taken.</exception>
     public Guest Add(GuestSpec spec)
     {
@@ -85,6 +88,35 @@ internal sealed class GuestTable
             (_guests, _lastSlot) = (_guests.Add(guest), slot);
             _file.SaveSoon(Records(_guests, _lastSlot));
             return guest;
+        }
+    }
+
+    /// <summary>Records a running guest whose record was lost, in place of stale records of its slot and version.</summary>
+    /// <exception cref="GuestException">Another guest of the version is running.</exception>
+    public void Restore(GuestSpec spec, int slot, NodeProcess process, DateTimeOffset started, bool hasIp6)
+    {
+        lock (_lock)
+        {
+            Guest? stale = Find(spec.Application, spec.Version);
+            if (stale?.Record.Process?.IsAlive() == true)
+                throw Present(spec);
+            bool wasStarting = stale is { State: GuestState.Starting } && stale.Slot == slot;
+            Guest guest = NewGuest(
+                new GuestRecord
+                {
+                    Spec = Shortened(spec),
+                    Slot = slot,
+                    State = wasStarting ? GuestState.Starting : GuestState.Running,
+                    Stage = wasStarting ? GuestStage.Booted : GuestStage.Started,
+                    Started = started,
+                    Process = process,
+                    Address = _network.Address.ToString(),
+                    Ip6Address = hasIp6 ? _network.Ip6?.Address.ToString() : null,
+                }
+            );
+            _guests = _guests.RemoveAll(other => other == stale || other.Slot == slot).Add(guest);
+            _lastSlot = Math.Max(_lastSlot, slot);
+            _file.SaveSoon(Records(_guests, _lastSlot));
         }
     }
 

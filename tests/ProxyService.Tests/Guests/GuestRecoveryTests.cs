@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Guests;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Processes;
@@ -142,28 +141,6 @@ public sealed class GuestRecoveryTests
         Assert.Equal("The host had the address 10.77.9.1, and has 10.77.9.77 now.", after.Reason);
         Assert.False(before.Record.Process!.IsAlive());
         node.AssertNothingLeft(after.Slot);
-    }
-
-    [Theory]
-    [InlineData(Isolation.Namespace)]
-    [InlineData(Isolation.Uml)]
-    public async Task Recover_WithADamagedFile_EndsTheGuestsThatItDoesNotKnow(Isolation isolation)
-    {
-        await using GuestNode node = await GuestNode.StartAsync();
-        Guest before = await node.RunAsync(node.EchoRelease("1.0", isolation), Cancellation);
-        if (isolation == Isolation.Namespace)
-            Assert.Equal(node.Options.NodeId, GuestManager.FindNodeId(node.Options.RunFolder));
-        await node.StopDaemonAsync();
-        string file = Path.Combine(node.Options.DataFolder, "state", "guests.json");
-        await File.WriteAllTextAsync(file, "{", Cancellation);
-
-        await node.StartDaemonAsync();
-
-        Assert.Empty(node.Guests.Guests);
-        Assert.False(before.Record.Process!.IsAlive());
-        node.AssertNothingLeft(before.Slot);
-        Assert.Single(Directory.GetFiles(Path.GetDirectoryName(file)!, "guests.json.damaged-*"));
-        await node.RunAsync(node.EchoRelease("1.0", isolation), Cancellation);
     }
 
     [Fact]
