@@ -57,6 +57,7 @@ internal static class CommandLine
         return new RootCommand("Runs versions of distributed applications side by side on this node, and moves it to new ones.")
         {
             ServeCommand.Build(),
+            CheckCommand.Build(),
             Connect(socket),
             Register("register", "Registers managed ports, from inside a guest."),
             Register("unregister", "Releases managed ports, from inside a guest."),

@@ -56,11 +56,7 @@ internal static class ServeCommand
             ? await Ip6Discovery.FindAsync(tools, network.Uplink, cancellation)
             : default;
         network = network with { Ip6 = ip6 };
-        if (await network.FindOverlapAsync(tools, cancellation) is { } overlap)
-            throw new CommandLineException(
-                $"This host has a route to {overlap}, and the addresses of its guests lie there ({WellKnown.PrivateRange}). "
-                    + "Remove the route or make it narrower, or give the host another address."
-            );
+        await RequireNoOverlapAsync(network, tools, cancellation);
         DataFolder folder = new DataFolder(options.DataFolder, logs.CreateLogger<StateHealth>()).Create();
         Directory.CreateDirectory(options.RunFolder);
         NodeIdentity identity = NodeIdentity.LoadOrCreate(folder, GuestManager.FindNodeId(options.RunFolder));
@@ -154,10 +150,21 @@ internal static class ServeCommand
         return watch is { HasMoved: true } && !cancellation.IsCancellationRequested;
     }
 
-    private static void Preflight()
+    /// <summary>Fails if the host routes the guests' private addresses elsewhere.</summary>
+    public static async Task RequireNoOverlapAsync(NodeNetwork network, ToolRunner tools, CancellationToken cancellation)
+    {
+        if (await network.FindOverlapAsync(tools, cancellation) is { } overlap)
+            throw new CommandLineException(
+                $"This host has a route to {overlap}, and the addresses of its guests lie there ({WellKnown.PrivateRange}). "
+                    + "Remove the route or make it narrower, or give the host another address."
+            );
+    }
+
+    /// <summary>Fails without root or the required tools.</summary>
+    public static void Preflight()
     {
         if (Environment.UserName != "root")
-            throw new CommandLineException("serve needs root: it makes network namespaces, mounts and rules.");
+            throw new CommandLineException("The daemon needs root: it makes network namespaces, mounts and rules.");
         string[] missing = [.. Tools.Where(tool => !ToolRunner.TryFind(tool, out _))];
         if (missing.Length > 0)
         {

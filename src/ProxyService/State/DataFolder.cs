@@ -25,6 +25,9 @@ internal sealed record DataFolder(string Root, ILogger? Log = null)
     /// <summary>Gateways' state, <c>APPLICATION/</c>, and their logs.</summary>
     public string Gateways => Path.Combine(Root, "gateway");
 
+    /// <summary>Whether state files are opened only to check them.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <summary>The path of a state file.</summary>
     public string File(string name) => Path.Combine(Root, "state", name);
 
@@ -37,7 +40,7 @@ internal sealed record DataFolder(string Root, ILogger? Log = null)
     /// <param name="format">The newest format that this daemon knows.</param>
     /// <param name="clock">The clock of repeated saves.</param>
     public RepeatingFile<T> Open<T>(string name, JsonTypeInfo<T> type, int format, TimeProvider clock)
-        where T : class, IVersionedState => new(new StateFile<T>(File(name), type, format), clock, Health);
+        where T : class, IVersionedState => new(new StateFile<T>(File(name), type, format), clock, Health, IsReadOnly);
 
     /// <summary>The daemon's folders, which programs do not see that are confined.</summary>
     /// <param name="runFolder">The daemon's folder for sockets.</param>

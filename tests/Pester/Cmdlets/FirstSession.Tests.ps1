@@ -107,6 +107,21 @@ Describe 'Completion in a new session' -Tag Unit {
         (Get-Item "$TestDrive/data/VersionManager/known-fleet.json").UnixMode | Should -Be '-rw-------'
     }
 
+    It 'reads the file that 139efe0 stored' {
+        Copy-Item "$PSScriptRoot/../../StoredFiles/139efe0/known-fleet.json" "$TestDrive/data/VersionManager"
+
+        Complete-InNewSession 'Get-AppVersion store ', 'Test-VmNode stored' |
+            Should -Be '3.0 2.0 1.0', 'stored-139efe0-n1 stored-139efe0-n2'
+    }
+
+    It 'skips null and absent fields: <_>' -ForEach @(
+        '{"format":1,"nodes":[null,"kept"]}', '{"format":1,"nodes":["kept"],"applications":{"store":[null]}}'
+    ) {
+        Set-Content "$TestDrive/data/VersionManager/known-fleet.json" $_
+
+        Complete-InNewSession 'Test-VmNode kep' | Should -Be kept
+    }
+
     It 'does without a file that cannot be read' {
         Set-Content "$TestDrive/data/VersionManager/known-fleet.json" 'this is not JSON'
 

@@ -1,0 +1,91 @@
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using VersionManager.ProxyService.Daemon;
+using VersionManager.ProxyService.Tests.Fakes;
+
+namespace VersionManager.ProxyService.Tests.State;
+
+/// <summary>An absent or null field either has a default or is reported. It never causes a crash.</summary>
+public sealed class MissingFieldTests
+{
+    private static readonly string[] Views = ["node", "versions", "upgrades", "migrations", "ports", "gateways"];
+
+    [Theory]
+    [MemberData(nameof(StoredFileTests.Releases), MemberType = typeof(StoredFileTests))]
+    public async Task StoredFile_WithoutAnyOneField_IsReportedOrWorks(string release)
+    {
+        using var files = new StoredFiles(release);
+        using var alone = new StoredFiles(release);
+        HashSet<string> started = [];
+        string[] names =
+        [
+            .. files.Names.Where(name => Path.GetDirectoryName(name) == "state" || Path.GetFileName(name) == "release.json"),
+        ];
+        Array.ForEach(names, name => File.Delete(alone[name]));
+        foreach (string name in names)
+        {
+            foreach ((string change, string json) in StoredFiles.Mutations(File.ReadAllText(files[name])))
+            {
+                File.WriteAllText(alone[name], json);
+                if (StateCheck.FindProblems(alone.DataFolder, StoredFileTests.Network) is [var problem, ..])
+                {
+                    Assert.StartsWith($"{alone[name]} cannot be read", problem, StringComparison.Ordinal);
+                    Assert.False(problem.Contains("Object reference", StringComparison.Ordinal), $"{change}: {problem}");
+                }
+                // One start for each field, whichever list item has it. The harness has fake guests, and no guests.json.
+                else if (name != "state/guests.json" && started.Add(Path.GetFileName(name) + FieldOf(change)))
+                {
+                    Exception? error = await Record.ExceptionAsync(() => ServeAsync(release, name, json));
+                    Assert.True(error is null, $"{name}, {change}: {error}");
+                }
+            }
+            File.Delete(alone[name]);
+        }
+        Assert.NotEmpty(started);
+    }
+
+    [Fact]
+    public void Configuration_WithAnyFieldNull_HasItsDefault()
+    {
+        using var files = new StoredFiles("139efe0");
+        JsonTypeInfo<DaemonConfiguration> type = DaemonConfigurationJson.Default.DaemonConfiguration;
+        Assert.All(
+            type.Properties,
+            field =>
+            {
+                File.WriteAllText(files["vmproxy.json"], $$"""{ "{{field.Name}}": null, "syncSlots": 7 }""");
+                Assert.Equal(
+                    JsonSerializer.Serialize(new DaemonConfiguration { SyncSlots = 7 }, type),
+                    JsonSerializer.Serialize(DaemonConfiguration.Load(files["vmproxy.json"]), type)
+                );
+            }
+        );
+    }
+
+    [Theory]
+    [InlineData("hidden")]
+    [InlineData("hostPorts")]
+    public void Configuration_WithNullInAList_NamesTheField(string field)
+    {
+        using var files = new StoredFiles("139efe0");
+        File.WriteAllText(files["vmproxy.json"], $$"""{ "{{field}}": [null] }""");
+        InvalidDataException error = Assert.Throws<InvalidDataException>(() => DaemonConfiguration.Load(files["vmproxy.json"]));
+        Assert.Contains($"'{field}' must be", error.Message, StringComparison.Ordinal);
+    }
+
+    private static string FieldOf(string change) => string.Concat(change.Split(' ')[0].Where(letter => !char.IsDigit(letter)));
+
+    private static async Task ServeAsync(string release, string name, string json)
+    {
+        using var files = new StoredFiles(release);
+        await File.WriteAllTextAsync(files[name], json, NodeHarness.Cancellation);
+        await using NodeHarness node = await NodeHarness.StartAsync(files.Root, new FakeGuestHost());
+        foreach (string view in Views)
+        {
+            (HttpStatusCode status, _) = await node.SendAsync("GET", "/v1/" + view);
+            Assert.Equal((view, HttpStatusCode.OK), (view, status));
+        }
+        Assert.Empty(node.Data.Health.SetAside);
+    }
+}

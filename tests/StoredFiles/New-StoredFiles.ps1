@@ -1,0 +1,75 @@
+<#
+.SYNOPSIS
+    Runs a build of VersionManager on a testbed and copies the files that it stores, as fixtures for later builds.
+.DESCRIPTION
+    The application 'store' ends with 1.0 obsolete, 2.0 and 3.0 running, one completed write and one divergence.
+    Run it as root in a new pwsh. The private key in fleet.json belongs to the testbed, which is removed.
+.EXAMPLE
+    pwsh tests/StoredFiles/New-StoredFiles.ps1 -Build ./out -Name (git rev-parse --short=7 HEAD)
+#>
+[CmdletBinding()]
+param(
+    # The out folder of the build.
+    [Parameter(Mandatory)] [string] $Build,
+    # The folder to create beside this script.
+    [Parameter(Mandatory)] [string] $Name
+)
+
+$ErrorActionPreference = 'Stop'
+$scratch = [IO.Directory]::CreateTempSubdirectory('vm-stored-').FullName
+$env:XDG_DATA_HOME = $scratch
+Import-Module "$Build/module/VersionManager/VersionManager.psd1"
+$target = (New-Item -ItemType Directory "$PSScriptRoot/$Name" -Force).FullName
+$hosts = & "$PSScriptRoot/../../scripts/New-Testbed.ps1" -Name "stored-$Name" -Nodes 2
+try {
+    $root = $hosts[0].Folder
+    Set-Content "$root/etc/vmproxy/vmproxy.json" '{ "holdSeconds": 20, "unmanaged": "Allow", "offload": true }'
+    $nodes = $hosts | Connect-VmNode
+    $install, $signing = @{}, @{}
+    if (Get-Command New-VmFleetKey -ErrorAction Ignore) {
+        & ssh-keygen -q -t ed25519 -N '' -C publisher -f "$scratch/publisher"
+        $signing = @{ SigningKey = "$scratch/publisher" }
+        $install = @{
+            FleetKey = (New-VmFleetKey "$scratch/fleet.pem").Path; Address = '10.77.0.0/16'
+            AllowedSigner = "$scratch/publisher.pub"
+        }
+    }
+    $nodes | Install-VmNode -DaemonPath "$Build/vmproxy/vmproxy" @install
+    foreach ($version in '1.0', '2.0', '3.0') {
+        $folder = "$scratch/$version"
+        $handler = New-Item "$folder/cgi-bin/write" -Force -Value @"
+#!/bin/sh
+if [ "`$QUERY_STRING" = fail-$version ]; then status='500 Failed'; else status='200 OK'; fi
+printf 'HTTP/1.0 %s\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nstored' "`$status"
+"@
+        & chmod 755 $handler
+        # The migration calls the second node, so that the first one has a peer.
+        New-AppRelease -Path $folder -Application store -Version $version -Port tcp/7002 -State /var/lib/store `
+            -Start /bin/busybox, httpd, '-f', '-p', 0.0.0.0:7002 -Environment @{ MODE = 'test' } -Memory 256M `
+            -MigrateHook '/bin/busybox', 'wget', '-qO-', "http://$($hosts[1].Address):7002/cgi-bin/write" `
+            -Gateway @{ listen = 'tcp/8080'; upstream = 7002 } @signing
+        foreach ($node in $nodes[1, 0]) {
+            Publish-AppVersion -Path $folder -Node $node
+            Wait-AppUpgrade -Node $node -Application store -Version $version -TimeoutSec 90
+        }
+    }
+    Stop-AppVersion -Node $nodes -Application store -Version '1.0' -DrainSec 0 -Confirm:$false
+    foreach ($key in 'complete', 'fail-2.0') {
+        & curl -sS --noproxy '*' -m 30 -X POST -H "Idempotency-Key: $key" "http://$($hosts[0].Address):8080/cgi-bin/write?$key"
+    }
+    Get-AppVersion -Node $nodes
+    $data = "$root/var/lib/vmproxy"
+    $files = Get-Item "$data/state/*.json", "$data/gateway/*/*.json*", "$data/releases/*/*/*" -Exclude *.new, tree
+    foreach ($file in $files) {
+        Copy-Item $file (New-Item (Join-Path $target ([IO.Path]::GetRelativePath($data, $file))) -Force)
+    }
+    Copy-Item "$root/etc/vmproxy/*" $target
+    Remove-Module VersionManager
+    Get-ChildItem $scratch -Recurse -Filter known-fleet.json | Copy-Item -Destination $target
+    & ssh -i $hosts[0].KeyFile -o "UserKnownHostsFile=$($hosts[0].KnownHostsPath)" "root@$($hosts[0].Address)" `
+        cat /run/vmproxy/guests/3/plan.json > "$target/plan.json"
+}
+finally {
+    & "$PSScriptRoot/../../scripts/Remove-Testbed.ps1" -Name "stored-$Name"
+    Remove-Item $scratch -Recurse -Force
+}
