@@ -18,6 +18,8 @@ internal static class Program
                 return 0;
             case "connect":
                 return await BridgeAsync(options["--socket"]);
+            case "check":
+                return 0;
             case "serve":
                 await using (CannedApi api = await CannedApi.StartAsync(Path.Combine(options["--run-folder"], "vmproxy.sock")))
                     await api.StoppedAsync();

@@ -10,7 +10,8 @@ namespace VersionManager.Cmdlets;
 /// guests and clients go on.</summary>
 /// <remarks>
 /// Files are copied to many nodes at once. Running daemons are then restarted one after another, each when the one before serves
-/// again. If one does not come back, the remaining daemons are not restarted.
+/// again. Before each restart, the new daemon checks the node's configuration, address and state. If it then fails to start, the
+/// previous daemon is restored. Either failure stops the rollout.
 /// </remarks>
 /// <example>
 /// <code>Connect-VmNode n1, n2, n3 | Install-VmNode</code>

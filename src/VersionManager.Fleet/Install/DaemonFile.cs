@@ -22,7 +22,7 @@ internal sealed record DaemonFile(string Path, string Sha256)
 
     /// <summary>
     /// Sends the file through a channel of the open connection, so that it needs no SFTP subsystem and no second login. The file
-    /// stays beside its target until <see cref="PlaceAsync"/>.
+    /// stays beside its target as <c>PATH.new</c>.
     /// </summary>
     /// <param name="script">Runs it.</param>
     /// <param name="what">What it is, for the message.</param>
@@ -44,19 +44,6 @@ internal sealed record DaemonFile(string Path, string Sha256)
             )
             .ConfigureAwait(false);
     }
-
-    /// <summary>Moves a sent file to its target atomically.</summary>
-    /// <param name="script">Runs it.</param>
-    /// <param name="what">What it is, for the message.</param>
-    /// <param name="path">Where it goes.</param>
-    /// <param name="cancellation">Ends the waiting.</param>
-    /// <exception cref="NodeException">It failed; the file that was there is untouched.</exception>
-    public static Task PlaceAsync(RemoteScript script, string what, string path, CancellationToken cancellation) =>
-        script.RunAsync(
-            $"putting {what} in its place",
-            $"{script.Sudo}mv -f {ShellText.Quote(path + ".new")} {ShellText.Quote(path)}",
-            cancellation
-        );
 
     private static byte[] Pack(string path)
     {

@@ -17,35 +17,35 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     private string Serve => $"{_layout.DaemonPath} serve {Options(_layout)}";
 
     /// <summary>The daemon's options, which say where its files are.</summary>
-    public static string Options(NodeLayout layout) =>
-        $"--run-folder {layout.RunFolder} --state-folder {layout.StateFolder} --config {layout.ConfigurationPath}";
+    public static string Options(NodeLayout layout, string? configuration = null) =>
+        $"--run-folder {layout.RunFolder} --state-folder {layout.StateFolder} --config {configuration ?? layout.ConfigurationPath}";
 
-    /// <summary>Starts the daemon, or restarts it when it runs.</summary>
-    public async Task RestartAsync(CancellationToken cancellation)
-    {
-        if (facts.HasSystemd)
-        {
-            using MemoryStream unit = new(System.Text.Encoding.UTF8.GetBytes(ServiceUnit.Text(Serve, facts.SystemdVersion)));
-            await script
-                .RunAsync("writing the service's unit", $"{script.Sudo}tee {_layout.UnitPath} >/dev/null", cancellation, unit)
-                .ConfigureAwait(false);
-            await script
-                .RunAsync(
-                    "starting the service",
-                    $"{script.Sudo}systemctl daemon-reload; {script.Sudo}systemctl enable --quiet {UnitName}; {script.Sudo}systemctl restart {UnitName}",
-                    cancellation
-                )
-                .ConfigureAwait(false);
-            return;
-        }
-        await StopProcessAsync(cancellation).ConfigureAwait(false);
-        // The daemon gets its own session and no stream of the channel: it must outlive the SSH channel that starts it.
-        string inner =
-            $"mkdir -p {_layout.RunFolder}; setsid nohup {Serve} </dev/null >>{_layout.LogPath} 2>&1 & echo $! >{PidFile}";
-        await script
-            .RunAsync("starting the daemon", $"{script.Sudo}sh -c {ShellText.Quote(inner)}", cancellation)
-            .ConfigureAwait(false);
-    }
+    /// <summary>The root shell command that starts a stopped daemon.</summary>
+    /// <remarks>Without systemd it gets its own session and none of the SSH channel's streams, to outlive the channel.</remarks>
+    public string StartCommand =>
+        facts.HasSystemd
+            ? $"systemctl daemon-reload; systemctl enable --quiet {UnitName}; "
+                + $"systemctl reset-failed {UnitName} 2>/dev/null || true; systemctl start {UnitName}"
+            : $"mkdir -p {_layout.RunFolder}; setsid nohup {Serve} </dev/null >>{_layout.LogPath} 2>&1 & echo $! >{PidFile}";
+
+    /// <summary>The root shell command that stops the daemon, if it runs, and waits for it to exit.</summary>
+    public string StopCommand =>
+        facts.HasSystemd ? $"[ ! -e {_layout.UnitPath} ] || systemctl stop {UnitName}" : StopProcessCommand();
+
+    /// <summary>The root shell command that succeeds if the daemon has exited since <see cref="StartCommand"/>.</summary>
+    public string HasExitedCommand =>
+        facts.HasSystemd
+            ? $"! systemctl is-active --quiet {UnitName} || [ \"$(systemctl show -p NRestarts --value {UnitName})\" -gt 0 ]"
+            : $"! grep -qs . \"/proc/$(cat {PidFile})/cmdline\"";
+
+    /// <summary>Writes the systemd unit beside its target.</summary>
+    public Task StageUnitAsync(CancellationToken cancellation) =>
+        script.StageAsync(
+            "writing the service's unit",
+            _layout.UnitPath,
+            ServiceUnit.Text(Serve, facts.SystemdVersion),
+            cancellation
+        );
 
     /// <summary>Whether the daemon ends each time it is started, so that there is no use in waiting for it.</summary>
     public async Task<bool> KeepsEndingAsync(CancellationToken cancellation)
@@ -76,7 +76,7 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
                 )
                 .ConfigureAwait(false);
         }
-        await StopProcessAsync(cancellation).ConfigureAwait(false);
+        await script.RunAsync("stopping the daemon", script.Sudo + StopProcessCommand(), cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The last lines of the daemon's log.</summary>
@@ -95,7 +95,7 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     }
 
     // Only a process that still is the daemon is ended, since its process id may have been reused.
-    private Task<string> StopProcessAsync(CancellationToken cancellation)
+    private string StopProcessCommand()
     {
         string inner =
             $"p=$(cat {PidFile} 2>/dev/null) || exit 0; "
@@ -106,6 +106,6 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
             + "n=0; while is && [ $n -lt 100 ]; do sleep 0.1; n=$((n+1)); done; is && kill -9 $p; "
             + "n=0; while is && [ $n -lt 50 ]; do sleep 0.1; n=$((n+1)); done; rm -f "
             + PidFile;
-        return script.RunAsync("stopping the daemon", $"{script.Sudo}sh -c {ShellText.Quote(inner)}", cancellation);
+        return $"sh -c {ShellText.Quote(inner)}";
     }
 }

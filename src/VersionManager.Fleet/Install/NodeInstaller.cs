@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
@@ -9,9 +8,6 @@ namespace VersionManager.Fleet.Install;
 /// already, it changes only what differs.</summary>
 internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDependencies, RestartTurns turns)
 {
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(60),
-        LongestPause = TimeSpan.FromMilliseconds(500);
-
     /// <summary>Installs.</summary>
     /// <param name="force">Whether a running daemon is restarted even if nothing differs.</param>
     /// <param name="report">Gets the description of each step.</param>
@@ -35,7 +31,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         }
         bool sameConfiguration =
             setup.Settings is null
-            || !await setup.Settings.PlaceAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
+            || !await setup.Settings.StageAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
         DaemonService service = new(connection, facts, script);
         bool sameDaemon = facts.DaemonSha256 == setup.Daemon.Sha256,
             sameGateway = setup.Gateway is null || facts.GatewaySha256 == setup.Gateway.Sha256;
@@ -45,33 +41,39 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             : same && !sameConfiguration ? InstallAction.Configured
             : same ? InstallAction.Unchanged
             : InstallAction.Upgraded;
-        bool serves = facts.DaemonSha256.Length > 0 && await ServesAsync(cancellation).ConfigureAwait(false);
+        bool serves =
+            facts.DaemonSha256.Length > 0 && await new DaemonProbe(node, service).ServesAsync(cancellation).ConfigureAwait(false);
         if (same && !force && serves && await HasSettingsAsync(cancellation).ConfigureAwait(false))
+        {
+            if (!sameConfiguration)
+                await script
+                    .CommitAsync("writing the configuration", connection.Layout.ConfigurationPath, cancellation)
+                    .ConfigureAwait(false);
             return await CompleteAsync(sameSigners ? action : InstallAction.Configured, service, report, cancellation)
                 .ConfigureAwait(false);
+        }
 
+        NodeLayout layout = connection.Layout;
+        List<string> staged = sameConfiguration ? [] : [layout.ConfigurationPath];
         if (!sameGateway)
         {
             report("Copying the gateway");
-            await setup
-                .Gateway!.SendAsync(script, "the gateway", connection.Layout.GatewayPath, cancellation)
-                .ConfigureAwait(false);
+            await setup.Gateway!.SendAsync(script, "the gateway", layout.GatewayPath, cancellation).ConfigureAwait(false);
+            staged.Add(layout.GatewayPath);
         }
         if (!sameDaemon)
         {
             report("Copying the daemon");
-            await setup.Daemon.SendAsync(script, "the daemon", connection.Layout.DaemonPath, cancellation).ConfigureAwait(false);
+            await setup.Daemon.SendAsync(script, "the daemon", layout.DaemonPath, cancellation).ConfigureAwait(false);
+            staged.Add(layout.DaemonPath);
         }
-        await PrepareAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
-        if (serves)
+        if (facts.HasSystemd)
         {
-            report("Waiting for its turn to restart");
-            await turns.RunAsync(node.Name, StartAsync, cancellation).ConfigureAwait(false);
+            await service.StageUnitAsync(cancellation).ConfigureAwait(false);
+            staged.Add(layout.UnitPath);
         }
-        else
-        {
-            await StartAsync().ConfigureAwait(false);
-        }
+        await PrepareAsync(script, layout, cancellation).ConfigureAwait(false);
+        await ActivateAsync(script, service, staged, serves, report, cancellation).ConfigureAwait(false);
         return await CompleteAsync(
                 action == InstallAction.Unchanged ? InstallAction.Started : action,
                 service,
@@ -79,23 +81,48 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
                 cancellation
             )
             .ConfigureAwait(false);
+    }
+
+    /// <summary>Checks the staged files and starts the daemon with them. A daemon that serves waits for its turn.</summary>
+    private async Task ActivateAsync(
+        RemoteScript script,
+        DaemonService service,
+        List<string> staged,
+        bool serves,
+        Action<string> report,
+        CancellationToken cancellation
+    )
+    {
+        NodeLayout layout = node.Connection.Layout;
+        DaemonReplacement replacement = new(node, script, service, staged);
+        try
+        {
+            if (serves)
+                report("Waiting for its turn to restart");
+            await (serves ? turns.RunAsync(node.Name, StartAsync, cancellation) : StartAsync()).ConfigureAwait(false);
+        }
+        catch (NodeException) when (node.IsConnected)
+        {
+            await replacement.DiscardAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
 
         async Task StartAsync()
         {
+            // A stopped daemon is started again without a check, so that it can recover from damaged state.
+            if (serves || staged.Contains(layout.DaemonPath))
+            {
+                report("Checking the configuration and state");
+                await new DaemonCheck(node.Connection, script)
+                    .RunAsync(Next(layout.DaemonPath), Next(layout.ConfigurationPath), cancellation)
+                    .ConfigureAwait(false);
+            }
+            cancellation.ThrowIfCancellationRequested();
             report("Starting the daemon");
-            // The gateway first: the starting daemon finds it, and replaces running gateways by it without losing a request.
-            if (!sameGateway)
-                await DaemonFile
-                    .PlaceAsync(script, "the gateway", connection.Layout.GatewayPath, cancellation)
-                    .ConfigureAwait(false);
-            if (!sameDaemon)
-                await DaemonFile
-                    .PlaceAsync(script, "the daemon", connection.Layout.DaemonPath, cancellation)
-                    .ConfigureAwait(false);
-            await service.RestartAsync(cancellation).ConfigureAwait(false);
-            report("Waiting for the daemon");
-            await WaitUntilServingAsync(service, cancellation).ConfigureAwait(false);
+            await (serves ? replacement.ReplaceAsync(report) : replacement.StartAsync(cancellation)).ConfigureAwait(false);
         }
+
+        string Next(string path) => staged.Contains(path) ? path + ".new" : path;
     }
 
     private async Task<NodeFacts> InstallDependenciesAsync(
@@ -134,29 +161,6 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         );
     }
 
-    private async Task WaitUntilServingAsync(DaemonService service, CancellationToken cancellation)
-    {
-        Stopwatch waited = Stopwatch.StartNew();
-        TimeSpan pause = TimeSpan.FromMilliseconds(20);
-        while (!await ServesAsync(cancellation).ConfigureAwait(false))
-        {
-            if (
-                waited.Elapsed > StartDeadline
-                || (pause >= LongestPause && await service.KeepsEndingAsync(cancellation).ConfigureAwait(false))
-            )
-            {
-                string log = await service.LogTailAsync(cancellation).ConfigureAwait(false);
-                throw new NodeException(
-                    NodeErrorKind.InstallFailed,
-                    node.Name,
-                    $"{node.Name}: the daemon was started but does not answer after {waited.Elapsed.TotalSeconds:0} s. Its log ends with: {(log.Length > 0 ? log : "(nothing)")}"
-                );
-            }
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            pause = TimeSpan.FromMilliseconds(Math.Min(LongestPause.TotalMilliseconds, pause.TotalMilliseconds * 2));
-        }
-    }
-
     /// <summary>Whether the running daemon heeds the settings that it shall have. An earlier installation may have been
     /// interrupted before the daemon's restart.</summary>
     private async Task<bool> HasSettingsAsync(CancellationToken cancellation)
@@ -165,22 +169,6 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             return true;
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         return setup.Settings.AreHeededBy(node.IPAddress, node.IPv6Address);
-    }
-
-    private async Task<bool> ServesAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            await node.Client.CheckAsync(cancellation).ConfigureAwait(false);
-            return true;
-        }
-        catch (NodeException error)
-            when (error.Kind is NodeErrorKind.DaemonNotInstalled or NodeErrorKind.DaemonNotRunning or NodeErrorKind.TimedOut
-                || (error.Kind == NodeErrorKind.ConnectionLost && node.IsConnected)
-            )
-        {
-            return false;
-        }
     }
 
     private async Task<NodeInstallation> CompleteAsync(

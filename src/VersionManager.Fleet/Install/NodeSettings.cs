@@ -1,6 +1,8 @@
 using System.Net;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Unicode;
 using VersionManager.Contracts;
 using VersionManager.Fleet.Ssh;
 
@@ -24,15 +26,23 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null)
             )
         ) && (Ipv6 is null || Ipv6 == ip6Address is not null);
 
-    /// <summary>Writes them to a node's configuration, where all else stays. The daemon heeds them with its next start.</summary>
+    /// <summary>Stages a node's configuration with these settings applied, as <c>vmproxy.json.new</c>.</summary>
     /// <returns>False where they are there already.</returns>
     /// <exception cref="NodeException">It failed; the file that was there is untouched.</exception>
-    public async Task<bool> PlaceAsync(RemoteScript script, NodeLayout layout, CancellationToken cancellation)
+    public async Task<bool> StageAsync(RemoteScript script, NodeLayout layout, CancellationToken cancellation)
     {
         string path = layout.ConfigurationPath;
-        string present = await script
-            .RunAsync("reading the configuration", $"{script.Sudo}cat {ShellText.Quote(path)} 2>/dev/null || true", cancellation)
+        string encoded = await script
+            .RunAsync(
+                "reading the configuration",
+                $"{script.Sudo}base64 {ShellText.Quote(path)} 2>/dev/null || true",
+                cancellation
+            )
             .ConfigureAwait(false);
+        ReadOnlyMemory<byte> content = TextFile.ToUtf8(Convert.FromBase64String(encoded));
+        if (!Utf8.IsValid(content.Span))
+            throw script.Fault($"reading {path} failed: its encoding is unknown. Save it as UTF-8");
+        string present = Encoding.UTF8.GetString(content.Span);
         JsonObject configuration;
         try
         {
@@ -52,7 +62,7 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null)
         if (configuration.ToJsonString() == before)
             return false;
         await script
-            .WriteAsync("writing the configuration", path, configuration.ToJsonString(s_readable) + "\n", cancellation)
+            .StageAsync("writing the configuration", path, configuration.ToJsonString(s_readable) + "\n", cancellation)
             .ConfigureAwait(false);
         return true;
     }

@@ -44,6 +44,7 @@ internal sealed class NodeUninstaller(VmNode node)
         string inner =
             $"for d in {folders}; do [ -d $d ] || continue; find $d -xdev -mindepth 1 -delete || exit 1; rmdir $d 2>/dev/null || mountpoint -q $d || exit 1; done; "
             + $"rm -f {layout.DaemonPath} {layout.DaemonPath}.new {layout.GatewayPath} {layout.GatewayPath}.new {layout.LogPath}; "
+            + $"rm -f {layout.DaemonPath}.previous {layout.GatewayPath}.previous; "
             + $"if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || true; fi; "
             + $"if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || true; fi";
         await script

@@ -26,6 +26,15 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
         return result.ExitStatus == 0 ? result.Output : throw Fault($"{purpose} failed: {result.Reason}");
     }
 
+    /// <summary>Runs a whole POSIX shell script as root, up to the first command that fails.</summary>
+    /// <exception cref="NodeException">A command failed.</exception>
+    public async Task<string> RunAsRootAsync(string purpose, string commands, CancellationToken cancellation)
+    {
+        // Sent as input, because csh as a login shell rejects quoted line breaks. The braces keep a partial script from running.
+        using MemoryStream input = new(Encoding.UTF8.GetBytes($"{{\n{commands}\n}} </dev/null\n"));
+        return await RunAsync(purpose, $"{Sudo}sh -e", cancellation, input).ConfigureAwait(false);
+    }
+
     /// <summary>Replaces a text file atomically, or makes one that everybody may read, with its folder.</summary>
     /// <param name="purpose">What that is for, for the message.</param>
     /// <param name="path">The file.</param>
@@ -33,6 +42,18 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
     /// <param name="cancellation">Cancels the wait.</param>
     /// <exception cref="NodeException">It failed; the file that was there is untouched.</exception>
     public async Task WriteAsync(string purpose, string path, string text, CancellationToken cancellation)
+    {
+        await StageAsync(purpose, path, text, cancellation).ConfigureAwait(false);
+        await CommitAsync(purpose, path, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Replaces a file atomically with the one that <see cref="StageAsync"/> wrote.</summary>
+    public Task CommitAsync(string purpose, string path, CancellationToken cancellation) =>
+        RunAsync(purpose, $"{Sudo}mv -f {ShellText.Quote(path + ".new")} {ShellText.Quote(path)}", cancellation);
+
+    /// <summary>Writes the next content of a file to <c>PATH.new</c>, with the file's owner and mode.</summary>
+    /// <inheritdoc cref="WriteAsync"/>
+    public async Task StageAsync(string purpose, string path, string text, CancellationToken cancellation)
     {
         string target = ShellText.Quote(path),
             next = ShellText.Quote(path + ".new");
@@ -43,7 +64,7 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
                 purpose,
                 $"{Sudo}mkdir -p \"$(dirname {target})\"; {Receive(next, digest)}; "
                     + $"if [ -e {target} ]; then {Sudo}chmod --reference={target} {next}; {Sudo}chown --reference={target} {next}; "
-                    + $"else {Sudo}chmod 644 {next}; fi; {Sudo}mv -f {next} {target}",
+                    + $"else {Sudo}chmod 644 {next}; fi",
                 cancellation,
                 content
             )
@@ -61,9 +82,5 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
     /// <summary>The error of a step.</summary>
     /// <param name="what">Which failed, and why.</param>
     public NodeException Fault(string what) =>
-        new(
-            failure,
-            connection.Name,
-            $"{connection.Name}: {what.TrimEnd('.')}. Fix this on the node and run the command again; completed steps are kept."
-        );
+        new(failure, connection.Name, $"{connection.Name}: {what.TrimEnd('.')}. Fix this on the node and run the command again.");
 }

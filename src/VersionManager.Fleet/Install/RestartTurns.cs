@@ -2,8 +2,8 @@ namespace VersionManager.Fleet.Install;
 
 /// <summary>
 /// Restarts running daemons one after another, each when the daemon before it serves again: requests between nodes would fail if
-/// many daemons were away at once. A daemon that does not come back ends the sequence, since the others would probably fail
-/// alike.
+/// many daemons were away at once. A daemon that fails its check or its start stops the rollout, since the others would
+/// probably fail alike.
 /// </summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage(
     "Design",
@@ -19,7 +19,7 @@ internal sealed class RestartTurns
     /// <param name="node">The node's name.</param>
     /// <param name="restart">Returns when the daemon serves again.</param>
     /// <param name="cancellation">Cancels the wait for the turn.</param>
-    /// <exception cref="NodeException">This daemon, or one before it, did not come back.</exception>
+    /// <exception cref="NodeException">This daemon, or one before it, failed.</exception>
     public async Task RunAsync(string node, Func<Task> restart, CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
@@ -30,7 +30,7 @@ internal sealed class RestartTurns
                 throw new NodeException(
                     NodeErrorKind.InstallFailed,
                     node,
-                    $"{node}: its daemon was not restarted, since that of {before} did not come back from its restart. "
+                    $"{node}: its daemon was not restarted, because the rollout stopped at {before}. "
                         + "Fix that first, then run Install-VmNode again."
                 );
             }

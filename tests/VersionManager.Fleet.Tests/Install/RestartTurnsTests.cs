@@ -45,7 +45,7 @@ public sealed class RestartTurnsTests
             turns.RunAsync("n3", () => throw new InvalidOperationException("It was restarted."), Cancellation)
         );
         Assert.Equal(NodeErrorKind.InstallFailed, refused.Kind);
-        Assert.Contains("that of n2 did not come back", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("the rollout stopped at n2", refused.Message, StringComparison.Ordinal);
     }
 
     [Fact]
