@@ -66,11 +66,18 @@ internal sealed partial class DaemonCheck(NodeConnection connection, RemoteScrip
                     NodeErrorKind.InstallFailed,
                     connection.Name,
                     $"{connection.Name}: the downgrade is refused, because that daemon cannot read {path} "
-                        + $"({kind switch { "bom" => "it has a byte order mark", "" => "it is damaged", _ => "format " + kind }}). "
-                        + "The daemon was not replaced."
+                        + $"({Describe(kind)}). The daemon was not replaced."
                 );
         }
     }
+
+    private static string Describe(string kind) =>
+        kind switch
+        {
+            "bom" => "it has a byte order mark",
+            "" => "it is damaged",
+            _ => "format " + kind,
+        };
 
     [GeneratedRegex("^  ([a-z-]+) ", RegexOptions.Multiline)]
     private static partial Regex HelpCommand();

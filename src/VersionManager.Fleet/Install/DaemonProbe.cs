@@ -25,7 +25,8 @@ internal sealed class DaemonProbe(VmNode node, DaemonService service)
                 throw new NodeException(
                     NodeErrorKind.InstallFailed,
                     node.Name,
-                    $"{node.Name}: the daemon was started but does not answer after {waited.Elapsed.TotalSeconds:0} s. Its log ends with: {(log.Length > 0 ? log : "(nothing)")}"
+                    $"{node.Name}: the daemon was started but does not answer after {waited.Elapsed.TotalSeconds:0} s. "
+                        + $"Its log ends with: {(log.Length > 0 ? log : "(nothing)")}"
                 );
             }
             await Task.Delay(pause, cancellation).ConfigureAwait(false);

@@ -18,7 +18,8 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
 
     /// <summary>The daemon's options, which say where its files are.</summary>
     public static string Options(NodeLayout layout, string? configuration = null) =>
-        $"--run-folder {layout.RunFolder} --state-folder {layout.StateFolder} --config {configuration ?? layout.ConfigurationPath}";
+        $"--run-folder {layout.RunFolder} --state-folder {layout.StateFolder} "
+        + $"--config {configuration ?? layout.ConfigurationPath}";
 
     /// <summary>The root shell command that starts a stopped daemon.</summary>
     /// <remarks>Without systemd it gets its own session and none of the SSH channel's streams, to outlive the channel.</remarks>

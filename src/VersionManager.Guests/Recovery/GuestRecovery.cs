@@ -32,7 +32,7 @@ internal sealed class GuestRecovery(
             if (!await ShutDownAsync(live, cancellation))
                 throw new GuestException(
                     ProblemCode.GuestFailed,
-                    $"The guest in slot {folders.Slot} (process {live.Process.Id}) has no record and cannot be identified: {reason} "
+                    $"The guest in slot {folders.Slot} (process {live.Process.Id}) cannot be identified: {reason} "
                         + "It was left running. Restore state/guests.json or stop its application, then start the daemon again."
                 );
         }
