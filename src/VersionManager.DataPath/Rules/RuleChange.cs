@@ -42,6 +42,15 @@ internal sealed record RuleChange
     public static RuleChange PeerPort(uint peer, ManagedPort at, TimeSpan lifetime) =>
         new(NodeRuleScript.Renew(OffloadRuleScript.PeerPorts, $"{Of(peer)} . {Of(at)}", lifetime));
 
+    /// <summary>A peer's UDP flow to a guest is no longer tracked.</summary>
+    public static RuleChange NotInbound(TrackedFlow flow) =>
+        new(
+            NodeRuleScript.Remove(
+                "udp_in",
+                $"{Of(flow.Answerer)} . {Of(flow.AnswererPort)} . {Of(flow.Source)} . {Of(flow.SourcePort)}"
+            )
+        );
+
     /// <summary>The kernel does not carry a guest's datagram flow any more.</summary>
     public static RuleChange NotCarried(TrackedFlow flow) =>
         new(

@@ -200,7 +200,7 @@ internal sealed class OffloadPlane : IOffload, IDisposable
     {
         _met.TryAdd(peer, true);
         await RefreshAsync([RuleChange.Alive(peer, AliveLifetime), .. PeerPorts(peer, agreement)], cancellation);
-        if (StaleDatagrams.Delete(_context, peer, agreement))
+        if (await StaleDatagrams.DeleteAsync(_context, _rules, peer, agreement, cancellation))
             _cached.Forget();
         Log.Agreed(Ipv4.ToAddress(peer), agreement.Open.Length);
         if (!agreement.Blocked.IsEmpty)

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.DataPath.Routes;
+using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Netlink;
 
 namespace VersionManager.DataPath.Routing.Offload;
@@ -13,7 +14,13 @@ internal static class StaleDatagrams
     /// <summary>Deletes the entries. The kernel must use the agreement already, so that the next datagram makes a correct
     /// one.</summary>
     /// <returns>Whether there were any.</returns>
-    public static bool Delete(RouterContext context, uint peer, Agreement agreement)
+    public static async Task<bool> DeleteAsync(
+        RouterContext context,
+        NodeRules rules,
+        uint peer,
+        Agreement agreement,
+        CancellationToken cancellation
+    )
     {
         RouteTable table = context.Table;
         // Reading the entries takes milliseconds.
@@ -34,9 +41,13 @@ internal static class StaleDatagrams
             where MissedTheRules(flow) || CapturesRequests(flow)
             select flow,
         ];
+        if (stale.Length == 0)
+            return false;
         foreach (TrackedFlow flow in stale)
             Conntrack.Forget(flow);
-        return stale.Length > 0;
+        // A flow that is listed but not tracked gets an untranslated entry, which forces the peer onto another source port.
+        await rules.UpdateAsync([.. stale.Select(RuleChange.NotInbound)], cancellation);
+        return true;
 
         // It arrived while this node was booting, so it leads to the host instead of a guest.
         bool MissedTheRules(TrackedFlow flow) => flow.Answerer == context.NodeAddress;

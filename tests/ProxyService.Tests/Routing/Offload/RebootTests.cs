@@ -50,6 +50,43 @@ public sealed class RebootTests
         await DeliverAsync(b, a, atB, atA, "after");
     }
 
+    [Fact]
+    public async Task Datagrams_OfAGuestThatRestartsJustAfterBecomingReady_KeepTheirSourcePort()
+    {
+        using var network = new TestSwitch();
+        using var survivor = new RoutedNode(network, "a", IPAddress.Parse("10.77.9.1"), "offload=true");
+        using var peer = new RoutedNode(network, "b", IPAddress.Parse("10.77.9.2"), "offload=true");
+        foreach (RoutedNode node in new[] { survivor, peer })
+        {
+            await node.AddGuestAsync("1.0", 1);
+            await node.Router.DoAsync("start " + node.Table("1.0", "1.0"));
+        }
+        await OffloadAsync(survivor, peer);
+        using Socket a = survivor["1.0"].Udp(Port),
+            b = peer["1.0"].Udp(Port);
+        IPEndPoint atA = new(survivor.Address, Port),
+            atB = new(peer.Address, Port);
+        await WithdrawAsync();
+        await DeliverAsync(b, a, atB, atA, "joining");
+        await peer.Router.DoAsync("table " + peer.Table("1.0", "1.0"));
+        await OffloadAsync(survivor, peer);
+
+        await WithdrawAsync();
+        await a.SendAsync(atB, "are you there?");
+        await b.SendAsync(atA, "joining again");
+
+        (string Text, IPEndPoint From) received;
+        do received = await a.ReceiveAsync();
+        while (received.Text == "joining");
+        Assert.Equal(("joining again", atB), received);
+
+        async Task WithdrawAsync()
+        {
+            await peer.Router.DoAsync("table " + peer.Table("-"));
+            await OffloadedNetwork.NotCarriedAsync(survivor, peer, "1.0");
+        }
+    }
+
     /// <summary>Leaves a node as it is while it boots: connection tracking is on and empty, and the rules are not loaded.</summary>
     private static void LoseKernelState(RoutedNode node)
     {
