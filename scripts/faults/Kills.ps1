@@ -15,7 +15,7 @@ $script:faults['guest-killed'] = @{
     Away   = $true
     Loses  = $true
     # The gateway sends a POST only once, and reports that the guest may have it (docs/gateway.md, "Writes").
-    Error  = '(?s)^50[24] .*WriteFailed'
+    Error  = '(?s)^50[24] .*WriteFailed.*"outcome":"Unknown"'
     Strike = {
         param($Fleet, $Run, $Strike)
         $guests = @(Get-NodeProcess $Strike.Node | Where-Object Line -Match $script:roles.guest)

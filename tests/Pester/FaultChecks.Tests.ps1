@@ -31,7 +31,7 @@ Describe 'The check of a run in which a guest was killed' -Tag Unit {
         @{ Name = 'a failure after the guest exited'; Case = @{ Failure = @{ seconds = 5.2 } } }
         @{ Name = 'a failure at another node'; Case = @{ Failure = @{ entry = '10.0.0.2' } } }
         @{ Name = 'a failed query'; Case = @{ Failure = @{ operation = 'query' } } }
-        @{ Name = 'another error'; Case = @{ Failure = @{ reason = '500 to a reading: ' } } }
+        @{ Name = 'an unsent write'; Case = @{ Failure = @{ reason = '502 WriteFailed "outcome":"Unsent"' } } }
         @{ Name = 'a write whose retry did not succeed'; Case = @{ Retried = 0 } }
         @{ Name = 'a write that is missing afterwards'; Case = @{ Wrong = 1 } }
     ) {

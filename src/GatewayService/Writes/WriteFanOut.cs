@@ -51,7 +51,10 @@ internal sealed class WriteFanOut(
             {
                 case WriteStep.Wait:
                     if (await queue.WaitAsync(current.Replaced, patience.Left, Abandon(write)))
+                    {
+                        RetryAfterHold(write, patience);
                         continue;
+                    }
                     await failure.FailAsync(write);
                     return;
                 case WriteStep.Send:
@@ -63,6 +66,7 @@ internal sealed class WriteFanOut(
                 // Without the write, a version that is soon back would be of no use to go back to.
                 case WriteStep.Acknowledge
                     when await queue.WaitAsync(current.Replaced, routes.WaitForReturning(hold.Return), CancellationToken.None):
+                    RetryAfterHold(write, patience);
                     continue;
                 case WriteStep.Acknowledge:
                     if (!routes.TryAcknowledge(write.Committed(), out bool marked))
@@ -130,12 +134,25 @@ internal sealed class WriteFanOut(
             : await settling.PauseAsync(current.Replaced, CancellationToken.None);
         if (!goOn)
             return false;
-        foreach (Version version in lost)
+        RetryWhereSafe(write, lost);
+        return true;
+    }
+
+    /// <summary>Forgets connection failures from before a hold, so that a restarted version gets the write.</summary>
+    private static void RetryAfterHold(Write write, Patience timeout)
+    {
+        // A write that crashes its guest each time must not be repeated forever.
+        if (timeout.Left > TimeSpan.Zero)
+            RetryWhereSafe(write, [.. write.Results.Where(result => result.Value.IsConnection).Select(result => result.Key)]);
+    }
+
+    private static void RetryWhereSafe(Write write, Version[] versions)
+    {
+        foreach (Version version in versions)
         {
             if (write.Results[version].Outcome == WriteOutcome.Unsent || write.Request.IsIdempotent)
                 write.Retry(version);
         }
-        return true;
     }
 
     /// <summary>Removes the record of a write that no version has: the next gateway would take it for a divergence.</summary>
