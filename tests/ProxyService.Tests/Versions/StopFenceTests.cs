@@ -1,8 +1,11 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Text.Json;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.DataPath;
 using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Tests.Migrations;
 using static VersionManager.ProxyService.Tests.Migrations.MigrationNode;
@@ -39,6 +42,37 @@ public sealed class StopFenceTests
         await StopAsync(node, drainSeconds: 0);
         await ObsoleteAsync(node);
         Assert.Equal([0], _clients);
+    }
+
+    [Fact]
+    public async Task Stop_OfTheDefault_PromotesTheSuccessorBeforeItDisconnects()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(One);
+        await node.RunAsync(Of(Two.Manifest.Hooks, new ReleaseMigration { Start = MigrationStart.Manual }));
+        Connect(node);
+        await StopAsync(node);
+        await ObsoleteAsync(node);
+        Assert.Equal([1, 0], _clients);
+    }
+
+    [Fact]
+    public async Task Stop_SuccessorHasNoGateway_MigratesAgainAfterTheGatewayDrained()
+    {
+        GatewayManifest gateway = ReleaseManifestReader.ReadGateway(JsonElement.Parse("""{"listen":"tcp/80","upstream":81}"""));
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(TestRelease.Of("router", "1.0", manifest => manifest with { Gateway = gateway }));
+        await node.RunAsync(Two);
+        var drained = new ConcurrentQueue<bool>();
+        node.Guests.During = (command, _) =>
+        {
+            if (Is(command, "migrate"))
+                drained.Enqueue(node.Get<PublishedRoutes>().Of("router").Versions.Single().Draining);
+            return Task.CompletedTask;
+        };
+        await StopAsync(node);
+        await ObsoleteAsync(node);
+        Assert.Equal([false, true], drained);
     }
 
     [Fact]
