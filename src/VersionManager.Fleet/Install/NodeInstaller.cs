@@ -179,6 +179,9 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
     )
     {
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
+        // An old daemon ignores the file, and would go on running unsigned releases.
+        if (setup.Signers is not null)
+            await node.Client.RequireAsync(Capability.Signatures, "-AllowedSigner", cancellation).ConfigureAwait(false);
         if (setup.Keys is { } keys && !keys.Fingerprints.SequenceEqual(node.FleetKeys))
         {
             report("Joining the fleet");

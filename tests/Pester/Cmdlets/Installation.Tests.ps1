@@ -99,6 +99,18 @@ Describe 'Install-VmNode and Uninstall-VmNode' -Tag Unit {
         (Install-VmNode -Node $bare.name -DaemonPath $daemon).Action | Should -Be Unchanged
     }
 
+    It 'fails if the installed daemon would ignore the trusted publishers or the fleet key' {
+        & ssh-keygen -q -t ed25519 -N '' -f "$TestDrive/ignored"
+        $key = New-VmFleetKey "$TestDrive/ignored.pem"
+        Set-FakeAnswer $node 'GET /v1/node' '{"id":"f00d","address":"192.0.2.7","daemonVersion":"0.1.0"}'
+        try {
+            foreach ($with in @{ AllowedSigner = "$TestDrive/ignored.pub" }, @{ FleetKey = $key.Path }) {
+                Assert-OneError CapabilityMissing Install-VmNode { Install-VmNode $node.name -DaemonPath $daemon @with }
+            }
+        }
+        finally { Reset-FakeNode $node }
+    }
+
     It 'sends no private key to a node' {
         & ssh-keygen -q -t ed25519 -N '' -f "$TestDrive/private"
 
