@@ -21,6 +21,7 @@ public sealed class ControlApiTests
         "DELETE /v1/peers/{address}",
         "DELETE /v1/ports/{protocol}/{port}",
         "DELETE /v1/upgrades/{application}/{version}",
+        "DELETE /v1/versions/{application}/{version}/clients",
         "GET /v1/gateways",
         "GET /v1/gateways/{application}",
         "GET /v1/gateways/{application}/divergences",
