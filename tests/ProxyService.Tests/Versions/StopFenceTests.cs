@@ -127,7 +127,7 @@ public sealed class StopFenceTests
             b = await WithBothAsync(NodeHarness.StartAsync(peers, "10.0.0.2"));
         b.Guests.Hook = (_, command) => new CommandResult(Is(command, "migrate") ? 1 : 0, "no space left");
         await SendTombstoneAsync(a, b);
-        await b.UntilAsync(() => b.Version(One.Key)!.Reason is not null);
+        await FastForwardAsync(b, () => b.Version(One.Key)!.Reason is not null);
         Assert.Matches("^router 1.0 was not stopped.*no space left", b.Version(One.Key)!.Reason);
         Assert.Equal(GuestState.Running, b.Guests.Of(One.Key)!.State);
     }
@@ -178,5 +178,12 @@ public sealed class StopFenceTests
     }
 
     private static Task ObsoleteAsync(NodeHarness node) =>
-        node.UntilAsync(() => node.Version(One.Key)?.State == AppVersionState.Obsolete);
+        FastForwardAsync(node, () => node.Version(One.Key)?.State == AppVersionState.Obsolete);
+
+    private static Task FastForwardAsync(NodeHarness node, Func<bool> until) =>
+        node.UntilAsync(() =>
+        {
+            node.Clock.Advance(TimeSpan.FromMilliseconds(250));
+            return until();
+        });
 }
