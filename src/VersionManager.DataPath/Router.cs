@@ -77,6 +77,7 @@ public sealed class Router : IAsyncDisposable
         new(_options.NodeAddress, _options.GuestLinkPrefix, _options.OverlayPort, _options.InterceptPort)
         {
             Uplink = _options.Uplink,
+            Offload = _options.Offload,
             SettingsRecord = _options.SettingsRecord,
         };
 

@@ -12,6 +12,9 @@ public sealed record NodeRuleOptions(IPAddress NodeAddress, string GuestLinkPref
     /// <summary>The interface that has the node's address, such as <c>eth0</c>.</summary>
     public required string Uplink { get; init; }
 
+    /// <summary>Whether the node offloads flows, so that version ports are reserved.</summary>
+    public bool Offload { get; init; } = true;
+
     /// <summary>The file that remembers the kernel's settings of before; null where nobody asks for them back.</summary>
     public string? SettingsRecord { get; init; }
 }

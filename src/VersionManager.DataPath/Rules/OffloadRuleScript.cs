@@ -199,6 +199,7 @@ internal static class OffloadRuleScript
         $$"""
             # From a version's port of a peer, but of no flow that is known any more: it must not be taken for headerless.
             iifname != "{{options.GuestLinkPrefix}}*" ct status ! confirmed ip saddr . meta l4proto . th sport @{{PeerPorts}} goto stray
+            {{(options.Offload ? BeforeSession(options) : "")}}
             iifname != "{{options.GuestLinkPrefix}}*" ct status ! confirmed meta l4proto tcp meta l4proto . th dport @version_ports ct timeout set "ended_soon"
             iifname "{{options.GuestLinkPrefix}}*" ct status dnat accept
             iifname "{{options.GuestLinkPrefix}}*" meta l4proto tcp goto late_stream
@@ -285,6 +286,12 @@ internal static class OffloadRuleScript
     /// <summary>Flows to a version's port keep their source port, also a managed one: the port at the peer tells versions
     /// apart.</summary>
     public static string Leave(NodeRuleOptions options) => $"ip saddr @guests ct status dnat snat ip to {options.NodeAddress}";
+
+    // After a reboot, a peer's guests still respond on old flows, and its version ports are unknown until a session opens.
+    private static string BeforeSession(NodeRuleOptions options) =>
+        $"iifname != \"{options.GuestLinkPrefix}*\" ct status ! confirmed ip saddr @nodes ip saddr != @{Alive} "
+        + $"udp sport {WellKnown.FirstVersionPort}-{WellKnown.LastVersionPort} meta l4proto . th dport @registered "
+        + UnversionedPackets.Drop;
 
     private static string Initial<T>(IReadOnlySet<T> elements)
         where T : IRuleElement => NodeRuleScript.Initial(elements);

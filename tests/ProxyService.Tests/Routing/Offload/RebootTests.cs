@@ -87,6 +87,31 @@ public sealed class RebootTests
         }
     }
 
+    [Fact]
+    public async Task Datagram_OnAFlowFromBeforeTheReboot_DoesNotReachTheDefaultVersion()
+    {
+        await using var network = new UncachedNetwork();
+        using RoutedNode survivor = await network.StartNodeAsync("a", IPAddress.Parse("10.77.9.1")),
+            rebooted = await network.StartNodeAsync("b", IPAddress.Parse("10.77.9.2"));
+        await OffloadAsync(survivor, rebooted);
+        using Socket a = survivor["1.0"].Udp(Port),
+            b = rebooted["1.0"].Udp(Port),
+            other = rebooted["2.0"].Udp(Port);
+        IPEndPoint atB = new(rebooted.Address, Port);
+        await DeliverAsync(b, a, atB, new IPEndPoint(survivor.Address, Port), "before");
+        await Wait.UntilAsync(() => rebooted.KnownNodes.Count > 0);
+
+        LoseKernelState(rebooted);
+        rebooted.Namespace.Nft("add rule ip firewall input tcp dport 7077 drop");
+        await rebooted.Router.DoAsync("start " + rebooted.Table("2.0", "1.0", "2.0"));
+        await a.SendAsync(atB, "from 1.0");
+
+        await Wait.UntilAsync(async () =>
+            other.Available > 0 || (await rebooted.Router.DoAsync("snapshot")).Contains("dropped Unversioned 1")
+        );
+        Assert.Equal(0, other.Available);
+    }
+
     /// <summary>Leaves a node as it is while it boots: connection tracking is on and empty, and the rules are not loaded.</summary>
     private static void LoseKernelState(RoutedNode node)
     {
