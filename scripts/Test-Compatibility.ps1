@@ -37,6 +37,7 @@ param(
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'compat/VersionManager.Compat.psm1')
 
 $Artifacts = Convert-Path -LiteralPath $Artifacts
