@@ -209,8 +209,24 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             output.WriteWarning(
                 $"{application} {version} is in use on {uses.Count - MaximalWarnings} more nodes; Get-AppUsage shows by whom."
             );
+        if (!NotObsolete && !SkipMigration && NodesWhereDown(survey, version) is { Length: > 0 } down)
+            output.WriteWarning(
+                $"{application} {version} is not running on {string.Join(", ", down)}, so it gets no final migration there. "
+                    + "If it has writes that the newer version lacks, start it first with New-VmGuest."
+            );
         return survey;
     }
+
+    /// <summary>The nodes on which a version does not run, while a newer one does.</summary>
+    private static string[] NodesWhereDown(VersionSurvey survey, Version version) =>
+        [
+            .. from answer in survey.Answers
+            from known in answer.Versions
+            where known.Version == version
+            where known.State is AppVersionState.Available or AppVersionState.Upgrading or AppVersionState.Failed
+            where answer.Versions.Any(newer => newer.Version > version && newer.State == AppVersionState.Running)
+            select answer.Node.Name,
+        ];
 
     private async Task StopAsync(
         VmNode node,

@@ -69,6 +69,14 @@ Describe 'Stop-AppVersion' -Tag Unit {
         finally { Stop-FakeNode $fleet }
     }
 
+    It 'warns that a crashed version gets no final migration' {
+        Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{ state = 'Failed' }, @{ version = '2.0' })
+
+        $result = Invoke-InSession -ArgumentList $name { param($name) Stop-AppVersion web 1.0 -Node $name -WhatIf }
+
+        "$($result.Warnings)" | Should -BeLike "*web 1.0 is not running on $name, so it gets no final migration*"
+    }
+
     It 'says that it is the only version' {
         Set-FakeAnswer $node 'GET /v1/versions' $running
         Set-FakeAnswer $node 'POST /v1/versions/web/1.0/stop' (New-FakeProblem VersionInUse 'It is the only version.')
