@@ -96,7 +96,7 @@ internal sealed record SummaryLine(
     [JsonPropertyOrder(-1)]
     public string Kind { get; } = "summary";
 
-    /// <summary>When the client started, in seconds of the machine's monotonic clock, which other processes can read too.</summary>
+    /// <summary>When the client started, in seconds of the machine's monotonic clock, which all processes share.</summary>
     public double Started { get; init; }
 }
 

@@ -47,8 +47,8 @@ internal sealed class DataLossWarning(PipelineOutput output, int throttle, Cance
         release switch
         {
             { State.Count: 0 } => null,
-            { Hooks.Migrate: null } =>
-                "It has state but no migrate hook, so the older version's data is not copied. Add one with New-AppRelease -MigrateHook.",
+            { Hooks.Migrate: null } => "It has state but no migrate hook, so the older version's data is not copied. "
+                + "Add one with New-AppRelease -MigrateHook.",
             { Gateway: null } => "It has state but no gateway, so open connections keep writing to the older version alone. "
                 + "Stop-AppVersion runs the migrate hook again, but updates and deletions that the hook skips are lost.",
             _ => null,

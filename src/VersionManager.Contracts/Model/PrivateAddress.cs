@@ -29,9 +29,9 @@ public static class PrivateAddress
     /// <summary>The range of a host's private addresses. It never contains the host's own address.</summary>
     public static IPNetwork RangeOf(IPAddress host) => Shared.Contains(host) ? Alternate : Shared;
 
-    /// <summary>Four bytes that identify a slot in hardware addresses. They do not depend on <see cref="RangeOf"/>, so a running
-    /// guest stays reachable if an older daemon gave it an address of the other range.</summary>
-    public static byte[] HardwareIdOf(IPAddress host, int slot) => In(Shared, host, slot).GetAddressBytes();
+    /// <summary>The address that daemons of version 0.1.0 gave a slot, whatever the host's address. Hardware addresses are
+    /// derived from it, so that the guests of such a daemon stay reachable.</summary>
+    public static IPAddress LegacyOf(IPAddress host, int slot) => In(Shared, host, slot);
 
     /// <summary>Every private address of a host's guests.</summary>
     /// <exception cref="ArgumentException">As for <see cref="Of"/>.</exception>

@@ -194,7 +194,8 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
         + string.Join(
             ':',
             Contracts
-                .PrivateAddress.HardwareIdOf(Network.Address, Slot)
+                .PrivateAddress.LegacyOf(Network.Address, Slot)
+                .GetAddressBytes()
                 .Select(b => b.ToString("x2", CultureInfo.InvariantCulture))
         );
 

@@ -112,7 +112,7 @@ public sealed class RebootTests
         Assert.Equal(0, other.Available);
     }
 
-    /// <summary>Leaves a node as it is while it boots: connection tracking is on and empty, and the rules are not loaded.</summary>
+    /// <summary>Leaves a node as it is while it boots: connection tracking is on and empty, and no rules are loaded.</summary>
     private static void LoseKernelState(RoutedNode node)
     {
         node.Restart();
