@@ -217,6 +217,8 @@ internal static class NodeRuleScript
                 # To a predecessor its successor is the node: the successor's own address is the predecessor's too.
                 oifname "{{options.GuestLinkPrefix}}*" ct original ip daddr {{WellKnown.PredecessorAddress}} snat ip to {{WellKnown.DaemonAddress}}
                 oifname "{{options.GuestLinkPrefix}}*" accept
+                # Peers know the daemon by the node's address. The route to them may prefer another address of the uplink.
+                oifname "{{options.Uplink}}" tcp dport {{options.OverlayPort}} meta skuid 0 snat ip to {{options.NodeAddress}}
                 {{OffloadRuleScript.Leave(options)}}
                 ip saddr . meta l4proto . th sport @serving snat ip to {{options.NodeAddress}}
                 # By another interface as the host's own programs: hosts behind it may have no way back to the node's address.

@@ -19,7 +19,9 @@ public sealed class VpnRoutingTests
         foreach (RoutedNode node in new[] { a, b })
         {
             node.Namespace.Sysctl("net.ipv4.conf.all.src_valid_mark", 1);
-            node.Namespace.Ip("route", "add", "default", "dev", "eth0", "table", "52");
+            string otherAddress = $"10.78.0.{node.Address.GetAddressBytes()[3]}";
+            node.Namespace.Ip("addr", "add", otherAddress + "/24", "dev", "eth0");
+            node.Namespace.Ip("route", "add", "default", "dev", "eth0", "src", otherAddress, "table", "52");
             foreach (string rule in rules)
                 node.Namespace.Ip(["rule", "add", .. rule.Split(' ')]);
             Assert.NotEmpty(await node.RepairAsync());
