@@ -51,7 +51,7 @@ public sealed class VpnRoutingTests
         );
         using IDisposable server = node["1.0"].ServeTagged(7001, "1.0");
         using Socket client = node.Namespace.Tcp();
-        Task connecting = client.ConnectAsync(node.Address, 7001);
+        Task connecting = client.ConnectAsync(node.Address, 7001, TestContext.Current.CancellationToken).AsTask();
 
         await node.Router.DoAsync("start " + node.Table("1.0", "1.0"));
 
