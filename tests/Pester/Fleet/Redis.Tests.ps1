@@ -70,6 +70,9 @@ BeforeAll {
 }
 
 Describe 'Two versions of redis on the same nodes and port' -Tag Integration {
+    # Other tests need the port.
+    AfterAll { $null = Stop-AppVersion redis 2.0 -Node $fleet.Nodes -DrainSec 0 -Force -WarningAction Ignore }
+
     BeforeAll {
         Publish-RedisVersion 1.0
         Assert-Converged 1.0

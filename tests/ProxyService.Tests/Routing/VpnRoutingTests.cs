@@ -46,6 +46,7 @@ public sealed class VpnRoutingTests
         using RoutedNode node = network.Add("a", IPAddress.Parse("100.64.0.11"));
         await node.AddGuestAsync("1.0", 1);
         node.Namespace.Ip("route", "add", "100.65.0.10", "dev", "vg1");
+        node.Namespace.Ip("neigh", "add", "100.65.0.10", "lladdr", "02:76:64:41:00:0a", "dev", "vg1");
         node.Namespace.Nft(
             "table ip vmproxy { chain old { type nat hook output priority -100; tcp dport 7001 dnat to 100.65.0.10; }; }"
         );
@@ -56,6 +57,7 @@ public sealed class VpnRoutingTests
         await node.Router.DoAsync("start " + node.Table("1.0", "1.0"));
 
         await Wait.UntilAsync(() => connecting.IsCompleted);
+        await connecting;
         Assert.EndsWith("after", await client.AskAsync("after"), StringComparison.Ordinal);
     }
 }
