@@ -22,6 +22,11 @@ internal static class ProblemStatus
             or ProblemCode.UpgradeInProgress
             or ProblemCode.PortTaken
             or ProblemCode.NoOlderVersion
+            or ProblemCode.CutoverInProgress
+            or ProblemCode.CutoverBlocked
+            or ProblemCode.CutoverAborted
+            or ProblemCode.CutoverRequired
+            or ProblemCode.DataLossNotAccepted
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>
                 StatusCodes.Status410Gone,

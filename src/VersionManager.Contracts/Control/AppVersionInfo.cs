@@ -44,6 +44,7 @@ public enum AppVersionState
 /// otherwise.</param>
 /// <param name="IsCurrent">Whether the version has the writes that clients sent to older ones. Without it, the version gets
 /// messages without a header only where no other can.</param>
+/// <param name="Role">Whether the version gets clients; null if it is not meant to run, or the daemon does not say.</param>
 public record AppVersionInfo(
     string Application,
     Version Version,
@@ -57,7 +58,8 @@ public record AppVersionInfo(
     string? Reason,
     long? Divergences = null,
     Version? MigratingTo = null,
-    bool IsCurrent = false
+    bool IsCurrent = false,
+    TrafficRole? Role = null
 );
 
 /// <summary>Tells a node that a version exists: <c>POST /v1/upgrades</c>, as a version header would.</summary>

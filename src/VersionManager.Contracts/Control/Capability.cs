@@ -10,6 +10,9 @@ public static class Capability
     /// <summary>Disconnects a version's clients on request, and before its final migration.</summary>
     public const string ClientFence = "client-fence";
 
+    /// <summary>Supports the cutover strategy, the activate and deactivate hooks, and <c>/v1/traffic</c>.</summary>
+    public const string Cutover = "cutover";
+
     /// <summary>Accepts a single file of a release by <c>PUT</c>.</summary>
     public const string FileUpload = "file-upload";
 
@@ -45,6 +48,7 @@ public static class Capability
     [
         BatchUpload,
         ClientFence,
+        Cutover,
         FileUpload,
         FleetKey,
         GuestCommands,

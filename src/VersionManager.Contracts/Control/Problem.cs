@@ -103,6 +103,21 @@ public enum ProblemCode
 
     /// <summary>Rules or routes that the node needs were removed by another program, and could not be put back.</summary>
     NetworkDamaged,
+
+    /// <summary>A cutover of the application is running, or waits for its decision.</summary>
+    CutoverInProgress,
+
+    /// <summary>A member is unreachable or not ready, so the cutover did not start.</summary>
+    CutoverBlocked,
+
+    /// <summary>The cutover was aborted, and the source version is still active.</summary>
+    CutoverAborted,
+
+    /// <summary>Clients of this application move only by cutover.</summary>
+    CutoverRequired,
+
+    /// <summary>The data cannot be copied, and the request does not accept its loss.</summary>
+    DataLossNotAccepted,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace VersionManager.Contracts.Control;
 
 /// <summary>The steps of an upgrade (paper, section 4.3 and Figure 2), in their order.</summary>
@@ -34,7 +36,7 @@ public enum UpgradeState
     /// <summary>Under way.</summary>
     Running,
 
-    /// <summary>An attempt failed; the next is at <see cref="UpgradeInfo.NextAttempt"/>.</summary>
+    /// <summary>An attempt failed; the next is at <see cref="UpgradeInfo.NextAttempt"/>. Or a cutover has yet to start.</summary>
     Waiting,
 
     /// <summary>Done.</summary>
@@ -70,6 +72,8 @@ public sealed record UpgradeStepInfo(UpgradeStep Step, UpgradeState State, doubl
 /// <param name="Reason">Why the upgrade failed or was cancelled, and what to do; null otherwise.</param>
 /// <param name="Candidates">The addresses of the source candidates, those named by an operator first; null where there are
 /// none.</param>
+/// <param name="AwaitsOperator">Whether the version runs, and gets clients only after an operator's command.</param>
+/// <param name="IsRestart">Whether the node is restarting a version whose guest exited.</param>
 public record UpgradeInfo(
     string Application,
     Version Version,
@@ -83,7 +87,9 @@ public record UpgradeInfo(
     long BytesReceived,
     IReadOnlyList<UpgradeStepInfo> Steps,
     string? Reason,
-    IReadOnlyList<string>? Candidates = null
+    IReadOnlyList<string>? Candidates = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsOperator = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsRestart = false
 );
 
 /// <summary>Answers a long poll of upgrades.</summary>

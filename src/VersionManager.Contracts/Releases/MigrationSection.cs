@@ -5,7 +5,7 @@ namespace VersionManager.Contracts.Releases;
 /// <summary>Reads and writes the <c>migration</c> section of <c>release.json</c>.</summary>
 internal static class MigrationSection
 {
-    private static readonly string[] Fields = ["start", "timeoutSeconds"];
+    private static readonly string[] Fields = ["start", "timeoutSeconds", "maxPauseMilliseconds", "oncePerFleet"];
 
     public static ReleaseMigration? Read(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
     {
@@ -23,6 +23,8 @@ internal static class MigrationSection
             TimeoutSeconds = cursor.Integer(fields, "timeoutSeconds", "migration.timeoutSeconds") is { } value
                 ? (int)Math.Max(int.MinValue, Math.Min(int.MaxValue, value))
                 : null,
+            MaxPauseMilliseconds = cursor.Integer(fields, "maxPauseMilliseconds", "migration.maxPauseMilliseconds"),
+            OncePerFleet = cursor.Strings(fields, "oncePerFleet", "migration.oncePerFleet"),
         };
     }
 
@@ -32,13 +34,16 @@ internal static class MigrationSection
         json.WriteString("start", migration.Start == MigrationStart.Manual ? "manual" : "automatic");
         if (migration.TimeoutSeconds is { } seconds)
             json.WriteNumber("timeoutSeconds", seconds);
+        if (migration.MaxPauseMilliseconds is { } pause)
+            json.WriteNumber("maxPauseMilliseconds", pause);
+        ReleaseManifestWriter.Strings(json, "oncePerFleet", migration.OncePerFleet);
         json.WriteEndObject();
     }
 
     /// <summary>Every fault of the section.</summary>
-    public static IEnumerable<ReleaseFault> Find(ReleaseMigration migration, ReleaseHooks hooks)
+    public static IEnumerable<ReleaseFault> Find(ReleaseMigration migration, ReleaseManifest manifest)
     {
-        if (hooks.Migrate is null)
+        if (manifest is { Hooks.Migrate: null, Strategy: null })
             yield return new ReleaseFault("migration", "has no hook to start. Write hooks.migrate, or leave the section out.");
         if (migration.TimeoutSeconds is < 1 or > ReleaseMigration.LongestTimeoutSeconds)
         {

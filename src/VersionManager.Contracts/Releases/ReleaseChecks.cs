@@ -48,13 +48,11 @@ public static class ReleaseChecks
         }
         if (manifest.Memory is { } memory)
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
-        Hook("hooks.health", manifest.Hooks.Health);
-        Hook("hooks.migrate", manifest.Hooks.Migrate);
-        Hook("hooks.verify", manifest.Hooks.Verify);
-        Hook("hooks.compensate", manifest.Hooks.Compensate);
-        Hook("hooks.stop", manifest.Hooks.Stop);
+        foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
+            Hook("hooks." + name, command);
+        faults.AddRange(StrategyField.Find(manifest));
         if (manifest.Migration is { } migration)
-            faults.AddRange(MigrationSection.Find(migration, manifest.Hooks));
+            faults.AddRange(MigrationSection.Find(migration, manifest));
         if (manifest.Gateway is { } gateway)
             faults.AddRange(GatewayChecks.Find(gateway, manifest.Ports));
         Files(manifest.Files, Check);

@@ -85,6 +85,9 @@ public sealed record ReleaseManifest
     /// version as soon as it listens, and not once it is healthy.</summary>
     public bool Clustered { get; init; }
 
+    /// <summary>How clients move to this version; absent if new connections move while both versions accept clients.</summary>
+    public ReleaseStrategy? Strategy { get; init; }
+
     /// <summary>The command lines that the daemon runs at certain points of the version's life.</summary>
     [AllowNull]
     public ReleaseHooks Hooks
@@ -130,6 +133,47 @@ public sealed record ReleaseHooks
 
     /// <summary>Asks the application to end; SIGTERM when absent.</summary>
     public IReadOnlyList<string>? Stop { get; init; }
+
+    /// <summary>Fails if a cutover cannot copy the data. It changes nothing.</summary>
+    public IReadOnlyList<string>? Check { get; init; }
+
+    /// <summary>Copies state back to an older version, in a cutover.</summary>
+    public IReadOnlyList<string>? Reverse { get; init; }
+
+    /// <summary>Runs before a cutover holds new connections, for example to pause a connection pooler.</summary>
+    public IReadOnlyList<string>? Pause { get; init; }
+
+    /// <summary>Undoes <see cref="Pause"/> after a cutover, whatever its outcome.</summary>
+    public IReadOnlyList<string>? Resume { get; init; }
+
+    /// <summary>Removes what a cutover set up, whatever its outcome.</summary>
+    public IReadOnlyList<string>? Cleanup { get; init; }
+
+    /// <summary>Runs when this version becomes the one that gets clients.</summary>
+    public IReadOnlyList<string>? Activate { get; init; }
+
+    /// <summary>Runs when this version loses its clients, or starts without any.</summary>
+    public IReadOnlyList<string>? Deactivate { get; init; }
+
+    /// <summary>Every hook by its name in <c>release.json</c>, in the order of the format.</summary>
+    public IReadOnlyList<(string Name, IReadOnlyList<string>? Command)> ByName() =>
+        [
+            ("health", Health),
+            ("migrate", Migrate),
+            ("verify", Verify),
+            ("compensate", Compensate),
+            ("stop", Stop),
+            ("check", Check),
+            ("reverse", Reverse),
+            ("pause", Pause),
+            ("resume", Resume),
+            ("cleanup", Cleanup),
+            ("activate", Activate),
+            ("deactivate", Deactivate),
+        ];
+
+    /// <summary>The command line of the hook with that name; null if there is none.</summary>
+    public IReadOnlyList<string>? Find(string name) => ByName().FirstOrDefault(hook => hook.Name == name).Command;
 }
 
 /// <summary>One file of a release tree.</summary>

@@ -33,6 +33,7 @@ public static class ReleaseManifestReader
         "isolation",
         "memory",
         "clustered",
+        "strategy",
         "hooks",
         "migration",
         "gateway",
@@ -40,7 +41,7 @@ public static class ReleaseManifestReader
         "expires",
     ];
 
-    private static readonly string[] HookFields = ["health", "migrate", "verify", "compensate", "stop"];
+    private static readonly string[] HookFields = [.. new ReleaseHooks().ByName().Select(hook => hook.Name)];
 
     private static readonly string[] FileFields = ["path", "mode", "size", "sha256"];
 
@@ -144,6 +145,7 @@ public static class ReleaseManifestReader
             Isolation = Isolation(cursor, fields),
             Memory = cursor.String(fields, "memory"),
             Clustered = cursor.Flag(fields, "clustered", "clustered") ?? false,
+            Strategy = StrategyField.Read(cursor, fields),
             Hooks = Hooks(cursor, fields),
             Migration = MigrationSection.Read(cursor, fields),
             Gateway = GatewaySection.Read(cursor, fields),
@@ -179,6 +181,13 @@ public static class ReleaseManifestReader
             Verify = cursor.Strings(hooks, "verify", "hooks.verify"),
             Compensate = cursor.Strings(hooks, "compensate", "hooks.compensate"),
             Stop = cursor.Strings(hooks, "stop", "hooks.stop"),
+            Check = cursor.Strings(hooks, "check", "hooks.check"),
+            Reverse = cursor.Strings(hooks, "reverse", "hooks.reverse"),
+            Pause = cursor.Strings(hooks, "pause", "hooks.pause"),
+            Resume = cursor.Strings(hooks, "resume", "hooks.resume"),
+            Cleanup = cursor.Strings(hooks, "cleanup", "hooks.cleanup"),
+            Activate = cursor.Strings(hooks, "activate", "hooks.activate"),
+            Deactivate = cursor.Strings(hooks, "deactivate", "hooks.deactivate"),
         };
     }
 

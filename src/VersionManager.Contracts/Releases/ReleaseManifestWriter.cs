@@ -48,12 +48,11 @@ public static class ReleaseManifestWriter
                 json.WriteString("memory", memory);
             if (manifest.Clustered)
                 json.WriteBoolean("clustered", true);
+            if (manifest.Strategy == ReleaseStrategy.Cutover)
+                json.WriteString("strategy", "cutover");
             json.WriteStartObject("hooks");
-            Strings(json, "health", manifest.Hooks.Health);
-            Strings(json, "migrate", manifest.Hooks.Migrate);
-            Strings(json, "verify", manifest.Hooks.Verify);
-            Strings(json, "compensate", manifest.Hooks.Compensate);
-            Strings(json, "stop", manifest.Hooks.Stop);
+            foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
+                Strings(json, name, command);
             json.WriteEndObject();
             if (manifest.Migration is { } migration)
                 MigrationSection.Write(json, migration);
@@ -83,7 +82,7 @@ public static class ReleaseManifestWriter
         return stream.ToArray();
     }
 
-    private static void Strings(Utf8JsonWriter json, string name, IReadOnlyList<string>? values)
+    internal static void Strings(Utf8JsonWriter json, string name, IReadOnlyList<string>? values)
     {
         if (values is null)
             return;

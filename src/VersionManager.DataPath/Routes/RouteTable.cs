@@ -100,6 +100,9 @@ public sealed record RouteApplication(string Name, Version? Maximal, Version? De
     /// peers are not told.</summary>
     public string? Release { get; init; }
 
+    /// <summary>Whether new clients wait, instead of being refused, while there is no <see cref="Default"/>.</summary>
+    public bool HoldsClients { get; init; }
+
     /// <summary><see cref="Maximal"/> as a code.</summary>
     public ulong MaximalCode { get; } = Maximal is null ? VersionCode.None : VersionCode.Encode(Maximal);
 

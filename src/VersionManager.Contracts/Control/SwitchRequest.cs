@@ -1,0 +1,39 @@
+namespace VersionManager.Contracts.Control;
+
+/// <summary>Requests a cutover or its plan: <c>POST /v1/traffic/{application}/switch</c> and <c>.../plan</c>.</summary>
+/// <param name="Version">The version that is to get the clients.</param>
+/// <param name="MaxPauseMilliseconds">The pause limit; null for that of the release.</param>
+/// <param name="AcceptDataLoss">Allows the switch if the data cannot be copied. Data that can be copied still is.</param>
+/// <param name="SkipMigration">Runs no check, copy or verify hook. Needs <paramref name="AcceptDataLoss"/>.</param>
+/// <param name="Exclude">The addresses of members that are left out, and accept no clients afterwards.</param>
+/// <param name="Include">The addresses of excluded members to admit again. The version must be the active one.</param>
+/// <param name="Members">The addresses of nodes that may be members, besides those that the node knows.</param>
+public sealed record SwitchRequest(
+    Version Version,
+    long? MaxPauseMilliseconds = null,
+    bool AcceptDataLoss = false,
+    bool SkipMigration = false,
+    IReadOnlyList<string>? Exclude = null,
+    IReadOnlyList<string>? Include = null,
+    IReadOnlyList<string>? Members = null
+);
+
+/// <summary>What a cutover would do.</summary>
+/// <param name="From">The active version; null if there is none.</param>
+/// <param name="To">The target version.</param>
+/// <param name="IsNeeded">False if the target is active and the members stay the same.</param>
+/// <param name="Members">The addresses of the members that would switch together.</param>
+/// <param name="Excluded">The addresses of the members that would be left out.</param>
+/// <param name="LosesData">Whether writes to the active version would be missing in the target.</param>
+/// <param name="MaxPauseMilliseconds">The pause limit.</param>
+/// <param name="Notes">Warnings, and the last line that each member's check hook printed.</param>
+public sealed record SwitchPlan(
+    Version? From,
+    Version To,
+    bool IsNeeded,
+    IReadOnlyList<string> Members,
+    IReadOnlyList<string> Excluded,
+    bool LosesData,
+    long MaxPauseMilliseconds,
+    IReadOnlyList<string> Notes
+);
