@@ -104,6 +104,9 @@ public sealed class Router : IAsyncDisposable
     /// <exception cref="IOException">Clients still reach the version.</exception>
     public int DisconnectClients(Contracts.ReleaseKey key) => Fencing.ClientDisconnector.Run(_context, _offload?.Cache, key);
 
+    /// <summary>Prepares to close the client connections of a version. Clients are not affected yet.</summary>
+    public Fencing.IClientDrain BeginDrain(Contracts.ReleaseKey key) => new Fencing.ClientDrain(_context, _offload?.Cache, key);
+
     /// <summary>Which way new flows of each version to each host take, and why.</summary>
     public IReadOnlyList<PathInfo> Paths() => FlowPaths.Read(_context, _offload);
 

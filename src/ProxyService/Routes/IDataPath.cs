@@ -2,6 +2,7 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
+using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.Kernel.Netlink;
@@ -30,6 +31,9 @@ internal interface IDataPath : IRouterUsage, IAsyncDisposable
 
     /// <inheritdoc cref="Router.DisconnectClients"/>
     Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation);
+
+    /// <inheritdoc cref="Router.BeginDrain"/>
+    IClientDrain BeginDrain(ReleaseKey key);
 
     /// <summary>The path of new flows of each version to each host.</summary>
     IReadOnlyList<PathInfo> Paths();
@@ -63,6 +67,8 @@ internal sealed class RouterDataPath(Router router) : IDataPath
 
     public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation) =>
         Task.Run(() => router.DisconnectClients(key), cancellation);
+
+    public IClientDrain BeginDrain(ReleaseKey key) => router.BeginDrain(key);
 
     public IReadOnlyList<PathInfo> Paths() => router.Paths();
 

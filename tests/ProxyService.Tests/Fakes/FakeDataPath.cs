@@ -2,6 +2,7 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
+using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
@@ -44,6 +45,8 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
         return Task.FromResult(clients.Sum(client => client.OpenFlows));
     }
 
+    public IClientDrain BeginDrain(ReleaseKey key) => new Drain(this, key);
+
     public RouterSnapshot Snapshot()
     {
         lock (Usage)
@@ -81,4 +84,12 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
     public Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) => Task.FromResult(Obstacles);
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
+
+    private sealed class Drain(FakeDataPath path, ReleaseKey key) : IClientDrain
+    {
+        public Task<int> CloseAsync(TimeSpan grace, CancellationToken cancellation) =>
+            path.DisconnectClientsAsync(key, cancellation);
+
+        public void Dispose() { }
+    }
 }

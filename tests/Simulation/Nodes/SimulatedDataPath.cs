@@ -2,6 +2,7 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
+using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
@@ -100,6 +101,9 @@ internal sealed class SimulatedDataPath : IDataPath
     public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation) => Task.FromResult(0);
 
     /// <inheritdoc/>
+    public IClientDrain BeginDrain(ReleaseKey key) => new EmptyDrain();
+
+    /// <inheritdoc/>
     public bool Forget(IPAddress host) => false;
 
     /// <inheritdoc/>
@@ -123,5 +127,12 @@ internal sealed class SimulatedDataPath : IDataPath
         RouteTable table = _table;
         foreach (SimulatedNode peer in _node.Peers)
             _network.Send(_node, peer, () => peer.Daemon!.Path.Hear(_node, table));
+    }
+
+    private sealed class EmptyDrain : IClientDrain
+    {
+        public Task<int> CloseAsync(TimeSpan grace, CancellationToken cancellation) => Task.FromResult(0);
+
+        public void Dispose() { }
     }
 }
