@@ -15,6 +15,15 @@ internal interface IGateways
     /// <returns>How many were under way at the deadline.</returns>
     Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation);
 
+    /// <summary>
+    /// Waits until the gateway uses the paused routes and has nothing in flight. Call it after pausing the application's clients.
+    /// It does not return while that cannot be confirmed.
+    /// </summary>
+    /// <param name="application">The application's name.</param>
+    /// <param name="grace">How long requests in flight may take before they are cut off.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation);
+
     /// <summary>A migration has made good what the version missed.</summary>
     Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation);
 

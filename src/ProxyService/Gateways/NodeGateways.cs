@@ -61,6 +61,18 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
     }
 
     /// <inheritdoc/>
+    public async Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation)
+    {
+        while (fleet.IsUp(application))
+        {
+            GatewayUsage? usage = await UsageAsync(application, cancellation);
+            if (usage?.Versions.All(version => version.InFlight == 0 && (version.Draining || !version.Running)) == true)
+                return;
+            await Task.Delay(Interval, clock, cancellation);
+        }
+    }
+
+    /// <inheritdoc/>
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation) =>
         TellAsync(key, client => client.CaughtUpAsync(key.Version, cancellation), cancellation);
 

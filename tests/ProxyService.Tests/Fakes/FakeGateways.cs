@@ -21,6 +21,8 @@ internal sealed class FakeGateways(Action<string> note) : IGateways
 
     public Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation) => Task.FromResult(0L);
 
+    public Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation) => Task.CompletedTask;
+
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation)
     {
         note($"caught up {key}");
