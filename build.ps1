@@ -6,7 +6,8 @@
       Build    makes the daemon, the gateway, the module and the samples in out/
       Test     builds, then runs all tests, or with -Tag Unit, Integration or Demo some; the last line counts the results
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
-               cfs or irislog the upgrade of an application with state
+               cfs or irislog the upgrade of an application with state, or with redis, postgresql or etcd a cutover under load
+      Recipes  builds, then runs the recipes' long tests (Pester tag Recipes), which Test leaves out
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
@@ -27,7 +28,7 @@
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
-        'Compat', 'Clean')]
+        'Compat', 'Recipes', 'Clean')]
     [string] $Task = 'Build'
 )
 
@@ -76,12 +77,22 @@ function Invoke-Test {
     Write-TestSummary $results
 }
 
+function Invoke-Recipes {
+    [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
+    param()
+    Invoke-Build
+    Invoke-Step 'Restoring Pester' { dotnet build tests/Pester --configuration Release --nologo --verbosity quiet }
+    $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
+    Remove-Item (Join-Path $out 'test-results/Pester.Recipes.*')
+    Write-TestSummary @(Invoke-Suite (New-PesterSuite Recipes))
+}
+
 function Invoke-Demo {
     param(
-        [ValidateSet('sourcerouter', 'cfs', 'irislog')]
+        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd')]
         [string] $Application = 'sourcerouter'
     )
-    Invoke-Build -Sample @($Application | Where-Object { $_ -ne 'sourcerouter' })
+    Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' })
     & (Join-Path $PSScriptRoot 'scripts/Start-Demo.ps1') -Application $Application -Artifacts $out @args
 }
 

@@ -13,6 +13,7 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_WORKLOAD_UPDATE_
 
 task=${1:-build}
 task=${task,,}
+arguments=${*,,}
 
 # Each line: the command or file to look for, and the package that has it.
 build_needs='command clang = clang
@@ -27,9 +28,17 @@ command linux.uml = user-mode-linux
 command busybox = busybox-static
 command ps = procps'
 redis_needs='command redis-server = redis-server'
-test_needs='command shellcheck = shellcheck
-command etcd = etcd-server
+redis_client_needs='file /usr/lib/python3/dist-packages/redis = python3-redis'
+postgresql_needs='file /usr/lib/postgresql/*/bin/postgres = postgresql
+command pgbouncer = pgbouncer
+file /usr/lib/python3/dist-packages/psycopg2 = python3-psycopg2'
+etcd_needs='command etcd = etcd-server
 command etcdctl = etcd-client
+file /usr/lib/python3/dist-packages/etcd3 = python3-etcd3'
+test_needs='command shellcheck = shellcheck
+file /usr/bin/flake8 = flake8
+file /usr/bin/mypy = mypy
+file /usr/lib/python3/dist-packages/redis-stubs = python3-typeshed
 command nats-server = nats-server
 command serf = serf
 command in.tftpd = tftpd-hpa
@@ -45,15 +54,26 @@ vpn_needs='command wireguard-go = wireguard-go
 command wg = wireguard-tools'
 fuzz_needs='command afl-fuzz = afl++'
 
+# Prints the needs of each recipe whose name occurs in the text.
+recipe_needs() {
+    [[ $1 != *redis* ]] || printf '%s\n' "$redis_needs" "$redis_client_needs"
+    [[ $1 != *postgresql* ]] || printf '%s\n' "$postgresql_needs"
+    [[ $1 != *etcd* ]] || printf '%s\n' "$etcd_needs"
+}
+
 needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
-        demo | faults) printf '%s\n' "$build_needs" "$node_needs" ;;
+        demo | faults | recipes | pauses) printf '%s\n' "$build_needs" "$node_needs" ;;
         compat) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
-        test) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" "$test_needs" "$vpn_needs" ;;
+        test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
         bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$vpn_needs" ;;
+    esac
+    case $task in
+        demo | faults) recipe_needs "$arguments" ;;
+        test | recipes | pauses) recipe_needs 'redis postgresql etcd' ;;
     esac
 }
 
@@ -66,7 +86,7 @@ missing_packages() {
     while read -r kind what _ package; do
         case $kind in
             command) command -v "$what" >/dev/null ;;
-            file) [ -e "$what" ] ;;
+            file) compgen -G "$what" >/dev/null ;;
         esac && ! grep -qxF "$package" <<<"$unfinished" || printf '%s\n' "$package"
     done < <(needs)
 }

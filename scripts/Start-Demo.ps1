@@ -12,6 +12,11 @@
     With cfs and irislog, a node's power is cut during the upgrade, and a node is off while 1.0 is stopped.
     Prints each node's steps and times (the paper's Table 2), its time of arrival (Figure 8), and the client's report.
     Fails if a request failed. Leaves nothing behind, also after Ctrl-C. Needs root, and the output of 'build.ps1 Demo'.
+
+    With redis, postgresql and etcd, the demo instead uses the program's recipe to cut over to 2.0, back to 1.0 and forward again
+    under real clients. It prints the pauses, and fails if the clients' history shows a lost write or another violation.
+.EXAMPLE
+    ./build.sh demo -Application postgresql -Megabytes 50
 .EXAMPLE
     ./build.sh demo -Nodes 12 -Isolation uml
 .EXAMPLE
@@ -21,10 +26,10 @@
 #>
 [CmdletBinding()]
 param(
-    [ValidateSet('sourcerouter', 'cfs', 'irislog')]
+    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd')]
     [string] $Application = 'sourcerouter',
 
-    # 3 when absent; with cfs and irislog 8, and no fewer than 3.
+    # The default is 8 for cfs and irislog, 1 for redis and postgresql, and otherwise 3. cfs, irislog and etcd need at least 3.
     [ValidateRange(1, 32)]
     [int] $Nodes,
 
@@ -46,11 +51,18 @@ param(
     # sourcerouter: the protocol between nodes, tcp or udp.
     [string] $Transport,
 
-    # cfs and irislog: milliseconds between two requests.
+    # All but sourcerouter: milliseconds between two requests.
     [int] $Pause,
 
     # cfs and irislog: how long a node stays without power.
     [int] $OffSeconds,
+
+    # redis, postgresql and etcd: the size of the sample data. The default is 1.
+    [ValidateRange(1, 10000)]
+    [int] $Megabytes,
+
+    # redis: upgrades without the cutover strategy. This loses writes, so the history check fails.
+    [switch] $WithoutCutover,
 
     # Prints only the summary, as JSON; progress goes to standard error.
     [switch] $Json,
@@ -63,11 +75,13 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
+$kind = $Application -in 'redis', 'postgresql', 'etcd' ? 'Cutover' : $Application
+if ($kind -eq 'Cutover') { Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1') }
 
 # An option that only some applications have is a parameter of their demos.
-$run = Get-Command "Invoke-${Application}Demo"
+$run = Get-Command "Invoke-${kind}Demo"
 $options = @{}
-foreach ($name in 'Concurrency', 'Transport', 'Pause', 'OffSeconds') {
+foreach ($name in 'Concurrency', 'Transport', 'Pause', 'OffSeconds', 'Megabytes', 'WithoutCutover') {
     if (-not $PSBoundParameters.ContainsKey($name)) { continue }
     if (-not $run.Parameters.ContainsKey($name)) { throw "The demo of '$Application' has no -$name. Leave it out." }
     $options[$name] = $PSBoundParameters[$name]
@@ -90,5 +104,5 @@ finally {
     Close-Demo -Demo $demo
 }
 
-if ($Json) { ConvertTo-Json -InputObject $summary -Depth 6 } else { & "Format-${Application}Summary" $summary }
-& "Assert-${Application}Summary" $summary
+if ($Json) { ConvertTo-Json -InputObject $summary -Depth 6 } else { & "Format-${kind}Summary" $summary }
+& "Assert-${kind}Summary" $summary

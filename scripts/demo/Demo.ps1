@@ -18,13 +18,16 @@ function New-Demo {
         sourcerouter = @{ Title = 'SourceRouter'; Nodes = 3; Least = 1 }
         cfs          = @{ Title = 'CFS'; Nodes = 8; Least = 3 }
         irislog      = @{ Title = 'IrisLog'; Nodes = 8; Least = 3 }
+        redis        = @{ Title = 'Redis'; Nodes = 1; Least = 1 }
+        postgresql   = @{ Title = 'PostgreSQL'; Nodes = 1; Least = 1 }
+        etcd         = @{ Title = 'etcd'; Nodes = 3; Least = 3 }
     }[$Application]
     if ($Nodes -eq 0) { $Nodes = $kind.Nodes }
     if ($Nodes -lt $kind.Least) { throw "$($kind.Title) is shown on $($kind.Least) nodes or more. Say -Nodes $($kind.Least)." }
     # Preference variables are per module: this module does not see those of the script that calls it.
     $script:ProgressPreference = $script:WarningPreference = if ($Json) { 'SilentlyContinue' } else { 'Continue' }
     [pscustomobject]@{
-        Application    = $Application
+        Application    = $Application.ToLowerInvariant()
         Title          = $kind.Title
         Nodes          = $Nodes
         Isolation      = $Isolation
@@ -45,6 +48,9 @@ function New-Demo {
         PowerCuts      = [Collections.Generic.List[object]]::new()
         # Each node's migration, once all have succeeded.
         Migrations     = @()
+        # For the drivers in scripts/cutover: their own state, and whether to make releases without a strategy.
+        Driver         = @{}
+        WithoutCutover = $false
     }
 }
 

@@ -35,12 +35,14 @@
         'Resume-Query'
         'Set-NodeFile'
         'Start-DemoClient'
+        'Start-DemoNode'
         'Start-DemoTestbed'
         'Stop-DemoClient'
         'Stop-DemoNode'
         'Suspend-Query'
         'Wait-Condition'
         'Wait-DemoClient'
+        'Write-Done'
         'Write-PaperEvaluation'
     )
     CmdletsToExport   = @()

@@ -3,7 +3,8 @@
     Runs the Pester suites, or those with a tag, and writes their results as JUnit XML too.
 .DESCRIPTION
     The tags: Unit (every cmdlet against nodes that are fakes, and every script), Integration (hosts of a testbed), Demo (the main
-    job as a whole). Needs Pester 6, from out/modules or installed, and what 'build.ps1 Build' makes.
+    job as a whole), Recipes (long tests of the recipes, not run in CI).
+    Needs Pester 6, from out/modules or installed, and what 'build.ps1 Build' makes.
 .EXAMPLE
     ./tests/Pester/Invoke-Suite.ps1 -Tag Unit
 .EXAMPLE
@@ -13,7 +14,7 @@
 param(
     [string[]] $Path = $PSScriptRoot,
 
-    [ValidateSet('Unit', 'Integration', 'Demo')]
+    [ValidateSet('Unit', 'Integration', 'Demo', 'Recipes')]
     [string[]] $Tag = @(),
 
     # Where the results go, as JUnit XML.

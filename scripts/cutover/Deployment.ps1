@@ -1,0 +1,90 @@
+# Deploys an application on a testbed through its driver (see README.md).
+
+# Calls a function of the application's driver. The * in its name stands for the application.
+function Invoke-Driver {
+    param([pscustomobject] $Demo, [string] $Function, [hashtable] $With = @{}, [switch] $Optional)
+    $name = $Function.Replace('*', $Demo.Application)
+    if ($Optional -and -not (Test-Path "function:$name")) { return }
+    & $name -Demo $Demo @With
+}
+
+# Starts the nodes, ready for the first release.
+function Start-CutoverFleet {
+    param(
+        [pscustomobject] $Demo,
+        # Further parameters of New-Testbed.ps1.
+        [hashtable] $With = @{}
+    )
+    # Preference variables are per module.
+    $script:ProgressPreference = $script:WarningPreference = $Demo.Json ? 'SilentlyContinue' : 'Continue'
+    if (-not (Test-Micromamba)) {
+        Write-Done -Demo $Demo "micromamba is not installed, so both releases run Debian's $($Demo.Title)"
+    }
+    foreach ($version in '1.0', '2.0') {
+        Write-Done -Demo $Demo "Release $version uses the binaries in $(Get-DemoProgram -Demo $Demo -Version $version)"
+    }
+    Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
+    Start-DemoTestbed -Demo $Demo -With $With
+    Install-DemoDaemon -Demo $Demo
+    $null = Invoke-Driver -Demo $Demo -Function 'Initialize-*Node' -Optional
+}
+
+# Creates a release's folder, and returns the parameters for New-AppRelease.
+function Initialize-CutoverRelease {
+    param([pscustomobject] $Demo, [version] $Version)
+    $tree = (New-Item -ItemType Directory -Path (Join-Path $Demo.Folder "$Version")).FullName
+    $parameters = Invoke-Driver -Demo $Demo -Function 'Get-*Release' -With @{ Version = $Version; Tree = $tree }
+    if ($parameters['Recipe']) { $parameters.MigrationStart = 'Manual' }
+    $parameters + @{ Path = $tree; Application = $Demo.Application; Version = $Version; SigningKey = $Demo.SigningKey }
+}
+
+function New-CutoverRelease {
+    param([pscustomobject] $Demo, [version] $Version)
+    $parameters = Initialize-CutoverRelease -Demo $Demo -Version $Version
+    New-AppRelease @parameters
+}
+
+# Publishes the first release and loads the sample data.
+function Start-CutoverService {
+    param([pscustomobject] $Demo, [psobject] $Release, [int] $Megabytes)
+    Publish-DemoRelease -Demo $Demo -Release $Release
+    $null = Invoke-Driver -Demo $Demo -Function 'Initialize-*Service' -Optional
+    $null = Invoke-Driver -Demo $Demo -Function 'Set-*Data' -With @{ Megabytes = $Megabytes }
+    Write-Done -Demo $Demo "Loaded $Megabytes MB of sample data"
+}
+
+# Publishes a release, and waits until it is ready for Switch-AppVersion on every node.
+function Publish-StandbyRelease {
+    param([pscustomobject] $Demo, [psobject] $Release)
+    $null = $Release | Publish-AppVersion -Node $Demo.VmNodes
+    Wait-Condition -Demo $Demo -What "$($Release.Version) waits for the operator on every node" -Condition {
+        $upgrades = @($Demo.VmNodes | Get-AppUpgrade -Application $Release.Application -Version $Release.Version)
+        foreach ($failed in $upgrades | Where-Object State -EQ Failed) {
+            throw "$($Release.Version) failed on $($failed.Node): $($failed.Reason)"
+        }
+        @($upgrades | Where-Object AwaitsOperator).Count -eq $Demo.Nodes
+    }
+    Write-Done -Demo $Demo "$($Release.Version) runs on every node and has no clients yet"
+}
+
+# Checks that a version is active on every node, and returns the times of the node with the longest pause.
+function Get-LastPause {
+    param([pscustomobject] $Demo, [version] $Version, [string] $Application = $Demo.Application)
+    $traffic = @($Demo.VmNodes | Get-AppTraffic -Application $Application)
+    $active = @($traffic | Where-Object { $_.Active -eq $Version -and -not $_.IsPaused })
+    if ($active.Count -ne $Demo.Nodes) { throw "$Version is active on only $($active.Count) of $($Demo.Nodes) nodes." }
+    $longest = $traffic.Cutover | Sort-Object PauseMilliseconds -Bottom 1
+    [pscustomobject]@{
+        From = "$($longest.From)"; To = "$($longest.To)"; PauseMs = [math]::Round($longest.PauseMilliseconds, 1)
+        HookMs = [math]::Round($longest.HookMilliseconds, 1); DrainMs = [math]::Round($longest.DrainMilliseconds, 1)
+    }
+}
+
+# Copies the history and the nodes' logs and state files out of the testbed.
+function Save-CutoverEvidence {
+    param([pscustomobject] $Demo, [string] $Destination)
+    $wanted = '*/', '*.log', 'history.jsonl', 'vmproxy/state/*.json' | ForEach-Object { "--include=$_" }
+    $null = New-Item -ItemType Directory -Path $Destination -Force
+    # Files vanish while nodes run, and that must not hide the failure that is being reported.
+    & rsync --recursive --delete --prune-empty-dirs --quiet @wanted '--exclude=*' "$(Get-TestbedFolder $Demo.Testbed)/" $Destination
+}

@@ -1,0 +1,38 @@
+# Finds or installs the binaries of each release.
+
+# Outside the checkout, which guests and unprivileged users may be unable to read.
+$script:ProgramCache = '/opt/versionmanager-demo'
+
+# The release of each application that comes from conda-forge. The other one comes from Debian.
+$script:CondaPackages = @{
+    'redis 2.0'      = 'valkey-server=9'
+    'postgresql 2.0' = 'postgresql=18'
+    'etcd 1.0'       = 'etcd=3.3'
+}
+
+# Returns the folder with the binaries of release 1.0 or 2.0.
+function Get-ProgramFolder {
+    param([ValidateSet('redis', 'postgresql', 'etcd')] [string] $Application, [version] $Version)
+    $package = $script:CondaPackages["$Application $Version"]
+    if ($package -and (Test-Micromamba)) { return Install-CondaPackage -Package $package }
+    if ($Application -ne 'postgresql') { return '/usr/bin' }
+    $servers = @(Get-Item '/usr/lib/postgresql/*/bin/postgres' -ErrorAction Ignore)
+    if (-not $servers) { throw "PostgreSQL is not installed. './build.sh demo -Application postgresql' installs it." }
+    $servers[0].DirectoryName
+}
+
+function Get-DemoProgram {
+    param([pscustomobject] $Demo, [version] $Version)
+    Get-ProgramFolder -Application $Demo.Application -Version $Version
+}
+
+function Test-Micromamba {
+    [bool](Get-Command micromamba -CommandType Application -ErrorAction Ignore)
+}
+
+function Install-CondaPackage {
+    param([string] $Package)
+    $prefix = Join-Path $script:ProgramCache ($Package -replace '=', '-')
+    $null = Invoke-Tool (Join-Path $PSScriptRoot 'install-conda-package.sh') $Package $prefix
+    Join-Path $prefix 'bin'
+}

@@ -1,0 +1,7 @@
+# Cutovers of real programs under load. README.md describes the drivers.
+Set-StrictMode -Version 3.0
+$ErrorActionPreference = 'Stop'
+
+Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psd1')
+foreach ($part in Get-ChildItem $PSScriptRoot -Recurse -Filter '*.ps1') { . $part.FullName }

@@ -1,0 +1,7 @@
+#!/bin/sh
+# Lints, type-checks and tests the Python code with Debian's tools.
+set -eu
+cd "$(dirname "$0")/.."
+/usr/bin/python3 -m flake8 --config cutover/setup.cfg --jobs 1 cutover
+/usr/bin/python3 -m mypy --config-file cutover/setup.cfg cutover
+/usr/bin/python3 -B -m unittest cutover.checker.test_checks
