@@ -7,6 +7,7 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 using VersionManager.ProxyService.Versions.Marks;
 
@@ -88,7 +89,7 @@ internal sealed class ReadAgreement(
     /// <summary>The lowest version that clients reach here and that is not agreed yet; null for none.</summary>
     private ReleaseKey? Next(string application)
     {
-        Version? agreed = versions.View.Agreed.GetValueOrDefault(application),
+        Version? agreed = versions.View.TrafficOf(application).ReadWatermark,
             next = Served(application).Where(version => version > agreed).Min();
         return next is null ? null : new ReleaseKey(application, next);
     }
@@ -102,7 +103,8 @@ internal sealed class ReadAgreement(
             .Where(version => view.Serves(new ReleaseKey(application, version)));
     }
 
-    private bool IsOpen(string application) => Next(application) is not null || Untold(application).Any();
+    private bool IsOpen(string application) =>
+        !versions.View.TrafficOf(application).IsExclusive && (Next(application) is not null || Untold(application).Any());
 
     /// <summary>The nodes that must hear what this node writes to: it may be less than they have agreed on.</summary>
     private IEnumerable<IPAddress> Untold(string application)
@@ -163,11 +165,11 @@ internal sealed class ReadAgreement(
     // A node that returns with an older version takes an agreement back: then all begin again with the version after that one.
     private async Task UntilTakenBackAsync(ReleaseKey key, Func<CancellationToken, Task> run, CancellationToken cancellation)
     {
-        Version? before = versions.View.Agreed.GetValueOrDefault(key.Application);
+        Version? before = versions.View.TrafficOf(key.Application).ReadWatermark;
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task agreed = run(over.Token),
             gone = versions.WaitAsync(
-                view => !view.Serves(key) || view.Agreed.GetValueOrDefault(key.Application) < before,
+                view => !view.Serves(key) || view.NeedsCutover(key) || view.TrafficOf(key.Application).ReadWatermark < before,
                 over.Token
             );
         Task first = await Task.WhenAny(agreed, gone);
@@ -181,7 +183,7 @@ internal sealed class ReadAgreement(
         await gateways.WaitUntilUsedAsync(key, cancellation);
         await WaitForAllAsync(key, node => node.Written, cancellation);
         // An upgrade's own migration comes first; an operator may have to start it.
-        await versions.WaitAsync(view => view.Defaults.GetValueOrDefault(key.Application) >= key.Version, cancellation);
+        await versions.WaitAsync(view => view.TrafficOf(key.Application).Active >= key.Version, cancellation);
         // What other nodes wrote to the older version alone may be here, and newer than that migration.
         if (
             fleet.NodesOf(key.Application).Any()
@@ -198,7 +200,7 @@ internal sealed class ReadAgreement(
         await WaitForAllAsync(key, node => node.Complete, cancellation);
         // Other nodes are told that this one reads from the agreed version only once its gateway does.
         fleet.SetRead(key.Application, fleet.Read(key.Application));
-        versions.SetAgreed(key);
+        versions.Apply(key.Application, new TrafficEvent.FleetCaughtUp(key.Version));
         await gateways.WaitUntilUsedAsync(key, cancellation);
         fleet.SetRead(key.Application, key.Version);
         AgreementLog.Agreed(log, key.Application, key.Version);

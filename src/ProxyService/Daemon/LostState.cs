@@ -53,7 +53,7 @@ internal sealed class LostState(
             var key = new ReleaseKey(guest.Application, guest.Version);
             versions.TrySetRunning(key);
             if (upgrades.Find(key) is { Info.State: UpgradeState.Succeeded })
-                versions.TryRaise(key);
+                versions.ReportCaughtUp(key);
             if (guest.State != GuestState.Running)
                 versions.SetNotRunning(key, guest.Reason);
         }

@@ -117,7 +117,7 @@ internal sealed class PublishedRoutes : IDisposable
                         !view.TakesClients(entry.Key) || _draining.Contains(entry.Key),
                         entry.Gateway!,
                         entry.Predecessor,
-                        entry.Key.Version > view.Agreed.GetValueOrDefault(entry.Key.Application, entry.Key.Version)
+                        entry.Key.Version > (view.TrafficOf(entry.Key.Application).ReadWatermark ?? entry.Key.Version)
                     ),
                     StringComparer.Ordinal
                 );
@@ -141,10 +141,9 @@ internal sealed class PublishedRoutes : IDisposable
     }
 
     private IEnumerable<Version> Returning(VersionView view, string application) =>
-        view
-            .Current.Where(key =>
-                key.Application == application && view.StateOf(key).ShallRun && _store.Find(key)?.Manifest.Gateway is not null
-            )
+        view.TrafficOf(application)
+            .InSync.Select(version => new ReleaseKey(application, version))
+            .Where(key => view.StateOf(key).ShallRun && _store.Find(key)?.Manifest.Gateway is not null)
             .Select(key => key.Version)
             .Order();
 }

@@ -145,7 +145,7 @@ internal sealed class MigrationOperation(
         {
             case OperationState.Succeeded:
                 // If the guest has ended just now, the upgrade that starts it again migrates what it misses.
-                parts.Versions.TryRaise(Key);
+                parts.Versions.ReportCaughtUp(Key);
                 break;
             case OperationState.Failed:
                 reason =

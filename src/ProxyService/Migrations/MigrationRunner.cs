@@ -138,7 +138,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// for the version again, it is migrated as if for the first time.</summary>
     public void Forget(ReleaseKey to)
     {
-        if (!_parts.Versions.View.Current.Contains(to))
+        if (!_parts.Versions.View.IsInSync(to))
             _parts.Table.Remove([to]);
     }
 

@@ -23,7 +23,7 @@ internal sealed class MigrationSources(VersionTable versions, ReleaseStore store
         [
             .. view
                 .Running.Where(key => key.Application == to.Application && key.Version < to.Version)
-                .OrderByDescending(view.Current.Contains)
+                .OrderByDescending(view.IsInSync)
                 .ThenByDescending(key => key.Version)
                 .Select(key => key.Version),
         ];

@@ -35,7 +35,7 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
             key.Application,
             key.Version,
             state,
-            view.Defaults.GetValueOrDefault(key.Application) == key.Version,
+            view.TrafficOf(key.Application).Active == key.Version,
             view.Maximal(key.Application) == key.Version,
             release?.Manifest.Predecessor,
             release?.Manifest.Isolation,
@@ -43,7 +43,7 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
             since,
             reason,
             MigratingTo: life.PendingMigration?.Version,
-            IsCurrent: view.Current.Contains(key)
+            IsCurrent: view.IsInSync(key)
         );
     }
 

@@ -187,7 +187,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
             : null;
 
     private static Version? Default(VersionView view, string application) =>
-        view.Defaults.GetValueOrDefault(application) is { } version && view.Running.Contains(new ReleaseKey(application, version))
+        view.TrafficOf(application).Active is { } version && view.Running.Contains(new ReleaseKey(application, version))
             ? version
             : null;
 

@@ -97,7 +97,7 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
 
         async Task UntilReadAsync(CancellationToken token)
         {
-            await parts.Versions.WaitAsync(view => view.Agreed.GetValueOrDefault(key.Application) >= successor, token);
+            await parts.Versions.WaitAsync(view => view.TrafficOf(key.Application).ReadWatermark >= successor, token);
             await parts.Reads.WaitAsync(key with { Version = successor }, token);
         }
     }

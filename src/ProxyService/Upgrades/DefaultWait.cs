@@ -23,7 +23,7 @@ internal sealed class DefaultWait(VersionTable versions, UpgradeOptions options,
     }
 
     private static bool IsAwaited(VersionView view, ReleaseKey key) =>
-        view.Defaults.GetValueOrDefault(key.Application) is { } version
+        view.TrafficOf(key.Application).Active is { } version
         && version > key.Version
         && key with { Version = version } is var newer
         && view.StateOf(newer).ShallRun

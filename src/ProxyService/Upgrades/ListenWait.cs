@@ -71,7 +71,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
     )
     {
         VersionView view = versions.View;
-        if (view.Defaults.GetValueOrDefault(key.Application) is not { } version || version == key.Version)
+        if (view.TrafficOf(key.Application).Active is not { } version || version == key.Version)
             return new HashSet<ManagedPort>();
         ReleaseKey current = key with { Version = version };
         try

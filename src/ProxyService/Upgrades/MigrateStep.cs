@@ -40,7 +40,7 @@ internal sealed class MigrateStep(
         if (manifest.Hooks.Migrate is null)
             return Raise(key, "the release has no migrate hook");
         MigrationInfo? last = table.Find(key)?.Info;
-        if (last is not null && versions.View.Current.Contains(key) && !await sources.LacksWritesAsync(key, cancellation))
+        if (last is not null && versions.View.IsInSync(key) && !await sources.LacksWritesAsync(key, cancellation))
             return Raise(key, "its state was migrated before");
         // The node does not try the migration again by itself: its reason told the operator what to do.
         if (last?.State is MigrationState.Failed or MigrationState.Cancelled)
@@ -61,7 +61,7 @@ internal sealed class MigrateStep(
         return Raise(key, $"migrated from {from}");
     }
 
-    private string Raise(ReleaseKey key, string why) => versions.TryRaise(key) ? why : throw Ended(key);
+    private string Raise(ReleaseKey key, string why) => versions.ReportCaughtUp(key) ? why : throw Ended(key);
 
     private static RefusalException Ended(ReleaseKey key) =>
         new(

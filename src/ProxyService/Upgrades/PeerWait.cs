@@ -51,7 +51,7 @@ internal sealed class PeerWait(
     private async Task<IReadOnlyList<string>> BehindAsync(ReleaseKey key)
     {
         VersionView view = versions.View;
-        Version? older = view.Defaults.GetValueOrDefault(key.Application);
+        Version? older = view.TrafficOf(key.Application).Active;
         return older is not null && older < key.Version && view.Serves(key with { Version = older })
             ? await peers.WithoutAsync(key, older)
             : [];

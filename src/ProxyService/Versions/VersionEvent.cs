@@ -11,7 +11,7 @@ internal abstract record VersionEvent
     public virtual bool IsFact => true;
 
     /// <summary>The guest is healthy, and its ports are registered.</summary>
-    internal sealed record Started(DateTimeOffset At) : VersionEvent;
+    internal sealed record Started(DateTimeOffset At, bool UsesCutover = false, bool IsClustered = false) : VersionEvent;
 
     /// <summary>A daemon that has just started finds the guest running.</summary>
     internal sealed record Found : VersionEvent;
@@ -47,6 +47,9 @@ internal abstract record VersionEvent
 
         /// <summary>Whether the operator knows that no other version serves here.</summary>
         public bool EndsApplication { get; init; }
+
+        /// <summary>Whether the stop may leave clients without a version, although another one could take over by cutover.</summary>
+        public bool IsForced { get; init; }
 
         /// <summary>Whether the stop still needs a final migration.</summary>
         public FinalMigrationNeed Migration { get; init; }

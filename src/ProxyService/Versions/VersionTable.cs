@@ -1,7 +1,10 @@
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.State;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Versions;
@@ -59,6 +62,8 @@ internal sealed class VersionTable : IReleaseVerdicts
             view =>
             {
                 before = view.StateOf(key);
+                if (happened is VersionEvent.StopAsked stop)
+                    RequireStoppable(view, key, stop);
                 VersionView roomy = happened is VersionEvent.StopAsked { Mark: not null }
                     ? view.WithRoomFor(key, MarkMessage.MaximalCount) ?? view
                     : view;
@@ -89,8 +94,17 @@ internal sealed class VersionTable : IReleaseVerdicts
 
     /// <summary>Records that the version runs: its guest is healthy and its ports are registered.</summary>
     /// <returns>False where the version must not run: it is being stopped, or was marked during the upgrade.</returns>
-    public bool TrySetRunning(ReleaseKey key) =>
-        Apply(key, new VersionEvent.Started(_clock.GetUtcNow())) is VersionState.Idle or { ShallRun: true };
+    public bool TrySetRunning(ReleaseKey key, ReleaseManifest? manifest = null) =>
+        Apply(
+            key,
+            new VersionEvent.Started(
+                _clock.GetUtcNow(),
+                manifest?.Strategy == ReleaseStrategy.Cutover,
+                manifest?.Clustered == true
+            )
+        )
+            is VersionState.Idle
+                or { ShallRun: true };
 
     /// <summary>Records that the guest is gone, or must no longer be used. The desired state stays, and the default falls back to
     /// a running version.</summary>
@@ -102,26 +116,15 @@ internal sealed class VersionTable : IReleaseVerdicts
     /// <summary>Records that an operator publishes the version, which lifts a withdrawal here and on other nodes.</summary>
     public void SetPublished(ReleaseKey key) => Apply(key, new VersionEvent.Published(_clock.GetUtcNow()));
 
-    /// <summary>Makes a version that lacks no writes the default, which gets messages without a header, unless the default is
-    /// newer and serves.</summary>
-    /// <returns>False where the version does not serve: clients would reach nobody.</returns>
-    public bool TryRaise(ReleaseKey key)
-    {
-        bool serves = false;
-        Update(
-            view =>
-            {
-                serves = view.Serves(key);
-                return serves ? view.WithRaised(key) : view;
-            },
-            isFact: true
-        );
-        return serves;
-    }
+    /// <summary>Applies an event to an application's traffic record, and returns the new record.</summary>
+    /// <exception cref="IOException">The event <see cref="TrafficEvent.MustBeSaved"/>, and the disk is full or failed.</exception>
+    public TrafficRecord Apply(string application, TrafficEvent happened) =>
+        Update(view => view.After(application, happened), isFact: !happened.MustBeSaved).TrafficOf(application);
 
-    /// <summary>Records on which version of an application the nodes agree.</summary>
-    public void SetAgreed(ReleaseKey key) =>
-        Update(view => view with { Agreed = view.Agreed.SetItem(key.Application, key.Version) }, isFact: true);
+    /// <summary>Reports that a version lacks no writes. The traffic rules decide whether it is promoted.</summary>
+    /// <returns>False if the version does not serve, so that the report was ignored.</returns>
+    public bool ReportCaughtUp(ReleaseKey key) =>
+        Update(view => view.After(key.Application, new TrafficEvent.CaughtUp(key.Version)), isFact: true).Serves(key);
 
     /// <summary>Records that an operator took the node out of the application: it no longer waits for another version.</summary>
     public void SetLeft(string application) => Update(view => view.WithSucceeded(application), isFact: false);
@@ -149,7 +152,7 @@ internal sealed class VersionTable : IReleaseVerdicts
                 {
                     var key = new ReleaseKey(application, VersionCode.Decode(mark.Version)!);
                     VersionState before = view.StateOf(key);
-                    if (!VersionLife.IsNews(before, mark))
+                    if (!VersionLife.IsNews(before, mark) || MustWait(view, key, mark))
                         continue;
                     if (view.WithRoomFor(key, isHere(key) ? MarkMessage.MaximalCount : MaximalHeard) is not { } roomy)
                     {
@@ -171,18 +174,17 @@ internal sealed class VersionTable : IReleaseVerdicts
         return new LearnedMarks(marked, lifted, toStop, isFull);
     }
 
-    private void Update(Func<VersionView, VersionView> change, bool isFact)
+    private VersionView Update(Func<VersionView, VersionView> change, bool isFact)
     {
+        VersionView next;
         lock (_lock)
         {
-            VersionView next = change(View);
+            next = change(View);
             if (next == View)
-                return;
+                return next;
             bool isSaved =
                 next.States == View.States
-                && next.Defaults == View.Defaults
-                && next.Current == View.Current
-                && next.Agreed == View.Agreed;
+                && next.Traffic.All(record => record.Value.Durable() == View.TrafficOf(record.Key).Durable());
             // Saved before it is published: unless the disk fails, nobody sees a state that a power failure would undo.
             if (!isSaved && isFact)
                 _file.SaveSoon(next);
@@ -191,5 +193,32 @@ internal sealed class VersionTable : IReleaseVerdicts
             _feed.Publish(next);
         }
         Changed?.Invoke();
+        return next;
     }
+
+    private static void RequireStoppable(VersionView view, ReleaseKey key, VersionEvent.StopAsked stop)
+    {
+        TrafficRecord traffic = view.TrafficOf(key.Application);
+        if (!traffic.Protects(key.Version))
+            return;
+        if (traffic.Pending is not null)
+            throw new RefusalException(
+                ProblemCode.CutoverInProgress,
+                $"{key} is part of a running cutover.",
+                "Wait for it, or cancel it with Stop-AppUpgrade."
+            );
+        bool keepsData = stop is { IsForced: true, Mark: null, RemoveState: false };
+        if (!keepsData && view.FactsOf(key.Application).Wanted.Any(version => version != key.Version))
+            throw new RefusalException(
+                ProblemCode.CutoverRequired,
+                $"{key} is active, and no other version has its latest writes.",
+                "Move its clients with Switch-AppVersion or Undo-AppUpgrade. To remove the application, stop its other versions first."
+            );
+    }
+
+    // The peer's copy of the version is stale, but this node's may not be. Peers repeat the tombstone until it is accepted.
+    private static bool MustWait(VersionView view, ReleaseKey key, VersionMark mark) =>
+        mark is { Kind: not MarkKind.Published, EndsApplication: false }
+        && view.TrafficOf(key.Application) is var traffic
+        && (traffic.Protects(key.Version) || traffic.NeedsOperator);
 }

@@ -1,16 +1,17 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Versions;
 
 /// <summary>An immutable snapshot of a node's versions.</summary>
 /// <param name="States">The states that are remembered.</param>
-/// <param name="Defaults">The default version of each application.</param>
+/// <param name="Traffic">The traffic record of each application.</param>
 /// <param name="Running">The versions whose guests are healthy and have their ports.</param>
 internal sealed record VersionView(
     ImmutableDictionary<ReleaseKey, VersionState> States,
-    ImmutableDictionary<string, Version> Defaults,
+    ImmutableDictionary<string, TrafficRecord> Traffic,
     ImmutableHashSet<ReleaseKey> Running
 )
 {
@@ -20,14 +21,6 @@ internal sealed record VersionView(
 
     /// <summary>Those of them that other nodes must join for them to become healthy.</summary>
     public ImmutableHashSet<ReleaseKey> Clustering { get; init; } = [];
-
-    /// <summary>The agreed version of each application: the highest that has every write of every node. Higher ones are
-    /// behind.</summary>
-    public ImmutableDictionary<string, Version> Agreed { get; init; } = Defaults;
-
-    /// <summary>The versions that have the writes which clients sent to older ones: each was the default, and no older version
-    /// has been since. Others lack writes until their state is migrated.</summary>
-    public ImmutableHashSet<ReleaseKey> Current { get; init; } = [];
 
     /// <summary>The applications of which the node knows a mark.</summary>
     public IEnumerable<string> Marked =>
@@ -39,8 +32,18 @@ internal sealed record VersionView(
     /// <summary>The state of a version.</summary>
     public VersionState StateOf(ReleaseKey key) => States.GetValueOrDefault(key, VersionState.Unknown);
 
+    /// <summary>The traffic record of an application.</summary>
+    public TrafficRecord TrafficOf(string application) => Traffic.GetValueOrDefault(application, TrafficRecord.Empty);
+
+    /// <summary>Whether a version has every write that clients sent to older ones.</summary>
+    public bool IsInSync(ReleaseKey key) => TrafficOf(key.Application).InSync.Contains(key.Version);
+
+    /// <summary>Whether only a cutover may copy data into or out of a version.</summary>
+    public bool NeedsCutover(ReleaseKey key) =>
+        TrafficOf(key.Application) is var traffic && (traffic.IsExclusive || traffic.Stale.Contains(key.Version));
+
     /// <summary>Whether new client connections go to this version.</summary>
-    public bool IsDefault(ReleaseKey key) => Defaults.GetValueOrDefault(key.Application) == key.Version;
+    public bool IsDefault(ReleaseKey key) => TrafficOf(key.Application).Active == key.Version;
 
     /// <summary>Whether a version runs and is not being stopped.</summary>
     public bool Serves(ReleaseKey key) => Running.Contains(key) && StateOf(key).ShallRun;
@@ -71,13 +74,17 @@ internal sealed record VersionView(
 
     /// <summary>The version that gets messages without a header once another one has ended; null for none. One that lacks older
     /// versions' writes is the last choice, however new it is.</summary>
-    public Version? DefaultWithout(ReleaseKey ended)
-    {
-        Version? current = Defaults.GetValueOrDefault(ended.Application);
-        return current is not null && current != ended.Version && Serves(ended with { Version = current })
-            ? current
-            : FallbackOf(ended.Application, key => key != ended);
-    }
+    public Version? DefaultWithout(ReleaseKey ended) =>
+        OverlapRules.Fallback(TrafficOf(ended.Application), FactsOf(ended.Application), ended.Version);
+
+    /// <summary>What the traffic rules know about an application's versions.</summary>
+    public VersionFacts FactsOf(string application) =>
+        new(
+            [.. Running.Where(key => key.Application == application && Serves(key)).Select(key => key.Version)],
+            [.. Of(application).Where(version => version.Value.ShallRun).Select(version => version.Key.Version)],
+            version => StateOf(new ReleaseKey(application, version)) is { ShallRun: false } and not VersionState.Stopping,
+            version => StateOf(new ReleaseKey(application, version)).IsMarked
+        );
 
     /// <summary>The highest version that the node announces, for others to fetch; null for none.</summary>
     public Version? Announced(string application) =>
@@ -126,7 +133,7 @@ internal sealed record VersionView(
         if (lowest is null)
             return null;
         ReleaseKey forgotten = key with { Version = lowest };
-        return this with { States = States.Remove(forgotten), Current = Current.Remove(forgotten) };
+        return With(forgotten, VersionState.Unknown).After(key.Application, new TrafficEvent.DataDiscarded(lowest));
     }
 
     /// <summary>The view after an event or request.</summary>
@@ -134,19 +141,33 @@ internal sealed record VersionView(
     {
         VersionState state = VersionLife.Next(StateOf(key), happened);
         VersionView next = With(key, state);
+        if (IsInSync(key) && (state.LosesState || state is VersionState.Obsolete))
+            next = next.After(key.Application, new TrafficEvent.DataDiscarded(key.Version));
         return happened switch
         {
-            VersionEvent.Started when state.ShallRun => next.WithRunning(key),
+            VersionEvent.Started started when state.ShallRun => next.WithRunning(key)
+                .After(
+                    key.Application,
+                    new TrafficEvent.VersionStarted(key.Version, started.UsesCutover, started.IsClustered, Replaced(key))
+                ),
             VersionEvent.MigrationChosen when IsDefault(key) => next.WithoutFence(key),
             VersionEvent.Found => next with { Running = next.Running.Add(key) },
             VersionEvent.Failed or VersionEvent.Stopped => (next with { Running = next.Running.Remove(key) })
                 .WithoutFencesFor(key)
-                .WithServingDefault(key.Application)
-                .WithPossibleAgreement(key.Application),
-            VersionEvent.StopAsked or VersionEvent.MarkHeard => next.WithServingDefault(key.Application)
-                .WithPossibleAgreement(key.Application),
+                .After(key.Application, new TrafficEvent.VersionExited(key.Version)),
+            VersionEvent.StopAsked or VersionEvent.MarkHeard => next.After(key.Application, new TrafficEvent.VersionsChanged()),
             _ => next,
         };
+    }
+
+    /// <summary>The view after an event in an application's traffic.</summary>
+    public VersionView After(string application, TrafficEvent happened)
+    {
+        TrafficRecord record = TrafficRules.Next(TrafficOf(application), happened, FactsOf(application));
+        if (record == TrafficOf(application))
+            return this;
+        VersionView next = this with { Traffic = Traffic.SetItem(application, record) };
+        return record.Active is { } active ? next.WithoutFence(new ReleaseKey(application, active)) : next;
     }
 
     /// <summary>The view in which no version of the application waits for a successor any more.</summary>
@@ -158,32 +179,10 @@ internal sealed record VersionView(
                 (view, version) => view.With(version.Key, VersionLife.Next(version.Value, new VersionEvent.Succeeded()))
             );
 
-    /// <summary>The view in which a version that lacks no writes is the default, unless the default is newer and serves: an older
-    /// version that was only started again does not become the default.</summary>
-    public VersionView WithRaised(ReleaseKey key)
-    {
-        VersionView next = this with { Current = Current.Add(key) };
-        return
-            Defaults.GetValueOrDefault(key.Application) is { } version
-            && version > key.Version
-            && Serves(key with { Version = version })
-            ? next
-            : next.WithDefault(key);
-    }
-
     private VersionView With(ReleaseKey key, VersionState state) =>
         this with
         {
             States = state.IsRemembered ? States.SetItem(key, state) : States.Remove(key),
-            Current = state.LosesState || state is VersionState.Obsolete ? Current.Remove(key) : Current,
-        };
-
-    /// <summary>The view in which a version is the default: newer ones lack the writes that it gets from now on.</summary>
-    private VersionView WithDefault(ReleaseKey key) =>
-        WithoutFence(key) with
-        {
-            Defaults = Defaults.SetItem(key.Application, key.Version),
-            Current = Current.Except(Current.Where(other => other.Application == key.Application && other.Version > key.Version)),
         };
 
     /// <summary>Records that clients may reach a stopping version again, so that its final migration is repeated.</summary>
@@ -198,76 +197,20 @@ internal sealed record VersionView(
             .Where(version => version.Value.PendingMigration?.Version == successor.Version)
             .Aggregate(this, (view, version) => view.WithoutFence(version.Key));
 
-    private VersionView WithRunning(ReleaseKey key)
-    {
-        VersionView next = WithSucceeded(key.Application) with
+    private VersionView WithRunning(ReleaseKey key) =>
+        WithSucceeded(key.Application) with
         {
             Running = Running.Add(key),
             Joining = Joining.Remove(key),
             Clustering = Clustering.Remove(key),
-            Agreed = Agreed.ContainsKey(key.Application) ? Agreed : Agreed.Add(key.Application, key.Version),
         };
-        // The first version of an application becomes its default; later ones are raised.
-        return Defaults.ContainsKey(key.Application) ? next : next.WithFallback(key);
-    }
 
-    /// <summary>The view in which a version is the default because no other can be. If another one has clients' writes, this one
-    /// still lacks them.</summary>
-    private VersionView WithFallback(ReleaseKey key)
-    {
-        VersionView next = WithDefault(key);
-        return next.Current.Any(other => other.Application == key.Application)
-            ? next
-            : next with
-            {
-                Current = next.Current.Add(key),
-            };
-    }
-
-    /// <summary>Takes back an agreement on a version that is not to run any more. Should it return, it has missed
-    /// writes.</summary>
-    private VersionView WithPossibleAgreement(string application)
-    {
-        Version? wanted = Wanted(application);
-        if (Agreed.GetValueOrDefault(application) is not { } agreed || agreed <= wanted)
-            return this;
-        wanted =
-            Of(application)
-                .Where(version => version.Value.ShallRun && Current.Contains(version.Key))
-                .Select(version => version.Key.Version)
-                .Max()
-            ?? wanted;
-        return this with { Agreed = wanted is null ? Agreed.Remove(application) : Agreed.SetItem(application, wanted) };
-    }
-
-    /// <summary>Replaces a default that does not serve by another version. With none, the default stays for its
-    /// return.</summary>
-    private VersionView WithServingDefault(string application)
-    {
-        Version? current = Defaults.GetValueOrDefault(application);
-        if (current is not null && Serves(new ReleaseKey(application, current)))
-            return this;
-        if (FallbackOf(application, _ => true) is { } next)
-            return WithFallback(new ReleaseKey(application, next));
-        // A stopped version never serves again by itself.
-        return
-            current is not null
-            && StateOf(new ReleaseKey(application, current))
-                is VersionState.Idle
-                    or VersionState.Withdrawn
-                    or VersionState.Obsolete
-            ? this with
-            {
-                Defaults = Defaults.Remove(application),
-            }
-            : this;
-    }
-
-    private Version? FallbackOf(string application, Func<ReleaseKey, bool> isChoice)
-    {
-        ReleaseKey[] serving = [.. Running.Where(key => key.Application == application && Serves(key) && isChoice(key))];
-        return serving.Where(Current.Contains).Select(key => key.Version).Max() ?? serving.Select(key => key.Version).Max();
-    }
+    // The older version that served here until a peer retired it.
+    private Version? Replaced(ReleaseKey by) =>
+        Of(by.Application)
+            .Where(version => version.Value.AwaitsSuccessor && version.Key.Version < by.Version && !EndsApplication(version.Key))
+            .Select(version => version.Key.Version)
+            .Max();
 
     private static VersionMark MarkOf(ReleaseKey key, VersionState state) =>
         new(

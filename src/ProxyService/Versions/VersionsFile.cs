@@ -2,24 +2,28 @@ using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 using VersionManager.Contracts;
 using VersionManager.ProxyService.State;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Versions;
 
-/// <summary><c>state/versions.json</c>: the states of versions, and each application's default version.</summary>
+/// <summary><c>state/versions.json</c>: the states of versions, and each application's traffic record.</summary>
 /// <param name="folder">The folder of state files.</param>
 /// <param name="clock">The clock of repeated writes.</param>
 internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
 {
     private const string Name = "versions.json";
-    private const int Format = 2;
+    private const int Format = 3;
+
+    // Written while no application uses cutovers, so that the previous daemon can still be installed.
+    private const int FormatWithoutCutovers = 2;
 
     private readonly RepeatingFile<VersionsState> _file = folder.Open(Name, VersionsJson.Default.VersionsState, Format, clock);
 
     /// <summary>Whether the file was damaged.</summary>
     public bool IsLost => _file.IsLost;
 
-    /// <summary>Reads the file, in either format; no version counts as running yet.</summary>
+    /// <summary>Reads the file, in any format; no version counts as running yet.</summary>
     /// <exception cref="NewerStateException">A newer daemon wrote the file.</exception>
     public VersionView Load() =>
         _file.Load(file =>
@@ -32,7 +36,7 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
         )
         ?? new VersionView(
             ImmutableDictionary<ReleaseKey, VersionState>.Empty,
-            ImmutableDictionary.Create<string, Version>(StringComparer.Ordinal),
+            ImmutableDictionary.Create<string, TrafficRecord>(StringComparer.Ordinal),
             []
         );
 
@@ -49,13 +53,35 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
                 version => new ReleaseKey(version.Application, version.Version),
                 version => version.State
             ),
-            state.Defaults.ToImmutableDictionary(StringComparer.Ordinal),
+            TrafficOf(state),
             []
-        )
-        {
-            Agreed = (state.Agreed ?? state.Defaults).ToImmutableDictionary(StringComparer.Ordinal),
-            Current = [.. state.HaveWrites ?? CurrentOf(state)],
-        };
+        );
+
+    private static ImmutableDictionary<string, TrafficRecord> TrafficOf(VersionsState state)
+    {
+        ILookup<string, Version> inSync = (state.HaveWrites ?? CurrentOf(state)).ToLookup(
+            key => key.Application,
+            key => key.Version
+        );
+        IReadOnlyDictionary<string, Version> agreed = state.Agreed ?? state.Defaults;
+        HashSet<string> applications =
+        [
+            .. state.Defaults.Keys,
+            .. agreed.Keys,
+            .. inSync.Select(group => group.Key),
+            .. state.Traffic?.Keys ?? [],
+        ];
+        return applications.ToImmutableDictionary(
+            name => name,
+            name =>
+                (state.Traffic?.GetValueOrDefault(name)?.ToRecord() ?? TrafficRecord.Empty) with
+                {
+                    Active = state.Defaults.GetValueOrDefault(name),
+                    ReadWatermark = agreed.GetValueOrDefault(name),
+                    InSync = [.. inSync[name]],
+                }
+        );
+    }
 
     // Earlier daemons took a version for one that has all writes when it was not newer than the default.
     private static IEnumerable<ReleaseKey> CurrentOf(VersionsState state) =>
@@ -67,34 +93,51 @@ internal sealed class VersionsFile(DataFolder folder, TimeProvider clock)
 
     private static VersionsState StateOf(VersionView view) =>
         new(
-            Format,
+            view.Traffic.Values.Any(StoredTraffic.RestrictsClients) ? Format : FormatWithoutCutovers,
             [
                 .. view
                     .States.OrderBy(version => version.Key.Application, StringComparer.Ordinal)
                     .ThenBy(version => version.Key.Version)
                     .Select(version => new VersionEntry(version.Key.Application, version.Key.Version, version.Value)),
             ],
-            view.Defaults,
-            view.Agreed,
-            [.. view.Current.OrderBy(key => key.Application, StringComparer.Ordinal).ThenBy(key => key.Version)]
+            ByApplication(view, record => record.Active),
+            ByApplication(view, record => record.ReadWatermark),
+            [
+                .. view
+                    .Traffic.OrderBy(record => record.Key, StringComparer.Ordinal)
+                    .SelectMany(record => record.Value.InSync.Order().Select(version => new ReleaseKey(record.Key, version))),
+            ],
+            ByApplication(view, record => StoredTraffic.IsNeeded(record) ? StoredTraffic.Of(record.Durable()) : null)
+                is { Count: > 0 } traffic
+                ? traffic
+                : null
         );
+
+    private static Dictionary<string, T> ByApplication<T>(VersionView view, Func<TrafficRecord, T?> field)
+        where T : class =>
+        view
+            .Traffic.Select(record => (record.Key, Value: field(record.Value)))
+            .Where(entry => entry.Value is not null)
+            .ToDictionary(entry => entry.Key, entry => entry.Value!);
 }
 
 /// <summary>The format of a file.</summary>
 internal sealed record FileFormat(int Format) : IVersionedState;
 
 /// <summary>The content of the file.</summary>
-/// <param name="Format">The format, 2.</param>
+/// <param name="Format">The format, 2 or 3.</param>
 /// <param name="Versions">The states of versions.</param>
 /// <param name="Defaults">The default version of each application.</param>
 /// <param name="Agreed">The agreed version of each application; absent where an earlier daemon wrote the file.</param>
-/// <param name="HaveWrites">See <see cref="VersionView.Current"/>; absent as well.</param>
+/// <param name="HaveWrites">See <see cref="TrafficRecord.InSync"/>; absent as well.</param>
+/// <param name="Traffic">The other fields of the traffic records that have any.</param>
 internal sealed record VersionsState(
     int Format,
     IReadOnlyList<VersionEntry> Versions,
     IReadOnlyDictionary<string, Version> Defaults,
     IReadOnlyDictionary<string, Version>? Agreed = null,
-    IReadOnlyList<ReleaseKey>? HaveWrites = null
+    IReadOnlyList<ReleaseKey>? HaveWrites = null,
+    IReadOnlyDictionary<string, StoredTraffic>? Traffic = null
 ) : IVersionedState;
 
 /// <summary>A version in the file.</summary>

@@ -127,7 +127,7 @@ public sealed class MigrationGatewayTests : IDisposable
         foreach (string version in running.Split(' '))
         {
             await RunAsync(version);
-            _versions.TryRaise(new ReleaseKey("router", Version.Parse(version)));
+            _versions.ReportCaughtUp(new ReleaseKey("router", Version.Parse(version)));
         }
 
         _gateways.Behind = [.. behind.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Version.Parse)];
@@ -144,7 +144,7 @@ public sealed class MigrationGatewayTests : IDisposable
         foreach (string version in running.Split(' '))
         {
             await RunAsync(version);
-            _versions.TryRaise(new ReleaseKey("router", Version.Parse(version)));
+            _versions.ReportCaughtUp(new ReleaseKey("router", Version.Parse(version)));
         }
 
         _gateways.Behind = [.. behind.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Version.Parse)];

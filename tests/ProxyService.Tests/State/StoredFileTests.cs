@@ -72,8 +72,8 @@ public sealed class StoredFileTests
         VersionView view = new VersionsFile(new DataFolder(files.DataFolder), TimeProvider.System).Load();
         Assert.IsType<VersionState.Obsolete>(view.StateOf(Store(1)));
         Assert.IsType<VersionState.Wanted>(view.StateOf(Store(2)));
-        Assert.Equal(Store(3).Version, view.Defaults["store"]);
-        Assert.Equal([Store(2), Store(3)], view.Current.OrderBy(key => key.Version));
+        Assert.Equal(Store(3).Version, view.TrafficOf("store").Active);
+        Assert.Equal([Store(2).Version, Store(3).Version], view.TrafficOf("store").InSync.Order());
     }
 
     [Theory, MemberData(nameof(Releases))]

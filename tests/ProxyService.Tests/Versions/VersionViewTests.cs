@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using FsCheck.Xunit;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Tests.Versions;
@@ -22,7 +23,7 @@ public sealed class VersionViewTests
     public bool Default_IsNeverAVersionThatIsGoneForGood(ushort[] happened) =>
         Views(happened)
             .All(view =>
-                view.Defaults.GetValueOrDefault("router") is not { } version
+                view.TrafficOf("router").Active is not { } version
                 || view.StateOf(new ReleaseKey("router", version)) is not (VersionState.Obsolete or VersionState.Withdrawn)
             );
 
@@ -30,8 +31,8 @@ public sealed class VersionViewTests
     public bool Version_NewerThanTheDefault_LacksItsWrites(ushort[] happened) =>
         Views(happened)
             .All(view =>
-                view.Defaults.GetValueOrDefault("router") is not { } version
-                || !Array.Exists(Keys, key => key.Version > version && view.Current.Contains(key))
+                view.TrafficOf("router").Active is not { } version
+                || !Array.Exists(Keys, key => key.Version > version && view.IsInSync(key))
             );
 
     [Property(MaxTest = Rounds)]
@@ -82,7 +83,7 @@ public sealed class VersionViewTests
     }
 
     private static VersionView Empty { get; } =
-        new(ImmutableDictionary<ReleaseKey, VersionState>.Empty, ImmutableDictionary<string, Version>.Empty, []);
+        new(ImmutableDictionary<ReleaseKey, VersionState>.Empty, ImmutableDictionary<string, TrafficRecord>.Empty, []);
 
     private static IEnumerable<VersionView> Views(ushort[]? happened)
     {

@@ -3,6 +3,7 @@ using FsCheck.Xunit;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.State;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -28,12 +29,12 @@ public sealed class VersionsFileTests : IDisposable
         var key = new ReleaseKey("router", RandomLife.Version);
         var view = new VersionView(
             ImmutableDictionary<ReleaseKey, VersionState>.Empty.Add(key, state),
-            ImmutableDictionary<string, Version>.Empty.Add("router", key.Version),
+            ImmutableDictionary<string, TrafficRecord>.Empty.Add("router", new TrafficRecord { Active = key.Version }),
             []
         );
         NewFile().Save(view);
         VersionView read = NewFile().Load();
-        return read.StateOf(key) == state && read.Defaults["router"] == key.Version;
+        return read.StateOf(key) == state && read.TrafficOf("router").Active == key.Version;
     }
 
     [Fact]
@@ -98,7 +99,7 @@ public sealed class VersionsFileTests : IDisposable
             Of("2.0")
         );
         Assert.Equal(9, view.States.Count);
-        Assert.Equal(new Version(2, 0), view.Defaults["router"]);
+        Assert.Equal(new Version(2, 0), view.TrafficOf("router").Active);
 
         VersionState Of(string version) => view.StateOf(new ReleaseKey("router", Version.Parse(version)));
     }
@@ -106,7 +107,7 @@ public sealed class VersionsFileTests : IDisposable
     [Fact]
     public void Load_OfAnUnknownFormat_SaysThatANewerDaemonWroteIt()
     {
-        File.WriteAllText(FilePath, """{"format":3,"versions":[],"defaults":{}}""");
+        File.WriteAllText(FilePath, """{"format":4,"versions":[],"defaults":{}}""");
         Assert.Contains(
             "newer vmproxy",
             Assert.Throws<NewerStateException>(() => NewFile().Load()).Message,

@@ -3,6 +3,7 @@ using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Versions.Marks;
 
@@ -29,7 +30,7 @@ internal sealed class FleetWrites(VersionTable versions, TimeProvider clock)
     /// <summary>The highest version that reads at this node's gateway ask first; 0.0 for none.</summary>
     public Version Read(string application)
     {
-        Version agreed = versions.View.Agreed.GetValueOrDefault(application) ?? new Version(0, 0);
+        Version agreed = versions.View.TrafficOf(application).ReadWatermark ?? new Version(0, 0);
         return _read.GetValueOrDefault(application) is { } read && read < agreed ? read : agreed;
     }
 
@@ -70,7 +71,7 @@ internal sealed class FleetWrites(VersionTable versions, TimeProvider clock)
                 Set(other, application, NodeWrites.Hearsay, MaximalNodes / 2);
         }
         VersionView view = versions.View;
-        if (view.Agreed.GetValueOrDefault(application) is not { } agreed || told.Written >= VersionCode.Encode(agreed))
+        if (view.TrafficOf(application).ReadWatermark is not { } agreed || told.Written >= VersionCode.Encode(agreed))
             return;
         Version? common = view
             .Running.Where(key => key.Application == application && VersionCode.Encode(key.Version) <= told.Written)
@@ -79,7 +80,7 @@ internal sealed class FleetWrites(VersionTable versions, TimeProvider clock)
         if (common is null)
             return;
         _complete.TryRemove(application, out _);
-        versions.SetAgreed(new ReleaseKey(application, common));
+        versions.Apply(application, new TrafficEvent.FleetCaughtUp(common));
     }
 
     /// <summary>Records that a node does not run the application.</summary>
@@ -95,7 +96,7 @@ internal sealed class FleetWrites(VersionTable versions, TimeProvider clock)
     private Version Of(ConcurrentDictionary<string, Version> known, string application)
     {
         VersionView view = versions.View;
-        Version agreed = view.Agreed.GetValueOrDefault(application) ?? new Version(0, 0);
+        Version agreed = view.TrafficOf(application).ReadWatermark ?? new Version(0, 0);
         return known.GetValueOrDefault(application) is { } version && version > agreed && version <= view.Wanted(application)
             ? version
             : agreed;

@@ -1,0 +1,80 @@
+using System.Text.Json.Serialization;
+
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>One attempt to move clients, as the coordinator proposes it to every member.</summary>
+/// <param name="Id">Identifies the attempt.</param>
+/// <param name="From">The active version; null if it is unknown.</param>
+/// <param name="To">The target version. If it is the active one, only the members change.</param>
+/// <param name="Coordinator">The address of the member that decides.</param>
+/// <param name="Members">The addresses of the members that take part.</param>
+/// <param name="Excluded">The addresses of those that do not.</param>
+/// <param name="Generation">The cluster's generation after a commit; null if the node switches alone.</param>
+/// <param name="CopiesData">Whether the check, copy, pause and verify hooks run.</param>
+/// <param name="IsAutomatic">Whether it started without an operator.</param>
+/// <param name="MaxPauseMilliseconds">The pause limit.</param>
+/// <param name="Started">When it was proposed.</param>
+internal sealed record Cutover(
+    string Id,
+    Version? From,
+    Version To,
+    string Coordinator,
+    IReadOnlyList<string> Members,
+    IReadOnlyList<string> Excluded,
+    long? Generation,
+    bool CopiesData,
+    bool IsAutomatic,
+    long MaxPauseMilliseconds,
+    DateTimeOffset Started
+)
+{
+    [JsonIgnore]
+    public bool MovesClients => From != To;
+
+    [JsonIgnore]
+    public bool IsReverse => From > To;
+
+    /// <summary>The version whose hooks copy the data.</summary>
+    [JsonIgnore]
+    public Version Newer => IsReverse ? From! : To;
+
+    [JsonIgnore]
+    public Version? Older => IsReverse ? To : From;
+
+    /// <summary>The name of the hook that copies the data.</summary>
+    [JsonIgnore]
+    public string CopyHook => IsReverse ? "reverse" : "migrate";
+
+    [JsonIgnore]
+    public TimeSpan MaxPause => TimeSpan.FromMilliseconds(MaxPauseMilliseconds);
+}
+
+/// <summary>How far one member is in a cutover.</summary>
+internal enum CutoverStage
+{
+    /// <summary>Clients use the source version.</summary>
+    Copying,
+
+    /// <summary>New connections wait.</summary>
+    Paused,
+
+    /// <summary>No client is connected.</summary>
+    Fenced,
+
+    /// <summary>The member has promised to wait for the decision.</summary>
+    Prepared,
+}
+
+/// <summary>This node's part in an undecided cutover.</summary>
+internal sealed record PendingCutover(Cutover Cutover, CutoverStage Stage, bool IsCoordinator)
+{
+    /// <summary>Whether the node has promised other members to wait for the decision.</summary>
+    [JsonIgnore]
+    public bool IsInDoubt => Stage == CutoverStage.Prepared && Cutover.Members.Count > 1;
+}
+
+/// <summary>A decided cutover.</summary>
+/// <param name="Cutover">The cutover.</param>
+/// <param name="Failure">Why it was aborted; null if it was committed.</param>
+/// <param name="NeedsCleanup">Whether its resume and cleanup hooks have yet to succeed.</param>
+internal sealed record CutoverResult(Cutover Cutover, string? Failure, bool NeedsCleanup);

@@ -1,0 +1,34 @@
+using System.Text.Json.Serialization;
+
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>What a node tells other nodes about its traffic record.</summary>
+/// <param name="Active">Its active version.</param>
+/// <param name="IsClustered">Whether it switches together with other nodes.</param>
+/// <param name="Standing">Whether it may act on its record.</param>
+/// <param name="Cluster">The cluster as it knows it.</param>
+/// <param name="Pending">Its undecided cutover.</param>
+/// <param name="Last">Its last decided cutover.</param>
+/// <param name="Wanted">The versions that should run there.</param>
+/// <param name="Running">The versions that are healthy there.</param>
+/// <param name="IsInstalling">Whether an upgrade is running there.</param>
+internal sealed record PeerTraffic(
+    Version? Active,
+    bool IsClustered,
+    Standing Standing,
+    Cluster Cluster,
+    PendingCutover? Pending,
+    CutoverResult? Last,
+    IReadOnlyList<Version> Wanted,
+    IReadOnlyList<Version> Running,
+    bool IsInstalling = false
+)
+{
+    /// <summary>Whether the node has the application.</summary>
+    [JsonIgnore]
+    public bool IsMember => Active is not null || Wanted.Count > 0 || IsInstalling;
+
+    /// <summary>Whether the node remembers every cutover that it took part in.</summary>
+    [JsonIgnore]
+    public bool IsReliable => Standing is not (Standing.Excluded or Standing.Lost);
+}

@@ -1,0 +1,48 @@
+using System.Collections.Immutable;
+
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>The cutover fields of a <see cref="TrafficRecord"/> in <c>versions.json</c>.</summary>
+internal sealed record StoredTraffic(
+    long Generation,
+    Standing Standing,
+    IReadOnlyList<Version> Stale,
+    IReadOnlyDictionary<Version, bool> CutoverVersions,
+    IReadOnlyDictionary<Version, int> AttemptsLeft,
+    Cluster Cluster,
+    PendingCutover? Pending,
+    CutoverResult? Last
+)
+{
+    /// <summary>Whether a record has anything to store here.</summary>
+    public static bool IsNeeded(TrafficRecord record) =>
+        RestrictsClients(record) || record.Generation > 0 || record.Cluster.Members.Count > 0;
+
+    /// <summary>Whether a daemon that ignored these fields could send clients to a stale version.</summary>
+    public static bool RestrictsClients(TrafficRecord record) => record.IsExclusive || !record.Stale.IsEmpty;
+
+    public static StoredTraffic Of(TrafficRecord record) =>
+        new(
+            record.Generation,
+            record.Standing,
+            [.. record.Stale.Order()],
+            record.CutoverVersions,
+            record.AttemptsLeft,
+            record.Cluster,
+            record.Pending,
+            record.Last
+        );
+
+    public TrafficRecord ToRecord() =>
+        new()
+        {
+            Generation = Generation,
+            Standing = Standing,
+            Stale = [.. Stale],
+            CutoverVersions = CutoverVersions.ToImmutableDictionary(),
+            AttemptsLeft = AttemptsLeft.ToImmutableDictionary(),
+            Cluster = Cluster,
+            Pending = Pending,
+            Last = Last,
+        };
+}

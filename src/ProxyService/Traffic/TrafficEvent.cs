@@ -1,0 +1,77 @@
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>Something that can change which version gets clients.</summary>
+internal abstract record TrafficEvent
+{
+    /// <summary>Whether the event takes effect only if it can be saved. Otherwise a failed write is retried later.</summary>
+    public virtual bool MustBeSaved => false;
+
+    /// <summary>The daemon has loaded the record.</summary>
+    internal sealed record DaemonStarted : TrafficEvent;
+
+    /// <summary>The stored record was damaged, and more than one version may have the data.</summary>
+    internal sealed record RecordLost : TrafficEvent;
+
+    /// <summary>A version is healthy. <paramref name="Replaced"/> is one that served here until a peer retired it.</summary>
+    internal sealed record VersionStarted(Version Version, bool UsesCutover, bool IsClustered, Version? Replaced) : TrafficEvent;
+
+    /// <summary>A version's guest is gone.</summary>
+    internal sealed record VersionExited(Version Version) : TrafficEvent;
+
+    /// <summary>A version is being stopped, or got or lost a tombstone.</summary>
+    internal sealed record VersionsChanged : TrafficEvent;
+
+    /// <summary>A version's data will not be used again.</summary>
+    internal sealed record DataDiscarded(Version Version) : TrafficEvent;
+
+    /// <summary>A version has been migrated, or needs no migration.</summary>
+    internal sealed record CaughtUp(Version Version) : TrafficEvent;
+
+    /// <summary>The highest version that has every write of every node is now this one.</summary>
+    internal sealed record FleetCaughtUp(Version Version) : TrafficEvent;
+
+    /// <summary>The owner's activate hook has succeeded, or it has none.</summary>
+    internal sealed record Activated(long Epoch) : TrafficEvent;
+
+    /// <summary>The coordinator asks this node to take part in a cutover.</summary>
+    internal sealed record Joined(Cutover Cutover, bool IsCoordinator) : TrafficEvent
+    {
+        public override bool MustBeSaved => true;
+    }
+
+    /// <summary>The node reaches the next stage of a cutover.</summary>
+    internal sealed record Advanced(string Id, CutoverStage Stage) : TrafficEvent
+    {
+        public override bool MustBeSaved => true;
+    }
+
+    /// <summary>This node decides to commit.</summary>
+    internal sealed record CommitDecided(string Id) : TrafficEvent
+    {
+        public override bool MustBeSaved => true;
+    }
+
+    /// <summary>The coordinator has committed.</summary>
+    internal sealed record Committed(string Id) : TrafficEvent;
+
+    /// <summary>The coordinator has aborted.</summary>
+    internal sealed record Aborted(string Id, string Reason) : TrafficEvent;
+
+    /// <summary>The node stops waiting for the coordinator, unless it has prepared.</summary>
+    internal sealed record GaveUp(string Id, string Reason) : TrafficEvent;
+
+    /// <summary>The resume and cleanup hooks have succeeded.</summary>
+    internal sealed record CleanedUp(string Id) : TrafficEvent;
+
+    /// <summary>An operator named members of the cluster.</summary>
+    internal sealed record MembersNamed(IReadOnlyList<string> Members) : TrafficEvent
+    {
+        public override bool MustBeSaved => true;
+    }
+
+    /// <summary>A peer sent its record. <paramref name="Asked"/> is what was pending here when this node asked for it.</summary>
+    internal sealed record PeerHeard(string Self, string Address, PeerTraffic Peer, PendingCutover? Asked) : TrafficEvent;
+
+    /// <summary>These peers have responded to a poll that started in <paramref name="Epoch"/>.</summary>
+    internal sealed record Polled(string Self, long Epoch, IReadOnlyDictionary<string, PeerTraffic> Peers) : TrafficEvent;
+}

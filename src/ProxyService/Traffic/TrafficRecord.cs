@@ -1,0 +1,108 @@
+using System.Collections.Immutable;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>Which version of one application gets clients on this node. Only <see cref="TrafficRules"/> changes it.</summary>
+internal sealed record TrafficRecord
+{
+    /// <summary>The record of an application that has never run here.</summary>
+    public static TrafficRecord Empty { get; } = new();
+
+    /// <summary>The default version, running or not.</summary>
+    public Version? Active { get; init; }
+
+    /// <summary>The versions that have every write which clients sent to older ones.</summary>
+    public ImmutableHashSet<Version> InSync { get; init; } = [];
+
+    /// <summary>The highest version that has every write of every node. Gateway reads prefer it to higher ones.</summary>
+    public Version? ReadWatermark { get; init; }
+
+    /// <summary>The versions that a cutover left behind. Only another cutover gives them clients.</summary>
+    public ImmutableHashSet<Version> Stale { get; init; } = [];
+
+    /// <summary>The versions with the cutover strategy, and whether each is clustered.</summary>
+    public ImmutableDictionary<Version, bool> CutoverVersions { get; init; } = ImmutableDictionary<Version, bool>.Empty;
+
+    /// <summary>The targets of uncommitted cutovers, and how many automatic attempts each has left.</summary>
+    public ImmutableDictionary<Version, int> AttemptsLeft { get; init; } = ImmutableDictionary<Version, int>.Empty;
+
+    /// <summary>The number of committed cutovers.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>The cluster as of its last committed cutover, plus the members discovered since.</summary>
+    public Cluster Cluster { get; init; } = Cluster.Unknown;
+
+    /// <summary>Whether this node may act on its record.</summary>
+    public Standing Standing { get; init; }
+
+    /// <summary>The cutover whose outcome this node does not know yet.</summary>
+    public PendingCutover? Pending { get; init; }
+
+    /// <summary>The last cutover whose outcome it knows.</summary>
+    public CutoverResult? Last { get; init; }
+
+    /// <summary>Increases when earlier activations and confirmations become invalid. Not stored.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>Whether the activate hook of <see cref="Owner"/> has succeeded in this epoch. Not stored.</summary>
+    public bool IsActivated { get; init; }
+
+    /// <summary>Whether clients move only by cutover.</summary>
+    public bool IsExclusive => !CutoverVersions.IsEmpty || Pending is not null || Standing != Standing.Confirmed;
+
+    /// <summary>Whether all members switch together.</summary>
+    public bool IsClustered => CutoverVersions.ContainsValue(true) || Standing is Standing.Suspended or Standing.Excluded;
+
+    /// <summary>Whether only an operator can tell which version has this node's data.</summary>
+    public bool NeedsOperator => Standing is Standing.Excluded or Standing.Lost;
+
+    /// <summary>The version that may keep its open connections and run scheduled jobs; null while all are fenced.</summary>
+    public Version? Owner =>
+        Standing is Standing.Confirmed or Standing.Unconfirmed && !HasReached(CutoverStage.Fenced) ? Active : null;
+
+    /// <summary>The version that accepts new clients if it runs; null while they must wait.</summary>
+    public Version? Open =>
+        !IsExclusive || (Standing == Standing.Confirmed && IsActivated && !HasReached(CutoverStage.Paused)) ? Active : null;
+
+    /// <summary>Whether stopping a version could discard acknowledged writes.</summary>
+    public bool Protects(Version version) =>
+        IsExclusive && (version == Active || (Pending is { Stage: CutoverStage.Prepared } && version == Pending.Cutover.To));
+
+    /// <summary>The role of a version.</summary>
+    public TrafficRole RoleOf(Version version) =>
+        version == Active ? TrafficRole.Active
+        : Stale.Contains(version) ? TrafficRole.Stale
+        : TrafficRole.Standby;
+
+    /// <summary>The part that must survive a crash. The rest changes without a disk write, which keeps pauses short.</summary>
+    public TrafficRecord Durable() =>
+        this with
+        {
+            Epoch = 0,
+            IsActivated = false,
+            Standing = NeedsOperator ? Standing : Standing.Confirmed,
+            Pending = Pending is { IsInDoubt: false } ? Pending with { Stage = CutoverStage.Copying } : Pending,
+        };
+
+    private bool HasReached(CutoverStage stage) => Pending is { Cutover.MovesClients: true } && Pending.Stage >= stage;
+}
+
+/// <summary>Whether a node may act on its traffic record.</summary>
+internal enum Standing
+{
+    /// <summary>It may.</summary>
+    Confirmed,
+
+    /// <summary>The cluster may have switched without it. New clients wait until a majority confirms the record.</summary>
+    Unconfirmed,
+
+    /// <summary>A pending cutover excludes it. Like <see cref="Unconfirmed"/>, but open connections are closed too.</summary>
+    Suspended,
+
+    /// <summary>The cluster switched without it.</summary>
+    Excluded,
+
+    /// <summary>The stored record was damaged.</summary>
+    Lost,
+}

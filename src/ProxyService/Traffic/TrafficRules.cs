@@ -1,0 +1,32 @@
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>The one function that decides which version gets clients. An event that does not fit changes nothing.</summary>
+internal static class TrafficRules
+{
+    /// <summary>The record after an event.</summary>
+    /// <param name="record">The record before it.</param>
+    /// <param name="happened">The event.</param>
+    /// <param name="versions">The application's versions after it.</param>
+    public static TrafficRecord Next(TrafficRecord record, TrafficEvent happened, VersionFacts versions)
+    {
+        TrafficRecord next = happened switch
+        {
+            TrafficEvent.DataDiscarded e => record with { InSync = record.InSync.Remove(e.Version) },
+            TrafficEvent.RecordLost => record with { Active = null, InSync = [], Standing = Standing.Lost },
+            TrafficEvent.MembersNamed e => record with { Cluster = record.Cluster.With(e.Members) },
+            TrafficEvent.PeerHeard e => ClusterRules.Hear(record, e, versions),
+            TrafficEvent.Polled e => ClusterRules.Confirm(record, e, versions),
+            TrafficEvent.Activated e when e.Epoch == record.Epoch => record with { IsActivated = true },
+            TrafficEvent.VersionStarted e when e.UsesCutover || record.IsExclusive => ExclusiveRules.Start(record, e, versions),
+            TrafficEvent.VersionExited or TrafficEvent.VersionsChanged => ExclusiveRules.Forget(
+                CutoverRules.Next(record, happened, versions),
+                versions
+            ),
+            _ => CutoverRules.Next(record, happened, versions),
+        };
+        if (!next.IsExclusive)
+            next = OverlapRules.Next(next, happened, versions);
+        bool ownerExited = happened is TrafficEvent.VersionExited exited && exited.Version == record.Owner;
+        return next.Owner != record.Owner || ownerExited ? next with { Epoch = next.Epoch + 1, IsActivated = false } : next;
+    }
+}
