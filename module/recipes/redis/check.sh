@@ -1,0 +1,78 @@
+#!/bin/bash
+# Refuses what cannot be copied, and describes the copy in its last line. Changes nothing.
+cd "${0%/*}" && recipe=$PWD || exit
+. "$recipe/lib/cutover.sh"
+. "$recipe/lib/limits.sh"
+. "$recipe/lib/users.sh"
+
+require_commands() {
+    local name
+    for name in "${@:2}"; do
+        call "$1" COMMAND INFO "$name"
+        [[ ${reply[0]} ]] || fail "The copy needs the command $name, which ${label[$1]} lacks or hides with rename-command."
+    done
+}
+
+# Prints the names of a server's modules, except for built-in ones.
+list_modules() {
+    call "$1" INFO modules
+    sed -nE '/^module:name=(lua|vectorset),/d; s/^module:name=([^,]*).*/\1/p' <<<"${reply[0]}"
+}
+
+check_modules() {
+    local name needed available=
+    needed=$(list_modules "$source")
+    [[ $method == logical ]] || available=$(list_modules "$target")
+    for name in $needed; do
+        [[ $'\n'$available$'\n' == *$'\n'$name$'\n'* ]] ||
+            fail "The data of the module '$name' cannot be copied to ${label[$target]}."
+    done
+}
+
+check_users() {
+    local -A before=() after=()
+    read_users "$source" before
+    read_users "$target" after
+    [[ $VM_DIRECTION == reverse || ${before[default]} == 'on nopass'* || ${after[default]} != 'on nopass'* ]] ||
+        fail "Clients need a password for ${label[$source]}, but would need none for ${label[$target]}. Set REDIS_PASSWORD."
+    read_setting "$target" aclfile
+    [[ $setting || ${#before[@]} == 1 ]] || notes+=" The target has no aclfile, so copied ACL users last until it restarts."
+}
+
+check_persistence() {
+    # Optimistic (500 MB per second), so that only hopeless attempts are refused.
+    local save_ms=$((${info[$source.used_memory_dataset]} / 500000))
+    read_setting "$target" min-replicas-to-write
+    ((setting == 0)) || fail "With 'min-replicas-to-write $setting', ${label[$target]} would reject all writes."
+    if ((${info[$target.aof_enabled]})); then
+        require_commands "$target" SWAPDB
+        return
+    fi
+    require_commands "$target" SAVE
+    ((save_ms < VM_MAX_PAUSE_MS)) ||
+        fail "With 'appendonly no', ${label[$target]} needs over $save_ms ms to save the data. Turn it on, or increase -MaxPause."
+    notes+=" The target has 'appendonly no', so the pause includes a SAVE and grows with the data."
+}
+
+require_commands "$source" CONFIG CLIENT ACL
+require_commands "$target" CONFIG ACL
+check_limits
+check_modules
+if [[ $method == replication ]]; then
+    require_commands "$source" PSYNC REPLCONF
+    require_commands "$target" REPLICAOF
+    notes="Replicates to ${label[$target]}."
+else
+    ((${series[$source]} >= 700 && ${series[$target]} >= 700)) ||
+        fail "A logical copy from ${label[$source]} to ${label[$target]} needs Redis 7.0 or newer on both sides."
+    require_commands "$source" BGREWRITEAOF
+    require_commands "$target" FLUSHALL FUNCTION SCRIPT EVALSHA
+    find_program cli >/dev/null
+    estimate_copy
+    notes="Makes an incremental logical copy to ${label[$target]}, with a longer pause than replication."
+    notes+=" If recent writes cannot be replayed, a full copy adds about $((copy_ms / 1000 + 1)) s."
+fi
+check_users
+check_persistence
+((${info[$source.number_of_cached_scripts]:-0} == 0)) || notes+=" Clients must load their cached scripts again (NOSCRIPT)."
+echo "$notes"

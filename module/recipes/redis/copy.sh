@@ -1,0 +1,47 @@
+#!/bin/bash
+# Makes the target equal to the source, in either direction.
+cd "${0%/*}" && recipe=$PWD || exit
+. "$recipe/lib/cutover.sh"
+. "$recipe/lib/limits.sh"
+. "$recipe/lib/users.sh"
+
+# Prints the number of keys without a TTL in each database. The other keys can expire at any moment.
+count_keys() {
+    local database
+    for database in ${keyspace[$1]}; do
+        [[ $database =~ ^(db[0-9]+):keys=([0-9]+),expires=([0-9]+) ]]
+        ((BASH_REMATCH[2] == BASH_REMATCH[3])) || printf '%s ' "${BASH_REMATCH[1]}=$((BASH_REMATCH[2] - BASH_REMATCH[3]))"
+    done
+}
+
+# A full cache can evict keys even without clients, so a difference counts only if it persists.
+catch_up_and_compare() {
+    local expected actual
+    for _ in 1 2 3; do
+        catch_up
+        expected=$(count_keys "$source") actual=$(count_keys "$target")
+        [[ $actual != "$expected" ]] || return 0
+    done
+    fail "The key counts differ: ${expected:-none }in ${label[$source]}, but ${actual:-none }in ${label[$target]}."
+}
+
+check_limits
+[[ -d $work ]] || mkdir "$work"
+# Each method defines precopy, catch_up and finish_copy.
+# shellcheck source=/dev/null
+. "$recipe/lib/$method.sh"
+
+if [[ $VM_PHASE == precopy ]]; then
+    copy_users
+    precopy
+else
+    # Discard commands that fenced clients have left in the source's buffers. None of them was acknowledged.
+    call "$source" CLIENT KILL TYPE normal
+    copy_users
+    catch_up_and_compare
+    finish_copy
+    persist "$target"
+    restore_settings "$target"
+    read_info "$target" memory
+    check_memory
+fi

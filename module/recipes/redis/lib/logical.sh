@@ -1,0 +1,170 @@
+# shellcheck shell=bash disable=SC2154
+# Copies to a server that cannot read the source's snapshots. The source rewrites its append-only file (AOF) as plain commands.
+# The target executes those, and then the commands that the source has appended since. Needs cutover.sh.
+#
+# The target runs behind, so it could expire a key whose TTL a later command extends. replay.awk therefore postpones all expiry
+# times before $horizon, and finish_copy restores them. The copy is valid only if it finishes before $horizon.
+
+checkpoint=$work/checkpoint-$VM_CUTOVER_ID
+postponement=1000000000000000
+margin_ms=30000
+
+# Sets $manifest to the path in this guest of the file that lists the parts of the source's AOF.
+find_manifest() {
+    local name
+    read_setting "$source" appenddirname && name=$setting
+    read_setting "$source" appendfilename && name+=/$setting.manifest
+    if [[ $source == own ]]; then
+        read_setting own dir && manifest=$setting/$name
+    else
+        manifest=$(shopt -s globstar && compgen -G "$VM_PREDECESSOR_STATE/**/$name") || true
+    fi
+    [[ -r $manifest ]] ||
+        fail "Cannot read $name of ${label[$source]}. It must be in a state folder, and both releases need the same user."
+}
+
+# find_part b|i: sets $part to the path of the AOF's base or incremental file.
+find_part() {
+    local line
+    while read -r line; do
+        [[ $line =~ ^file\ (.*)\ seq\ [0-9]+\ type\ $1 ]] || continue
+        unquote "${BASH_REMATCH[1]}"
+        part=${manifest%/*}/$unquoted
+    done <"$manifest"
+}
+
+# Sends standard input to the target. With --pipe, redis-cli fails if any command does.
+send_commands() (
+    unset REDISCLI_AUTH VALKEYCLI_AUTH
+    [[ ! ${password[$target]} ]] || export REDISCLI_AUTH=${password[$target]}
+    exec "$cli" -h "${host[$target]}" -p "${port[$target]}" --user "$user" --pipe --pipe-timeout 0 >/dev/null
+)
+
+# Executes $part from $offset in $database, and advances both. Sets $lag to the bytes read, or sets $problem and returns 1.
+replay() {
+    local size consumed
+    problem='the source rewrote its append-only file'
+    size=$(stat -c %s "$part") || return 1
+    lag=$((size - offset))
+    report 'copying commands' "$lag"
+    ((lag > 0)) || return 0
+    if ! dd if="$part" bs=64K iflag=skip_bytes,count_bytes skip="$offset" count="$lag" status=none | sed G | fold -b -w 65536 |
+        WORK=$work awk -f "$recipe/lib/replay.awk" -v size="$lag" -v database="$database" -v horizon="$horizon" \
+            -v postponement="$postponement" -v script="$script" 2>>"$work/errors" | send_commands 2>>"$work/errors"; then
+        problem=$(sed 's/, with args.*//; q' "$work/errors")
+        return 1
+    fi
+    read -r consumed database <"$work/position" || fail "Cannot write to $work."
+    offset=$((offset + consumed))
+}
+
+# Replays can take longer than the servers' idle timeout.
+reconnect() {
+    local server before
+    for server in "$source" "$target"; do
+        before=${info[$server.run_id]}
+        connect "$server"
+        read_info "$server" server
+        [[ ${info[$server.run_id]} == "$before" ]] || fail "The copy was interrupted by a restart of ${label[$server]}."
+    done
+}
+
+rewrite_as_commands() {
+    override "$source" aof-use-rdb-preamble no
+    override "$source" appendonly yes
+    until try "$source" BGREWRITEAOF; do
+        [[ $error == *'in progress'* ]] || fail "BGREWRITEAOF failed on ${label[$source]}: $error"
+        sleep 0.05
+    done
+    read_info "$source"
+    wait_for_rewrite "$source"
+}
+
+copy_snapshot() {
+    rm -f "$checkpoint" "$work/errors" "$work/postponed"
+    reconnect
+    rewrite_as_commands
+    reconnect
+    check_databases
+    estimate_copy
+    horizon=$((${EPOCHREALTIME/./} / 1000 + margin_ms + 3 * copy_ms))
+    find_manifest
+    find_part i && log=$part
+    find_part b
+    detach "$target"
+    override "$target" maxmemory 0
+    override "$target" appendfsync everysec
+    call "$target" FLUSHALL
+    call "$target" FUNCTION FLUSH
+    offset=0 database=0
+    replay || fail "The data cannot be copied to ${label[$target]}: $problem"
+    ((offset == lag)) || fail "The append-only file of ${label[$source]} is truncated."
+    offset=0 database=0
+    reconnect
+}
+
+# Replays what the source has appended to $log. Returns 1 if only a new snapshot can make the copy exact.
+replay_log() {
+    part=$log
+    replay || return 1
+    find_part i
+    [[ $part == "$log" ]] || return 1
+    problem='the copy is too slow'
+    ((${EPOCHREALTIME/./} / 1000 < horizon))
+}
+
+# Replays until the remainder is small or no longer shrinks.
+converge() {
+    local previous=
+    while replay_log; do
+        if ((lag < 16384 || lag >= ${previous:-lag + 1})); then return 0; fi
+        previous=$lag
+    done
+    return 1
+}
+
+precopy() {
+    for margin_ms in 30000 300000; do
+        copy_snapshot
+        read_info "$target"
+        wait_for_rewrite "$target"
+        # Flush the bulk of the data now, outside the pause.
+        if ((${info[$target.aof_enabled]})); then persist "$target"; fi
+        if converge; then
+            reconnect
+            echo "${info[own.run_id]}${info[other.run_id]} $horizon $offset $database $log" >"$checkpoint"
+            return
+        fi
+    done
+    ((copy_ms < 2 * VM_MAX_PAUSE_MS)) ||
+        fail "Recent writes cannot be replayed on ${label[$target]}: $problem. A full copy needs -MaxPause of about $copy_ms ms."
+    echo "Recent writes cannot be replayed ($problem), so all data is copied during the pause."
+    reconnect
+}
+
+# A checkpoint is used only once, so that a killed hook cannot apply a command twice.
+take_checkpoint() {
+    local servers
+    [[ -s $checkpoint ]] && read -r servers horizon offset database log <"$checkpoint" && : >"$checkpoint" &&
+        [[ $servers == "${info[own.run_id]}${info[other.run_id]}" ]] && find_manifest
+}
+
+catch_up() {
+    # With "appendfsync everysec", acknowledged writes can wait in memory for a slow disk.
+    while read_info "$source" && ((${info[$source.aof_buffer_length]:-0})); do sleep 0.001; done
+    if ! { ((${info[$source.aof_enabled]})) && { [[ ${log:-} ]] || take_checkpoint; } && replay_log; }; then
+        copy_snapshot
+        replay_log || fail "The data cannot be copied to ${label[$target]}: $problem"
+    fi
+    read_info "$target"
+}
+
+finish_copy() {
+    [[ ! -s $work/postponed ]] || send_commands <"$work/postponed" || fail "Cannot restore the TTLs on ${label[$target]}."
+}
+
+cli=$(find_program cli)
+call "$target" SCRIPT LOAD "
+    local time = redis.call('PEXPIRETIME', KEYS[1]) - $postponement
+    if time >= 0 and time < tonumber(ARGV[1]) then redis.call('PEXPIREAT', KEYS[1], string.format('%.0f', time)) end"
+script=${reply[0]}

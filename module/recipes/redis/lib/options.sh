@@ -1,0 +1,98 @@
+# shellcheck shell=bash disable=SC2034
+# Reads the recipe's options from the environment and from the release's configuration file.
+set -euo pipefail
+export LC_ALL=C
+umask 077
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
+
+# find_program server|cli: prints the program's path.
+find_program() {
+    local prefix=${REDIS_BIN:+$REDIS_BIN/}
+    command -v "${prefix}redis-$1" || command -v "${prefix}valkey-$1" ||
+        fail "Neither redis-$1 nor valkey-$1 is in ${REDIS_BIN:-PATH}. Install one, or set REDIS_BIN to its folder."
+}
+
+# Sets $quoted to one argument in the syntax that redis.conf and inline commands share.
+quote() {
+    quoted=${1//\\/\\\\}
+    quoted=${quoted//\"/\\\"}
+    quoted=${quoted//$'\r'/\\r}
+    quoted=\"${quoted//$'\n'/\\n}\"
+}
+
+# Sets $unquoted to the value of such an argument.
+unquote() {
+    local rest character
+    case $1 in
+        \'*\') rest=${1:1:-1} && unquoted=${rest//\\\'/\'} ;;
+        \"*\")
+            rest=${1:1:-1} unquoted=
+            while [[ $rest =~ ^([^\\]*)\\(x[[:xdigit:]]{2}|.)(.*)$ ]]; do
+                character=${BASH_REMATCH[2]}
+                case $character in x?? | [nrtba]) printf -v character %b "\\$character" ;; esac
+                unquoted+=${BASH_REMATCH[1]}$character rest=${BASH_REMATCH[3]}
+            done
+            unquoted+=$rest
+            ;;
+        *) unquoted=$1 ;;
+    esac
+}
+
+# Adds a file and its includes to $directives (all lines), $configured (last value by name) and $declared_users (rules by name).
+read_config() {
+    local file=$1 depth=${2:-0} name value included start
+    [[ -f $file && -r $file ]] || fail "Cannot read the configuration file $file. Put it into the release's folder."
+    ((depth < 16)) || fail "$file includes itself."
+    read -r -n 2 start <"$file" || true
+    [[ $start != $'\xff\xfe' && $start != $'\xfe\xff' ]] || fail "$file is encoded as UTF-16. Save it as UTF-8."
+    while read -r name value || [[ $name ]]; do
+        case ${name,,} in
+            include)
+                unquote "$value"
+                [[ $unquoted == *[*?[]* ]] || { read_config "$unquoted" $((depth + 1)) && continue; }
+                while read -r included; do read_config "$included" $((depth + 1)); done < <(compgen -G "$unquoted" | sort)
+                ;;
+            aclfile)
+                unquote "$value"
+                if [[ $unquoted == "$data"/* ]]; then acl_file=$unquoted; else read_config "$unquoted" $((depth + 1)); fi
+                ;;
+            user) declared_users[${value%%[[:space:]]*}]=$value ;;
+            *) directives+=("$name $value") && configured[${name,,}]=$value ;;
+        esac
+    done < <(sed -E '1s/^\xef\xbb\xbf//; /^\s*(#|$)/d; s/\s+$//' "$file")
+}
+
+[[ ${VM_STATE:-} ]] || fail "The redis recipe needs a state folder. Give the release one with -State."
+data=${VM_STATE%%:*}
+work=$data/cutover
+acl_file=$data/users.acl
+link=${VM_PREDECESSOR_ADDRESS:-169.254.77.2}
+
+declare -a directives=()
+declare -A configured=() declared_users=()
+cd "$VM_PATH"
+if [[ ${REDIS_CONFIG:-} ]]; then
+    read_config "$REDIS_CONFIG"
+elif [[ -e redis.conf && -e valkey.conf ]]; then
+    fail "The release has both redis.conf and valkey.conf. Remove one, or choose with REDIS_CONFIG."
+elif [[ -e redis.conf ]]; then
+    read_config redis.conf
+elif [[ -e valkey.conf ]]; then
+    read_config valkey.conf
+fi
+
+# "own" is the server in this guest, and "other" is the one at the predecessor's address.
+declare -A host=([own]=127.0.0.1 [other]=$link) port=() password=()
+unquote "${configured[port]:-6379}"
+port[own]=${REDIS_PORT:-$unquoted}
+port[other]=${REDIS_PREDECESSOR_PORT:-${port[own]}}
+[[ ${port[own]} =~ ^[1-9][0-9]*$ ]] || fail "The port is '${port[own]}', but the recipe needs a TCP port without TLS."
+unquote "${configured[requirepass]:-}"
+requirepass=$unquoted
+password[own]=${REDIS_PASSWORD:-$requirepass}
+password[other]=${REDIS_PREDECESSOR_PASSWORD:-${password[own]}}
+user=${REDIS_USER:-default}

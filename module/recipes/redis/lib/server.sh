@@ -1,0 +1,68 @@
+# shellcheck shell=bash
+# Makes and undoes temporary changes to a server. All functions expect that read_info has run.
+# shellcheck source-path=SCRIPTDIR/lib source=client.sh
+. "${BASH_SOURCE[0]%/*}/client.sh"
+
+# override SERVER NAME VALUE: changes a setting until restore_settings. The original is saved first, since a hook can be
+# killed, and under the server's run id, since a restart restores it too.
+override() {
+    read_setting "$1" "$2"
+    [[ $setting != "$3" ]] || return 0
+    echo "$2 $setting" >>"$work/settings-${info[$1.run_id]}" || fail "Cannot write to $work."
+    call "$1" CONFIG SET "$2" "$3"
+}
+
+restore_settings() {
+    local file=$work/settings-${info[$1.run_id]} index originals
+    [[ -s $file ]] || return 0
+    mapfile -t originals <"$file"
+    for ((index = ${#originals[@]} - 1; index >= 0; index--)); do
+        call "$1" CONFIG SET "${originals[index]%% *}" "${originals[index]#* }"
+    done
+    : >"$file"
+}
+
+is_attached() { [[ ${info[$1.role]} != master && ${info[$1.master_host]} == "$link" ]]; }
+
+wait_until_loaded() {
+    while ((${info[$1.loading]} || ${info[$1.async_loading]:-0})); do
+        sleep 0.05
+        read_info "$1"
+    done
+}
+
+# Stops replication from the other version. Replication that the user has configured is left alone.
+detach() {
+    is_attached "$1" || return 0
+    wait_until_loaded "$1"
+    call "$1" REPLICAOF NO ONE
+    call "$1" CONFIG SET masterauth ''
+    call "$1" CONFIG SET masteruser ''
+    info[$1.role]=master
+}
+
+# After a full synchronization, the append-only file holds the old data until its rewrite has finished.
+wait_for_rewrite() {
+    while ((${info[$1.aof_rewrite_in_progress]} || ${info[$1.aof_rewrite_scheduled]})); do
+        [[ ${info[$1.aof_rewrite_in_progress]} == 1 || ${info[$1.aof_last_bgrewrite_status]} == ok ]] || break
+        sleep 0.05
+        read_info "$1"
+    done
+    [[ ${info[$1.aof_enabled]} == 0 || ${info[$1.aof_last_bgrewrite_status]} == ok ]] ||
+        fail "The append-only file of ${label[$1]} could not be rewritten. Check the free disk space and the server's log."
+}
+
+# Returns when all of the server's data is on disk.
+persist() {
+    if ((${info[$1.aof_enabled]})); then
+        override "$1" appendfsync always
+        override "$1" no-appendfsync-on-rewrite no
+        # This changes nothing but is logged as a write, so the response comes after an fsync. Redis 7.0 has no WAITAOF.
+        call "$1" SWAPDB 0 0
+        return
+    fi
+    until try "$1" SAVE; do
+        [[ $error == *'in progress'* ]] || fail "SAVE failed on ${label[$1]}. Check the free disk space and its 'dir': $error"
+        sleep 0.01
+    done
+}
