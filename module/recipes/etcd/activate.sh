@@ -1,0 +1,12 @@
+#!/bin/bash
+# The activate hook: protects the data from restores, and admits clients once this member has a quorum.
+# shellcheck source=lib/common.sh
+. "${0%/*}/lib/common.sh"
+# shellcheck source=lib/control.sh
+. "${0%/*}/lib/control.sh"
+
+retry 30 is_running 127.0.0.1 || fail "etcd does not respond on its peer port $peer_port."
+if is_supervised "$state"; then request "$state" activate; fi
+if barrier 127.0.0.1; then exit; fi
+if is_supervised "$state"; then "$recipe/rejoin.sh"; fi
+retry 10 barrier 127.0.0.1 || fail "The etcd member $VM_ADDRESS has no quorum. Start a majority of the members."

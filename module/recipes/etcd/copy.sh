@@ -1,0 +1,23 @@
+#!/bin/bash
+# The migrate and reverse hook. Only a snapshot preserves revisions and leases, so nothing can be copied before the pause.
+# shellcheck source=lib/common.sh
+. "${0%/*}/lib/common.sh"
+# shellcheck source=lib/control.sh
+. "${0%/*}/lib/control.sh"
+# shellcheck source=lib/members.sh
+. "${0%/*}/lib/members.sh"
+# shellcheck source=lib/support.sh
+. "${0%/*}/lib/support.sh"
+
+locate_versions
+[[ $VM_PHASE == final ]] || exit 0
+
+# Clients may have changed these since the check.
+require_supported_members "$source_host"
+require_supported_data "$source_host"
+
+cluster=$(status_field "$source_host" cluster_id) || fail "Version $VM_MIGRATE_FROM does not respond."
+limit=$((VM_MAX_PAUSE_MS / 1000 + 1))
+echo '{"message":"restoring a snapshot"}'
+request "$target_state" restore "$VM_CUTOVER_ID" "$cluster" "$limit" "$(printf %s "${ETCD_ROOT_PASSWORD:-}" | base64 -w 0)"
+retry "$limit" is_running "$target_host" || fail "Version $VM_MIGRATE_TO did not start with the restored data. See its log."

@@ -1,0 +1,41 @@
+# shellcheck shell=bash
+# Options and helpers for all scripts of the recipe.
+# shellcheck disable=SC2034 # The scripts that source this file use its variables.
+set -euo pipefail
+shopt -s inherit_errexit
+umask 077
+export LC_ALL=C
+
+recipe=${0%/*}
+state=${VM_STATE%%:*}
+programs=${ETCD_BIN:+$ETCD_BIN/}
+client_port=${ETCD_CLIENT_PORT:-2379}
+peer_port=${ETCD_PEER_PORT:-2380}
+# The older version's guest, or the newer one's during a reverse cutover.
+other_guest=${VM_PREDECESSOR_ADDRESS:-169.254.77.2}
+
+fail() {
+    echo "$*" >&2
+    exit 1
+}
+
+# retry SECONDS COMMAND...
+retry() {
+    local deadline=$((SECONDS + $1))
+    until "${@:2}"; do
+        ((SECONDS < deadline)) || return 1
+        sleep 0.05
+    done
+}
+
+# Sets source_host, target_host and target_state for a cutover hook.
+locate_versions() {
+    if [[ $VM_VERSION == "$VM_MIGRATE_TO" ]]; then
+        source_host=$other_guest target_host=127.0.0.1 target_state=$state
+    else
+        source_host=127.0.0.1 target_host=$other_guest target_state=${VM_PREDECESSOR_STATE:-/nonexistent}/0
+    fi
+}
+
+# shellcheck source=api.sh
+. "$recipe/lib/api.sh"

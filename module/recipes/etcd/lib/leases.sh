@@ -1,0 +1,33 @@
+# shellcheck shell=bash
+# Keeps leases alive while their owners' keep-alives are paused.
+# shellcheck disable=SC2154 # common.sh sets the options.
+
+# renew_leases HOST: renews all leases over one connection. Only the leader expires leases, so followers are skipped.
+renew_leases() {
+    local status
+    status=$(rpc "$1" maintenance/status) || return 1
+    [[ $(fields leader <<<"$status") == "$(fields member_id <<<"$status")" ]] || return 0
+    lease_ids "$1" | awk '
+        {
+            body = "{\"ID\":\"" $0 "\"}"
+            printf "POST /v3beta/lease/keepalive HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", length(body), body
+        }
+        END { printf "GET /version HTTP/1.0\r\n\r\n" }' | exchange "$1" "$client_port" 60 >/dev/null
+}
+
+lease_keepers=()
+
+# Renews the leases of both versions in the background. Errors are expected while the target restarts.
+hold_leases() {
+    local host
+    release_leases
+    for host in 127.0.0.1 "$other_guest"; do
+        while sleep 0.5; do renew_leases "$host" || true; done &
+        lease_keepers+=($!)
+    done
+}
+
+release_leases() {
+    kill "${lease_keepers[@]}" 2>/dev/null || true
+    lease_keepers=()
+}

@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# Refuses clusters that a snapshot cannot carry.
+# shellcheck disable=SC2154 # common.sh sets the options.
+
+require_supported_version() {
+    [[ $1 == 3.[34].* ]] || fail "The etcd recipe supports etcd 3.3 and 3.4, not etcd $1."
+}
+
+# require_supported_members HOST: also compares etcd's members with those of the cutover.
+require_supported_members() {
+    local list members address
+    list=$(rpc "$1" cluster/member/list) || fail "Cannot list the members of version $VM_MIGRATE_FROM."
+    [[ $list != *https://* ]] || fail "Version $VM_MIGRATE_FROM uses TLS, which the etcd recipe does not support."
+    [[ $list != *'"isLearner":true'* ]] || fail "The cluster has a learner. Promote or remove it with 'etcdctl member'."
+    members=$(members_of "$1")
+    for address in $VM_MEMBERS; do
+        contains "$members" "$address" || fail "The node $address is not among the etcd members: $members."
+    done
+    for address in $members; do
+        contains "$VM_MEMBERS ${VM_EXCLUDED:-}" "$address" ||
+            fail "The etcd member $address is not a node of this cutover. Remove it with 'etcdctl member remove'."
+    done
+    (($(wc -w <<<"$VM_MEMBERS") * 2 > $(wc -w <<<"$members"))) ||
+        fail "Too many members are excluded: $VM_MEMBERS is not a majority of $members."
+}
+
+# require_supported_data HOST
+require_supported_data() {
+    local alarms v2
+    alarms=$(rpc "$1" maintenance/alarm | fields alarm | sort -u | paste -s -d ' ') ||
+        fail "The etcd cluster of version $VM_MIGRATE_FROM has no quorum."
+    [[ -z $alarms ]] || fail "The cluster has the alarm $alarms. Fix its cause and run 'etcdctl alarm disarm'."
+    if v2=$(http GET "$1" "$client_port" /v2/keys/); then
+        [[ $v2 != *'"nodes"'* ]] ||
+            fail "The cluster has v2 keys, such as $(fields key <<<"$v2" | sed -n 1p). Snapshots hold only v3 data."
+    elif [[ $v2 != 404* ]]; then
+        fail "Cannot check for v2 keys, which snapshots do not hold. Disable v2 authentication. Response: ${v2:-none}"
+    fi
+}

@@ -1,0 +1,68 @@
+#!/bin/bash
+# Runs etcd with the given extra flags, and replaces its data when a hook asks for that. The guest exits with this script, so
+# only this script can restart etcd. It handles one request at a time, and exits when etcd does.
+# shellcheck source=lib/common.sh
+. "${0%/*}/lib/common.sh"
+# shellcheck source=lib/data.sh
+. "${0%/*}/lib/data.sh"
+# shellcheck source=lib/leases.sh
+. "${0%/*}/lib/leases.sh"
+# shellcheck source=lib/members.sh
+. "${0%/*}/lib/members.sh"
+# shellcheck source=lib/server.sh
+. "${0%/*}/lib/server.sh"
+# shellcheck source=lib/support.sh
+. "${0%/*}/lib/support.sh"
+
+user_flags=("$@")
+control=$state/control
+
+# restore REPLY REQUEST: the request holds a password, so it is not passed as arguments.
+restore() {
+    rm -f "$control"/reply-*
+    if echo "$2" | "$recipe/restore.sh" >"$control/restore.log" 2>&1; then
+        restart_around install_incoming
+        touch "$1.ok"
+    else
+        remove_leftovers
+        mv "$control/restore.log" "$1.failed"
+    fi
+}
+
+check_options
+recover_data
+remove_leftovers
+mkdir -p "$control"
+rm -f "$control"/*
+describe_server >"$control/server" || echo "Cannot write $control/server. Cutovers to this version need a restart." >&2
+touch "$control/instance-$EPOCHREALTIME"
+mkfifo "$control/requests"
+exec {requests}<>"$control/requests"
+start_etcd
+trap 'stop_etcd TERM; exit' TERM INT
+
+while read -r -u "$requests" reply command arguments; do
+    case $command in
+    exited)
+        [[ $arguments == "$launches" ]] || continue
+        release_leases
+        wait "$etcd_pid"
+        exit
+        ;;
+    restore)
+        restore "$control/$reply" "$arguments"
+        continue
+        ;;
+    revert) if can_revert "$arguments"; then restart_around revert_data; fi ;;
+    join) restart_around set_data_aside "$arguments" ;;
+    activate) commit_data ;;
+    clean) remove_leftovers ;;
+    hold-leases) hold_leases ;;
+    release-leases) release_leases ;;
+    *)
+        echo "Version $VM_VERSION has an older recipe without this command." >"$control/$reply.failed"
+        continue
+        ;;
+    esac
+    touch "$control/$reply.ok"
+done
