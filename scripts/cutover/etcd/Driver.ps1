@@ -1,0 +1,32 @@
+# The etcd driver (see ../README.md): one cluster with a member on every node.
+
+function Get-EtcdRelease {
+    param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
+    Set-Content -Path (Join-Path $Tree 'hosts') -Value $Demo.Hosts.Address
+    @{ Recipe = 'etcd'; Environment = @{ ETCD_BIN = Get-DemoProgram -Demo $Demo -Version $Version } }
+}
+
+function Get-EtcdEndpoint {
+    param([pscustomobject] $Demo)
+    $Demo.Hosts | ForEach-Object { @{ address = $_.Address; port = 2379; store = 'cluster' } }
+}
+
+function Set-EtcdData {
+    param([pscustomobject] $Demo, [int] $Megabytes)
+    Invoke-DemoPython cutover.etcd.load $Demo.Hosts[0].Address $Megabytes
+    $Demo.Driver.Digest = Get-EtcdDigest -Address $Demo.Hosts[0].Address
+}
+
+function Assert-EtcdData {
+    param([pscustomobject] $Demo)
+    foreach ($node in $Demo.Hosts) {
+        if ((Get-EtcdDigest -Address $node.Address) -ne $Demo.Driver.Digest) {
+            throw "The sample data on $($node.Name) differs in its keys, values, revisions or leases."
+        }
+    }
+}
+
+function Get-EtcdDigest {
+    param([string] $Address)
+    "$(Invoke-Tool (Join-Path $PSScriptRoot 'digest.sh') $Address)"
+}
