@@ -39,12 +39,11 @@ Describe 'Stopping Redis under a long-lived connection' -Tag Integration {
         }
     }
 
-    It 'loses no key with the hook of docs/your-own-application.md' {
+    It 'loses no key with a hook that copies missing keys' {
         $application = 'written'
-        $page = [IO.File]::ReadAllText("$root/docs/your-own-application.md")
         $files = @{
             'redis.conf' = "bind 0.0.0.0`nprotected-mode no`ndir /var/lib/cache`nappendonly yes`n"
-            'migrate.sh' = [regex]::Match($page, "(?s)migrate.sh @'\n(.*?)'@").Groups[1].Value
+            'migrate.sh' = Get-Content "$root/scripts/cutover/redis/copy-missing-keys.sh" -Raw
         }
         $with = @{
             Start = '/usr/bin/redis-server', 'redis.conf'; Port = 'tcp/6379'; State = '/var/lib/cache'

@@ -1,0 +1,56 @@
+"""Loads sample data of every type. Usage: cutover.redis.sample URL MEGABYTES"""
+
+import random
+import sys
+
+import redis
+
+DAY = 86400
+LIBRARY = "#!lua name=sample\nredis.register_function('answer', function() return 42 end)"
+
+
+def add_streams(server: redis.Redis) -> None:
+    for number in range(1, 201):
+        server.xadd("sample:stream", {"number": number, b"\0": b"\r\n"}, id=f"{number}-1")
+    server.xgroup_create("sample:stream", "workers", id="0")
+    server.xreadgroup("workers", "busy", {"sample:stream": ">"}, count=5)
+    server.xack("sample:stream", "workers", "2-1")
+    server.xclaim("sample:stream", "workers", "second", 0, ["3-1"])
+    server.xgroup_createconsumer("sample:stream", "workers", "idle")
+    server.xdel("sample:stream", "200-1")
+    server.xgroup_create("sample:empty-stream", "workers", mkstream=True)
+
+
+def add_types(server: redis.Redis) -> None:
+    server.set(b"sample:" + bytes(range(256)), b"\n\n*1\r\n$8\r\nFLUSHALL\r\n\0\n")
+    server.set("sample:empty", "")
+    server.set("sample:expiring", "tomorrow", ex=DAY)
+    server.setbit("sample:bitmap", 1_000_000, 1)
+    server.geoadd("sample:places", (13.361389, 38.115556, "Palermo"))
+    # Small and large collections have different encodings.
+    for size in 3, 600:
+        members = [f"m{number}" for number in range(size)]
+        server.rpush(f"sample:list:{size}", *members)
+        server.sadd(f"sample:set:{size}", *members)
+        server.sadd(f"sample:integers:{size}", *range(size))
+        server.hset(f"sample:hash:{size}", mapping={member: member * 2 for member in members})
+        server.expire(f"sample:hash:{size}", DAY)
+        server.zadd(f"sample:scores:{size}", {member: rank / 7 for rank, member in enumerate(members)} | {"top": float("inf")})
+        server.pfadd(f"sample:hll:{size}", *range(size * 10))
+    add_streams(server)
+    server.set("sample:elsewhere", "database 15", ex=DAY)
+    server.move("sample:elsewhere", 15)
+    server.function_load(LIBRARY)
+    server.execute_command("ACL SETUSER", "reader", "on", ">sample", "~sample:*", "+get")
+
+
+def fill(server: redis.Redis, megabytes: int) -> None:
+    if not server.exists("sample:empty"):
+        add_types(server)
+    for megabyte in range(megabytes):
+        generator = random.Random(megabyte)
+        server.msetnx({f"sample:bulk:{megabyte}:{number}": generator.randbytes(1000) for number in range(1000)})
+
+
+if __name__ == "__main__":
+    fill(redis.Redis.from_url(sys.argv[1]), int(sys.argv[2]))
