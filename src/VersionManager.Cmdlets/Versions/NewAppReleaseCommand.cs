@@ -1,10 +1,10 @@
 using System.Collections;
-using System.Globalization;
 using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Images;
+using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Releases;
 
 namespace VersionManager.Cmdlets;
@@ -31,14 +31,27 @@ namespace VersionManager.Cmdlets;
 /// <para>Describes a release with state that is migrated, whose clients come through the gateway on port 8080 of every
 /// node.</para>
 /// </example>
+/// <example>
+/// <code>New-AppRelease ./cache/2.0 cache 2.0 -Recipe redis -MigrationStart Manual</code>
+/// <para>Makes a Redis release from the recipe. Once published, it waits for Switch-AppVersion.</para>
+/// </example>
+/// <example>
+/// <code>
+/// New-AppRelease ./store/2.0 store 2.0 ./store -Port tcp/7002 -State /var/lib/store -Strategy Cutover `
+///     -MigrateHook ./store, copy -ReverseHook ./store, copy -MaxPause 2s
+/// </code>
+/// <para>Makes a cutover release with your own hooks: see docs/cutover-hooks.md.</para>
+/// </example>
 [Cmdlet(VerbsCommon.New, "AppRelease", SupportsShouldProcess = true, DefaultParameterSetName = OfFiles)]
 [OutputType(typeof(AppRelease))]
-public sealed class NewAppReleaseCommand : VmCmdlet
+public sealed partial class NewAppReleaseCommand : VmCmdlet
 {
     private const string OfFiles = "Files",
-        OfImage = "Image";
+        OfImage = "Image",
+        OfRecipe = "Recipe";
 
-    /// <summary>The folder with the application's files; its whole content becomes the release.</summary>
+    /// <summary>The folder with the application's files; its whole content becomes the release. With -Recipe or -Image, it
+    /// is created if it is missing.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     public string Path { get; set; } = "";
@@ -55,9 +68,10 @@ public sealed class NewAppReleaseCommand : VmCmdlet
     public Version Version { get; set; } = new();
 
     /// <summary>The application's command line: the program, absolute or relative to the release, and its arguments. A container
-    /// image has one.</summary>
+    /// image or a recipe has one.</summary>
     [Parameter(Mandatory = true, Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
     [Parameter(Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
+    [Parameter(Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
     [ValidateNotNullOrEmpty]
     public string[] Start { get; set; } = [];
 
@@ -69,6 +83,16 @@ public sealed class NewAppReleaseCommand : VmCmdlet
     [Parameter(Mandatory = true, ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
     [ValidateNotNullOrEmpty]
     public string Image { get; set; } = "";
+
+    /// <summary>
+    /// A recipe that supplies the start command, ports, state folders and cutover hooks of a program: postgresql, redis or etcd.
+    /// Its scripts are copied to the subfolder 'recipe'. Other parameters override its defaults, and -Environment adds to them.
+    /// </summary>
+    [Parameter(Mandatory = true, ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
+    [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
+    [ArgumentCompleter(typeof(RecipeCompleter))]
+    [ValidateNotNullOrEmpty]
+    public string? Recipe { get; set; }
 
     /// <summary>The predecessor: the version before this one.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -98,6 +122,7 @@ public sealed class NewAppReleaseCommand : VmCmdlet
     /// <summary>The guest's root file system: a tar archive in the folder, such as <c>docker export</c> writes. Without one, the
     /// guest sees the programs and libraries of its node.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
+    [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
     [ValidateNotNullOrEmpty]
     public string? Root { get; set; }
 
@@ -143,7 +168,8 @@ public sealed class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? VerifyHook { get; set; }
 
-    /// <summary>Whether nodes start the migrate hook by themselves, or an operator does by Start-StateMigration.</summary>
+    /// <summary>Whether nodes start the migration by themselves, or wait for Start-StateMigration. A manual cutover waits for
+    /// Switch-AppVersion.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public MigrationStart MigrationStart { get; set; }
 
@@ -152,6 +178,50 @@ public sealed class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateRange(1, ReleaseMigration.LongestTimeoutSeconds)]
     public int? MigrationTimeoutSec { get; set; }
+
+    /// <summary>How clients move to this version. With Cutover, one version accepts clients at a time, and they are paused
+    /// while the last writes are copied. By default new connections move, and open ones stay with the older version.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public ReleaseStrategy? Strategy { get; set; }
+
+    /// <summary>A command line that fails if a cutover cannot copy the data. It must change nothing.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? CheckHook { get; set; }
+
+    /// <summary>A command line that copies the data back to an older version in a cutover.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ReverseHook { get; set; }
+
+    /// <summary>A command line that runs before a cutover pauses clients, for example to pause a pooler.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? PauseHook { get; set; }
+
+    /// <summary>A command line that undoes the pause hook after a cutover, whatever its outcome.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ResumeHook { get; set; }
+
+    /// <summary>A command line that removes what a cutover set up, whatever its outcome.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? CleanupHook { get; set; }
+
+    /// <summary>A command line that runs when this version gets the clients, for example to start scheduled jobs.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ActivateHook { get; set; }
+
+    /// <summary>A command line that runs when this version loses its clients, or starts without any.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? DeactivateHook { get; set; }
+
+    /// <summary>How long a cutover may pause clients before it is aborted, up to an hour: seconds, a TimeSpan, or text such as
+    /// '500ms' or '2s'. The default is the recipe's limit, or 10 seconds.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [PauseTransformation]
+    public TimeSpan? MaxPause { get; set; }
+
+    /// <summary>The cutover hooks that run only on the coordinator. Requires -Clustered.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateSet("check", "migrate", "reverse", "verify", "pause", "resume", "cleanup")]
+    public string[]? OncePerFleet { get; set; }
 
     /// <summary>A command line that undoes a write which another version refused: docs/gateway.md, "The hard case".</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -196,17 +266,11 @@ public sealed class NewAppReleaseCommand : VmCmdlet
         Progress.Begin($"Making the release of {Application} {Version}", 1);
         try
         {
-            ReleaseManifest manifest = ParameterSetName == OfImage ? ManifestOfImage(folder) : Manifest();
-            ReleaseFolder release = ReleaseBuilder.Build(
-                folder,
-                manifest,
-                Force,
-                SigningKey is null
-                    ? null
-                    : new ReleaseSigner(SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)).Sign,
-                (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
-                Cancellation
-            );
+            ReleaseBuilder.TargetIn(folder, Force);
+            Recipe? recipe = Recipe is null ? null : RecipeCatalog.BuiltIn.Load(Recipe);
+            ReleaseFolder release = recipe is null
+                ? Build(folder, null)
+                : RecipeCopy.Apply(recipe, folder, () => Build(folder, recipe));
             KnownFleet.Learn(Application, Version);
             WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
         }
@@ -228,17 +292,26 @@ public sealed class NewAppReleaseCommand : VmCmdlet
         }
     }
 
-    private ReleaseManifest ManifestOfImage(string folder)
+    private ReleaseFolder Build(string folder, Recipe? recipe) =>
+        ReleaseBuilder.Build(
+            folder,
+            ParameterSetName == OfImage ? ManifestOfImage(folder, recipe) : Manifest(recipe?.Defaults),
+            Force,
+            SigningKey is null ? null : new ReleaseSigner(SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)).Sign,
+            (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
+            Cancellation
+        );
+
+    private ReleaseManifest ManifestOfImage(string folder, Recipe? recipe)
     {
-        ReleaseBuilder.TargetIn(folder, Force);
         ImageRelease release = ImageRelease.Write(
             SessionState.Path.GetUnresolvedProviderPathFromPSPath(Image),
             folder,
-            Manifest() with
+            Manifest(recipe?.Defaults) with
             {
                 Path = GuestPath ?? ImageRelease.TreePath,
             },
-            User,
+            User ?? recipe?.User,
             done => Progress.Report(folder, "Putting the image's layers together", done),
             Cancellation
         );
@@ -246,47 +319,4 @@ public sealed class NewAppReleaseCommand : VmCmdlet
             WriteWarning(warning);
         return release.Manifest;
     }
-
-    private ReleaseManifest Manifest()
-    {
-        ReleaseManifest manifest = new()
-        {
-            Application = Application,
-            Version = Version,
-            Predecessor = Predecessor,
-            Start = Start,
-            Ports = [.. (Port ?? []).Select(p => p.ToString())],
-            WorkingFolder = WorkingFolder,
-            Root = Root,
-            HostPorts = [.. (HostPort ?? []).Select(p => p.ToString())],
-            State = State ?? [],
-            Isolation = Isolation,
-            Memory = Memory,
-            Clustered = Clustered,
-            Hooks = new ReleaseHooks
-            {
-                Health = HealthHook,
-                Migrate = MigrateHook,
-                Verify = VerifyHook,
-                Compensate = CompensateHook,
-                Stop = StopHook,
-            },
-            Migration =
-                MigrationStart == MigrationStart.Automatic && MigrationTimeoutSec is null
-                    ? null
-                    : new ReleaseMigration { Start = MigrationStart, TimeoutSeconds = MigrationTimeoutSec },
-            Gateway = Gateway is null ? null : GatewayFields.Read(PlainValue.Of(Gateway)),
-            Expires = Expires,
-        };
-        if (Environment is not null)
-        {
-            manifest = manifest with
-            {
-                Environment = Environment.Cast<DictionaryEntry>().ToDictionary(e => Text(e.Key), e => Text(e.Value)),
-            };
-        }
-        return manifest with { User = User ?? manifest.User, Path = GuestPath ?? manifest.Path };
-    }
-
-    private static string Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
 }

@@ -29,6 +29,12 @@ public enum ReleaseErrorKind
 
     /// <summary>The key cannot sign: it is missing, or needs a passphrase and is in no agent.</summary>
     SigningFailed,
+
+    /// <summary>The module has no recipe of that name.</summary>
+    RecipeNotFound,
+
+    /// <summary>Copying the recipe would overwrite the user's files.</summary>
+    RecipeConflict,
 }
 
 /// <summary>A release in a folder cannot be made or read; the message says why and what to do.</summary>
