@@ -13,14 +13,15 @@
     Description          = 'Upgrades distributed applications whose versions cannot talk to each other, on a fleet of Linux nodes reached by SSH, while no request fails.'
     PowerShellVersion    = '7.4'
     CompatiblePSEditions = @('Core')
-    FormatsToProcess     = @('VersionManager.Format.ps1xml')
-    TypesToProcess       = @('VersionManager.Types.ps1xml')
+    FormatsToProcess     = @('VersionManager.Format.ps1xml', 'VersionManager.Traffic.Format.ps1xml')
+    TypesToProcess       = @('VersionManager.Types.ps1xml', 'VersionManager.Traffic.Types.ps1xml')
     FunctionsToExport    = @()
     VariablesToExport    = @()
     AliasesToExport      = @()
     CmdletsToExport      = @(
         'Connect-VmNode'
         'Disconnect-VmNode'
+        'Get-AppTraffic'
         'Get-AppUpgrade'
         'Get-AppUsage'
         'Get-AppVersion'
@@ -41,6 +42,7 @@
         'Stop-AppUpgrade'
         'Stop-AppVersion'
         'Stop-StateMigration'
+        'Switch-AppVersion'
         'Sync-AppVersion'
         'Test-VmNode'
         'Undo-AppUpgrade'

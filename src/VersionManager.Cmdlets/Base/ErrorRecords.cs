@@ -36,6 +36,7 @@ internal static class ErrorRecords
             NodeErrorKind.UnknownHost
             or NodeErrorKind.NothingToUndo
             or NodeErrorKind.NoOlderVersion
+            or NodeErrorKind.MemberNotFound
             or NodeErrorKind.VersionNotFound => ErrorCategory.ObjectNotFound,
             NodeErrorKind.HostUnreachable or NodeErrorKind.ConnectionLost => ErrorCategory.ConnectionError,
             NodeErrorKind.TimedOut => ErrorCategory.OperationTimeout,
@@ -46,7 +47,9 @@ internal static class ErrorRecords
             NodeErrorKind.AuthenticationFailed => ErrorCategory.AuthenticationError,
             NodeErrorKind.KeyFileInvalid or NodeErrorKind.SshConfigInvalid => ErrorCategory.InvalidArgument,
             NodeErrorKind.DaemonNotInstalled or NodeErrorKind.ToolMissing => ErrorCategory.NotInstalled,
-            NodeErrorKind.DaemonNotRunning => ErrorCategory.ResourceUnavailable,
+            NodeErrorKind.CutoverAborted => ErrorCategory.OperationStopped,
+            NodeErrorKind.DaemonNotRunning or NodeErrorKind.CutoverBlocked or NodeErrorKind.ClientsPaused =>
+                ErrorCategory.ResourceUnavailable,
             NodeErrorKind.PermissionDenied => ErrorCategory.PermissionDenied,
             NodeErrorKind.UnsupportedNode or NodeErrorKind.CapabilityMissing => ErrorCategory.NotImplemented,
             NodeErrorKind.ProtocolError => ErrorCategory.ProtocolError,
@@ -73,7 +76,10 @@ internal static class ErrorRecords
             ProblemCode.VersionInUse
             or ProblemCode.UpgradeInProgress
             or ProblemCode.MigrationInProgress
+            or ProblemCode.CutoverInProgress
             or ProblemCode.SourceBusy => ErrorCategory.ResourceBusy,
+            ProblemCode.CutoverAborted => ErrorCategory.OperationStopped,
+            ProblemCode.CutoverBlocked => ErrorCategory.ResourceUnavailable,
             ProblemCode.PeerUnreachable => ErrorCategory.ConnectionError,
             ProblemCode.ToolMissing => ErrorCategory.NotInstalled,
             ProblemCode.IsolationUnsupported => ErrorCategory.NotImplemented,
@@ -85,8 +91,9 @@ internal static class ErrorRecords
     private static ErrorCategory CategoryOf(ReleaseErrorKind kind) =>
         kind switch
         {
-            ReleaseErrorKind.ReleaseFolderNotFound or ReleaseErrorKind.ManifestNotFound => ErrorCategory.ObjectNotFound,
-            ReleaseErrorKind.ManifestExists => ErrorCategory.ResourceExists,
+            ReleaseErrorKind.ReleaseFolderNotFound or ReleaseErrorKind.ManifestNotFound or ReleaseErrorKind.RecipeNotFound =>
+                ErrorCategory.ObjectNotFound,
+            ReleaseErrorKind.ManifestExists or ReleaseErrorKind.RecipeConflict => ErrorCategory.ResourceExists,
             ReleaseErrorKind.SigningToolMissing => ErrorCategory.NotInstalled,
             ReleaseErrorKind.SigningFailed => ErrorCategory.SecurityError,
             _ => ErrorCategory.InvalidData,

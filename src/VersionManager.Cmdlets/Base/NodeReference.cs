@@ -28,6 +28,9 @@ public sealed class NodeReference
 
     internal VmNode? Node { get; }
 
+    /// <summary>The address that the node last reported to this process; null if it reported none.</summary>
+    internal string? KnownAddress => Node?.IPAddress ?? NodeRegistry.Shared.AddressOf(Name);
+
     /// <inheritdoc/>
     public override string ToString() => Name;
 

@@ -8,6 +8,7 @@ namespace VersionManager.Cmdlets;
 /// Cancels nodes' upgrades to a version: what they began is taken back, and the running version goes on. The node does not
 /// upgrade to the version again, also after a restart, until Sync-AppVersion or Publish-AppVersion tells it to.
 /// </summary>
+/// <remarks>A cutover to the version is aborted unless it is already committed.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppUpgrade sourcerouter 2.0</code>
 /// <para>Cancels the upgrade on every node, after asking; a node where none is under way or has failed is an error.

@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 /// <summary>Follows a node's upgrades and shows their progress.</summary>
 internal sealed class UpgradeFollower(VmNode node, PipelineOutput output)
 {
-    /// <summary>Waits until the matching upgrades are over.</summary>
+    /// <summary>Waits until the matching upgrades are over or wait for the operator.</summary>
     /// <exception cref="NodeException">The wait timed out.</exception>
     public async Task<IReadOnlyList<AppUpgrade>> OverAsync(
         string? application,
@@ -28,7 +28,7 @@ internal sealed class UpgradeFollower(VmNode node, PipelineOutput output)
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            AppUpgrade? open = last.FirstOrDefault(u => !u.IsOver);
+            AppUpgrade? open = last.FirstOrDefault(u => !u.IsSettled);
             throw new NodeException(
                 NodeErrorKind.TimedOut,
                 node.Name,
@@ -47,25 +47,25 @@ internal sealed class UpgradeFollower(VmNode node, PipelineOutput output)
     public async Task StartedAsync(string application, Version version, TimeSpan limit, CancellationToken cancellation)
     {
         using CancellationTokenSource settled = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        AppUpgrade? failed = null;
+        AppUpgrade? halted = null;
         try
         {
             await new UpgradeFollower(node, output)
                 .OverOrAsync(application, version, limit, Settle, settled.Token)
                 .ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (failed is not null)
+        catch (OperationCanceledException) when (halted is not null)
         {
             // Reported below.
         }
-        if (failed is not null)
-            throw Failure(failed);
+        if (halted is { AwaitsCutover: false })
+            throw Failure(halted);
 
         void Settle(AppUpgrade upgrade)
         {
             if (upgrade.State is not (UpgradeState.Waiting or UpgradeState.Failed or UpgradeState.Cancelled))
                 return;
-            failed = upgrade;
+            halted = upgrade;
             settled.Cancel();
         }
     }
@@ -121,13 +121,17 @@ internal sealed class UpgradeFollower(VmNode node, PipelineOutput output)
         {
             KnownFleet.Learn(upgrade.Application, upgrade.Version);
             if (!upgrade.IsOver)
-                output.Progress(
-                    node.Name,
-                    $"{upgrade.Application} {upgrade.Version}: {(upgrade.State == UpgradeState.Waiting ? "waiting to try again" : upgrade.Step.ToString())}",
-                    upgrade.Progress
-                );
+                output.Progress(node.Name, $"{upgrade.Application} {upgrade.Version}: {Status(upgrade)}", upgrade.Progress);
         }
     }
+
+    private static string Status(AppUpgrade upgrade) =>
+        upgrade switch
+        {
+            { AwaitsCutover: true } => upgrade.Reason ?? "waiting for the cutover",
+            { State: UpgradeState.Waiting } => "waiting to try again",
+            _ => upgrade.Step.ToString(),
+        };
 
     private static string Name(string? application, Version? version) =>
         application is null ? ""

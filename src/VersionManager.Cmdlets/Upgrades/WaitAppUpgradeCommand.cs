@@ -5,6 +5,7 @@ using VersionManager.Fleet;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Waits until nodes' upgrades are over, and shows their steps meanwhile.</summary>
+/// <remarks>It also returns when an upgrade waits for the operator (AwaitsOperator), and shows the command to run.</remarks>
 /// <example>
 /// <code>Get-VmNode | Wait-AppUpgrade sourcerouter 2.0 -TimeoutSec 600</code>
 /// <para>Waits until every node runs a version, and shows each node's progress. Ctrl-C ends the wait, not the upgrades.</para>
@@ -56,11 +57,20 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
                 foreach (AppUpgrade upgrade in upgrades)
                 {
                     output.Write(upgrade);
-                    if (upgrade.State != UpgradeState.Succeeded)
+                    if (upgrade is { AwaitsOperator: true, State: UpgradeState.Waiting or UpgradeState.Succeeded })
+                        output.WriteHost(NextStep(upgrade));
+                    else if (upgrade.State != UpgradeState.Succeeded)
                         output.WriteError(UpgradeFollower.Failure(upgrade), target.Name);
                 }
             }
         );
+    }
+
+    private static string NextStep(AppUpgrade upgrade)
+    {
+        string version = $"{upgrade.Application} {upgrade.Version}";
+        string command = upgrade.AwaitsCutover ? "Switch-AppVersion" : "Start-StateMigration";
+        return $"{upgrade.Node}: {version} is waiting for the operator. Run: {command} {version} -Node {upgrade.Node}";
     }
 
     private static async Task<bool> RunsAsync(VmNode node, string application, Version version, CancellationToken cancellation) =>

@@ -36,7 +36,7 @@ internal sealed class DataLossWarning(PipelineOutput output, int throttle, Cance
         }
         else if (
             await ReadAsync(older.Node, application, older.Info.Version).ConfigureAwait(false) is
-            { State.Count: > 0, Gateway: null }
+            { State.Count: > 0, Gateway: null, Strategy: null }
         )
         {
             Warn(older.Info, version, "The older version has state and no gateway, so its last writes can be lost.");
@@ -46,7 +46,7 @@ internal sealed class DataLossWarning(PipelineOutput output, int throttle, Cance
     private static string? RiskOf(ReleaseManifest release) =>
         release switch
         {
-            { State.Count: 0 } => null,
+            { State.Count: 0 } or { Strategy: ReleaseStrategy.Cutover } => null,
             { Hooks.Migrate: null } => "It has state but no migrate hook, so the older version's data is not copied. "
                 + "Add one with New-AppRelease -MigrateHook.",
             { Gateway: null } => "It has state but no gateway, so open connections keep writing to the older version alone. "
@@ -66,7 +66,8 @@ internal sealed class DataLossWarning(PipelineOutput output, int throttle, Cance
 
     private void Warn(AppVersionInfo older, Version version, string risk) =>
         output.WriteWarning(
-            $"{older.Application} {version} will take clients from {older.Version}. {risk} See docs/stopping.md."
+            $"{older.Application} {version} will take clients from {older.Version}. {risk} "
+                + "To keep every write, make the release with -Strategy Cutover or -Recipe. See docs/strategies.md."
         );
 
     private async Task<ReleaseManifest?> ReadAsync(NodeReference node, string application, Version version)

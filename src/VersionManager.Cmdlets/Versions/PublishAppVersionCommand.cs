@@ -6,7 +6,8 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Sends a release to nodes, which upgrade to its version; other nodes fetch it from them.</summary>
 /// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
-/// a gateway.</remarks>
+/// a gateway, unless it has the cutover strategy. A cutover release is published only if every node's daemon supports it. If it
+/// is clustered, the given nodes become members of the cluster, and must all take part in its cutovers.</remarks>
 /// <example>
 /// <code>Publish-AppVersion ./build/1.0 -Node n1, n2, n3</code>
 /// <para>Sends a release to three nodes, which start it.</para>
@@ -58,12 +59,14 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
+        Prepare((publication, targets) => publication.CheckDaemonsAsync(targets));
         if (!NoStart)
             WarnOfDataLoss();
         _asked.RemoveAll(asked => !IsConfirmed(asked.Node, asked.Release));
         NodeReference[] nodes = [.. _asked.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
         if (Force || nodes.Length <= MostUnsigned || AreGuarded(nodes))
         {
+            Prepare((publication, targets) => publication.AddMembersAsync(targets));
             foreach ((NodeReference node, ReleaseFolder release) in _asked)
                 Enqueue(node, release);
         }
@@ -74,6 +77,19 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
         throw new NotSupportedException("Each node takes several releases: see ProcessRecord.");
 
     private static string NameOf(ReleaseFolder release) => $"{release.Manifest.Application} {release.Manifest.Version}";
+
+    /// <summary>Runs a step for each release, and drops the nodes that it returns.</summary>
+    private void Prepare(Func<CutoverPublication, NodeReference[], Task<IReadOnlyList<NodeReference>>> step)
+    {
+        var survey = new NodeSurvey(ThrottleLimit, Cancellation);
+        foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.ToLookup(asked => asked.Release, asked => asked.Node))
+        {
+            IReadOnlyList<NodeReference> dropped = [];
+            Run(async output => dropped = await step(new(nodes.Key.Manifest, survey, output), [.. nodes]).ConfigureAwait(false));
+            var names = new HashSet<string>(dropped.Select(node => node.Name), StringComparer.OrdinalIgnoreCase);
+            _asked.RemoveAll(asked => asked.Release == nodes.Key && names.Contains(asked.Node.Name));
+        }
+    }
 
     private void WarnOfDataLoss()
     {

@@ -17,6 +17,9 @@ internal sealed record RollbackPlan(
     IReadOnlyList<string> NotReached
 )
 {
+    /// <summary>The cutovers that must all succeed before the version is withdrawn.</summary>
+    public IReadOnlyList<PlannedCutover> Cutovers { get; init; } = [];
+
     /// <summary>Makes the plan.</summary>
     /// <param name="application">The application.</param>
     /// <param name="named">The version to leave; null for the newest that runs, is upgrading or failed on any node.</param>
@@ -56,6 +59,21 @@ internal sealed record RollbackPlan(
         return new RollbackPlan(application, from, steps, absent, [.. survey.Failures.Select(f => f.Node.Name)]);
     }
 
+    /// <summary>The version that a node must switch back to; null if it needs no cutover.</summary>
+    /// <exception cref="NodeException">It needs one, and no older version runs there.</exception>
+    public Version? CutoverTarget(NodeTraffic node)
+    {
+        if (!node.HoldsData(From))
+            return null;
+        return Nodes.FirstOrDefault(step => step.Node == node.Node)?.To
+            ?? throw Refuse(
+                NodeErrorKind.NoOlderVersion,
+                node.Name,
+                $"{Application} {From} holds the data on {node.Name}, and no older version runs there. "
+                    + "Start one with New-VmGuest."
+            );
+    }
+
     /// <summary>The plan for people to read: what happens to the version, and a line for each node.</summary>
     public string Describe(bool obsolete)
     {
@@ -74,7 +92,11 @@ internal sealed record RollbackPlan(
         string fate = obsolete
             ? "mark it obsolete on every node, for good"
             : "withdraw it from every node, until it is published anew";
-        return $"Stop {Application} {From} at once and {fate}:{Environment.NewLine}{table}";
+        string stop = Cutovers.Count == 0 ? $"Stop {Application} {From} at once" : $"Then stop {Application} {From}";
+        return string.Join(
+            Environment.NewLine,
+            [.. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
+        );
     }
 
     private static Version Newest(

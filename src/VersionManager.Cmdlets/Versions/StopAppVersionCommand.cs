@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
@@ -11,7 +10,8 @@ namespace VersionManager.Cmdlets;
 /// clients are drained and disconnected first. Then its state is migrated once more to the next newer version that has a migrate
 /// hook. If that migration fails, the version keeps running.
 /// </summary>
-/// <remarks>One confirmation covers the whole fleet. With -NotObsolete, each node is confirmed separately.</remarks>
+/// <remarks>One confirmation covers the whole fleet. With -NotObsolete, each node is confirmed separately. With the cutover
+/// strategy nothing is copied, and the active version can be stopped only as the last one, with -Force.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0</code>
 /// <para>Ends a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>
@@ -30,7 +30,6 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(AppVersion))]
 public sealed class StopAppVersionCommand : VersionActionCmdlet
 {
-    private const int MaximalWarnings = 5;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
@@ -80,6 +79,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             ? $"The version goes on stopping. See it with Get-AppVersion -Application {Application} -Version {Version}."
             : null;
 
+    private StopVersionRequest Request => new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration);
+
     /// <inheritdoc/>
     protected override void BeginProcessing()
     {
@@ -106,12 +107,12 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             // All nodes are asked at once, and all warnings come before the confirmation.
             (string application, Version number) = version.Key;
             NodeReference[] nodes = [.. version.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
-            VersionSurvey? survey = null;
+            TrafficSurvey? survey = null;
             Progress.Begin($"Asking what nodes have of {application}", nodes.Length);
             Run(async output => survey = await LookAsync(nodes, application, number, output).ConfigureAwait(false));
-            if (survey is not null && Confirm(nodes, Plan(application, number)) is { Length: > 0 } confirmed)
+            if (survey is not null && Confirm(nodes, Plan(survey, number)) is { Length: > 0 } confirmed)
             {
-                DrainClients(survey, application, number);
+                DrainClients(WithClients(survey, number), application, number);
                 Enqueue(confirmed, application, number);
             }
         }
@@ -154,79 +155,26 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
         }
     }
 
-    /// <summary>Warns of the version's usage on each node.</summary>
-    /// <returns>Null if no node has the version: a typing error must not mark a version on the whole fleet.</returns>
-    private async Task<VersionSurvey?> LookAsync(
+    /// <summary>Queries the nodes and writes the warnings; null if the version must not be stopped.</summary>
+    private async Task<TrafficSurvey?> LookAsync(
         IReadOnlyList<NodeReference> nodes,
         string application,
         Version version,
         PipelineOutput output
     )
     {
-        VersionSurvey survey = await VersionSurvey
-            .AskAsync(nodes, application, ThrottleLimit, Cancellation)
-            .ConfigureAwait(false);
-        // A node that cannot be asked cannot be told to stop either, which is reported then.
-        foreach ((_, Exception error) in survey.Failures)
-            output.WriteVerbose(error.Message);
-        if (!Force && survey.Answers.Count > 0 && !survey.Versions.Contains(version))
-        {
-            string names = string.Join(", ", survey.Answers.Select(a => a.Node.Name));
-            output.WriteError(
-                new NodeException(
-                    NodeErrorKind.VersionNotFound,
-                    names,
-                    $"No node of {names} has {application} {version}, and nothing was changed. "
-                        + (
-                            survey.Versions.Count == 0
-                                ? $"They have no version of {application}."
-                                : $"They have {string.Join(", ", survey.Versions)}."
-                        )
-                        + (NotObsolete ? "" : " To mark a version obsolete before it comes to any node, use -Force.")
-                ),
-                $"{application} {version}"
-            );
+        var query = new NodeSurvey(ThrottleLimit, Cancellation);
+        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, []).ConfigureAwait(false);
+        var check = new StopCheck(version, Request, output);
+        if (!check.Allows(survey))
             return null;
-        }
-        ConcurrentQueue<string> uses = new();
-        await FleetRunner
-            .RunAsync(
-                [.. survey.Answers.Select(a => new[] { a.Node })],
-                ThrottleLimit,
-                async (node, cancellation) =>
-                {
-                    VmNode target = await node.ConnectAsync(cancellation).ConfigureAwait(false);
-                    if (await UsageText.OfAsync(target, application, version, cancellation).ConfigureAwait(false) is string use)
-                        uses.Enqueue(use);
-                },
-                (_, error) => output.WriteVerbose(error.Message),
-                Cancellation
-            )
-            .ConfigureAwait(false);
-        foreach (string use in uses.Take(MaximalWarnings))
-            output.WriteWarning(use);
-        if (uses.Count > MaximalWarnings)
-            output.WriteWarning(
-                $"{application} {version} is in use on {uses.Count - MaximalWarnings} more nodes; Get-AppUsage shows by whom."
-            );
-        if (!NotObsolete && !SkipMigration && NodesWhereDown(survey, version) is { Length: > 0 } down)
-            output.WriteWarning(
-                $"{application} {version} is not running on {string.Join(", ", down)}, so it gets no final migration there. "
-                    + "If it has writes that the newer version lacks, start it first with New-VmGuest."
-            );
+        await check.WarnAsync(application, WithClients(survey, version), ThrottleLimit, Cancellation).ConfigureAwait(false);
         return survey;
     }
 
-    /// <summary>The nodes on which a version does not run, while a newer one does.</summary>
-    private static string[] NodesWhereDown(VersionSurvey survey, Version version) =>
-        [
-            .. from answer in survey.Answers
-            from known in answer.Versions
-            where known.Version == version
-            where known.State is AppVersionState.Available or AppVersionState.Upgrading or AppVersionState.Failed
-            where answer.Versions.Any(newer => newer.Version > version && newer.State == AppVersionState.Running)
-            select answer.Node.Name,
-        ];
+    // With the cutover strategy, only the active version has clients to drain or writes to lose.
+    private static VersionSurvey WithClients(TrafficSurvey survey, Version version) =>
+        VersionSurvey.Of(survey.Nodes.Where(node => node.Traffic is not { IsExclusive: true } || node.HoldsData(version)), []);
 
     private async Task StopAsync(
         VmNode node,
@@ -238,8 +186,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     {
         try
         {
-            StopVersionRequest request = new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration);
-            await node.Client.StopVersionAsync(application, version, request, cancellation).ConfigureAwait(false);
+            await node.Client.StopVersionAsync(application, version, Request, cancellation).ConfigureAwait(false);
         }
         catch (ProblemException error) when (error.Code == ProblemCode.VersionObsolete)
         {
@@ -308,9 +255,14 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
         );
     }
 
-    private string Plan(string application, Version version) =>
-        $"Stop {application} {version}{(DrainSec == 0 ? " at once" : $" after up to {DrainSec} s for open flows")}"
+    private string Plan(TrafficSurvey survey, Version version) =>
+        $"Stop {survey.Application} {version}"
+        + (
+            survey.IsExclusive ? ""
+            : DrainSec == 0 ? " at once"
+            : $" after up to {DrainSec} s for open flows"
+        )
         + (NotObsolete ? " on this node" : ", mark it obsolete on every node")
-        + (SkipMigration ? ", do not migrate its state before" : "")
+        + (SkipMigration && !survey.IsExclusive ? ", do not migrate its state before" : "")
         + (RemoveState ? ", delete its state" : "");
 }

@@ -11,6 +11,8 @@ namespace VersionManager.Cmdlets;
 /// <remarks>
 /// One question shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not answer are reported and delay no other; they go back when they hear of the mark.
+/// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
+/// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
 /// </remarks>
 /// <example>
 /// <code>Get-VmNode | Undo-AppUpgrade sourcerouter -Reason 'answers twice'</code>
@@ -22,12 +24,17 @@ namespace VersionManager.Cmdlets;
 /// <para>Goes back from that version and no other, for good and without a question. Scripts should name the version: run twice,
 /// they go back only once.</para>
 /// </example>
+/// <example>
+/// <code>Get-VmNode | Undo-AppUpgrade shop 2.0 -AcceptDataLoss</code>
+/// <para>Rolls back a cutover release that has no reverse hook. Writes since the cutover remain only in the state folders of
+/// 2.0.</para>
+/// </example>
 [Cmdlet(VerbsCommon.Undo, "AppUpgrade", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(AppRollback))]
-public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
+public sealed class UndoAppUpgradeCommand : CutoverCmdlet
 {
     private readonly List<(NodeReference Node, string Application, Version? Version)> _asked = [];
-    private volatile bool _telling;
+    private volatile string? _advice;
 
     /// <summary>The version to leave; when absent, the newest that runs, is upgrading or failed on any of the nodes.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
@@ -53,10 +60,7 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
 
     private protected override string Activity => "Going back";
 
-    private protected override string? DetachAdvice =>
-        _telling
-            ? $"Nodes that were told go back. See them with Get-AppVersion -Application {Application}; run Undo-AppUpgrade with the version again for the others."
-            : null;
+    private protected override string? DetachAdvice => _advice;
 
     private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
 
@@ -75,82 +79,78 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
                     is { Nodes.Count: > 0 } plan
                 && IsConfirmed(plan)
             )
-                Enqueue(plan);
+                RollBack(plan);
         }
-        _telling = true;
+        _advice =
+            $"Nodes that were told go back. See them with Get-AppVersion -Application {Application}; "
+            + "run Undo-AppUpgrade with the version again for the others.";
         base.EndProcessing();
     }
 
-    private RollbackPlan? PlanOf(string application, IReadOnlyList<NodeReference> nodes, IReadOnlyList<Version?> versions)
+    private RollbackPlan? PlanOf(string application, IReadOnlyList<NodeReference> nodes, IReadOnlyList<Version?> versions) =>
+        Prepare($"Planning the rollback of {application}", output => PlanAsync(application, nodes, versions, output));
+
+    private async Task<RollbackPlan?> PlanAsync(
+        string application,
+        IReadOnlyList<NodeReference> nodes,
+        IReadOnlyList<Version?> versions,
+        PipelineOutput output
+    )
     {
-        RollbackPlan? plan = null;
-        Progress.Begin($"Asking what nodes have of {application}", nodes.Count);
-        Run(async output =>
+        if (versions.Count > 1)
         {
-            try
-            {
-                if (versions.Count > 1)
-                {
-                    throw new NodeException(
-                        NodeErrorKind.AmbiguousRollback,
-                        application,
-                        $"Nothing was changed: several versions of {application} were named: {string.Join(", ", versions)}. Name one with -Version."
-                    );
-                }
-                VersionSurvey survey = await VersionSurvey
-                    .AskAsync(nodes, application, ThrottleLimit, Cancellation)
-                    .ConfigureAwait(false);
-                foreach ((NodeReference node, Exception error) in survey.Failures)
-                    output.WriteError(error, node.Name);
-                RollbackPlan proposed = RollbackPlan.Make(application, versions[0], survey, AllowMixed);
-                if (!Obsolete && !await CanWithdrawAsync(proposed, output).ConfigureAwait(false))
-                    return;
-                plan = proposed;
-                foreach (NodeReference node in plan.Absent)
-                    output.WriteError(
-                        new NodeException(
-                            NodeErrorKind.NothingToUndo,
-                            node.Name,
-                            $"{node.Name}: no version of {application} runs or is upgrading there. Get-AppVersion shows its versions."
-                        ),
-                        node.Name
-                    );
-            }
-            catch (NodeException refusal)
-            {
-                output.WriteError(refusal, refusal.Node);
-            }
-        });
-        return plan;
+            throw new NodeException(
+                NodeErrorKind.AmbiguousRollback,
+                application,
+                $"Nothing was changed: several versions of {application} were named: {string.Join(", ", versions)}. "
+                    + "Name one with -Version."
+            );
+        }
+        var query = new NodeSurvey(ThrottleLimit, Cancellation);
+        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, Options.Exclude).ConfigureAwait(false);
+        // For a cutover, its planner reports unreachable nodes.
+        foreach ((NodeReference node, Exception error) in survey.IsExclusive ? [] : survey.Failures)
+            output.WriteError(error, node.Name);
+        var plan = RollbackPlan.Make(application, versions[0], VersionSurvey.Of(survey.Admitted, survey.Failures), AllowMixed);
+        if (!Obsolete && !CanWithdraw(survey.Nodes.Where(node => !plan.Absent.Contains(node.Node)), output))
+            return null;
+        foreach (NodeReference node in plan.Absent)
+        {
+            string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
+            output.WriteError(new NodeException(NodeErrorKind.NothingToUndo, node.Name, $"{node.Name}: {message}"), node.Name);
+        }
+        if (!survey.IsExclusive)
+            return plan;
+        var planner = new CutoverPlanner(Options, output, ThrottleLimit, Cancellation);
+        IReadOnlyList<PlannedCutover> cutovers = await planner.PlanAsync(survey, plan.CutoverTarget).ConfigureAwait(false);
+        if (!planner.HasFailures)
+            return plan with { Cutovers = cutovers };
+        output.WriteWarning(
+            $"Nothing was changed: every node must be able to switch back before {application} {plan.From} is withdrawn."
+                + (survey.Failures.Count > 0 ? " Leave out nodes that are down with -Exclude." : "")
+        );
+        return null;
     }
 
     // Checked before any node changes: a daemon that cannot withdraw would keep the version after the others have left it.
-    private async Task<bool> CanWithdrawAsync(RollbackPlan plan, PipelineOutput output)
+    private static bool CanWithdraw(IEnumerable<NodeTraffic> nodes, PipelineOutput output)
     {
         bool supported = true;
-        await FleetRunner
-            .RunAsync(
-                [.. plan.Nodes.Select(step => new[] { step.Node })],
-                ThrottleLimit,
-                async (node, cancellation) =>
-                {
-                    VmNode target = await node.ConnectAsync(cancellation).ConfigureAwait(false);
-                    await target.Client.RequireWithdrawAsync(cancellation).ConfigureAwait(false);
-                },
-                (node, error) =>
-                {
-                    // An unreachable node does not block the others. Its own rollback reports the error.
-                    if (error is not NodeException { Kind: NodeErrorKind.CapabilityMissing } missing)
-                        return;
-                    supported = false;
-                    output.WriteError(
-                        new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"),
-                        node.Name
-                    );
-                },
-                Cancellation
-            )
-            .ConfigureAwait(false);
+        foreach (NodeTraffic node in nodes)
+        {
+            try
+            {
+                node.Capabilities.RequireWithdraw();
+            }
+            catch (NodeException missing)
+            {
+                supported = false;
+                output.WriteError(
+                    new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"),
+                    node.Name
+                );
+            }
+        }
         return supported;
     }
 
@@ -160,11 +160,24 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
         return (Force && !IsWhatIf) || ShouldProcess(description, description, $"Go back from {plan.Application} {plan.From}?");
     }
 
-    private void Enqueue(RollbackPlan plan)
+    private void RollBack(RollbackPlan plan)
+    {
+        string retry = $"Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish; Get-AppTraffic shows each node.";
+        _advice = $"Cutovers that have started continue, but the version is not withdrawn. {retry}";
+        IReadOnlyDictionary<PlannedCutover, AppCutover?> switched = RunCutovers(plan.Cutovers);
+        _advice = null;
+        if (switched.Count == plan.Cutovers.Count)
+            Withdraw(plan, switched);
+        else
+            WriteWarning($"{plan.Application} {plan.From} was not withdrawn, because not every node switched back. {retry}");
+    }
+
+    private void Withdraw(RollbackPlan plan, IReadOnlyDictionary<PlannedCutover, AppCutover?> switched)
     {
         RollBackRequest request = new(plan.From, Reason, Obsolete);
         foreach (RollbackPlan.Step step in plan.Nodes)
         {
+            TimeSpan? pause = switched.FirstOrDefault(cutover => cutover.Key.Covers(step.Node)).Value?.Pause;
             Enqueue(
                 step.Node,
                 async (target, output, cancellation) =>
@@ -172,7 +185,12 @@ public sealed class UndoAppUpgradeCommand : ApplicationActionCmdlet
                     RollBackResult result = await target
                         .Client.RollBackAsync(plan.Application, request, cancellation)
                         .ConfigureAwait(false);
-                    output.Write(new AppRollback(target.Name, result.Application, result.From, result.To, request.Obsolete));
+                    output.Write(
+                        new AppRollback(target.Name, result.Application, result.From, result.To, request.Obsolete)
+                        {
+                            Pause = pause,
+                        }
+                    );
                     if (result.MissedSince is { } missed)
                         output.WriteWarning(
                             $"{target.Name}: {result.Application} {result.To} was away, and lacks writes of clients since "

@@ -1,6 +1,4 @@
-using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
-using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -14,11 +12,15 @@ internal sealed record VersionSurvey(
     IReadOnlyList<(NodeReference Node, Exception Error)> Failures
 )
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-
     /// <summary>The versions that any node has, had, or is upgrading to; the newest first.</summary>
     public IReadOnlyList<Version> Versions =>
         [.. Answers.SelectMany(a => a.Versions).Select(v => v.Version).Distinct().OrderDescending()];
+
+    /// <summary>The versions of nodes that were already asked.</summary>
+    public static VersionSurvey Of(
+        IEnumerable<NodeTraffic> nodes,
+        IReadOnlyList<(NodeReference Node, Exception Error)> failures
+    ) => new([.. nodes.Select(node => (node.Node, node.Versions))], failures);
 
     /// <summary>Asks nodes.</summary>
     /// <param name="nodes">The nodes; one that is named twice is asked once.</param>
@@ -32,50 +34,9 @@ internal sealed record VersionSurvey(
         CancellationToken cancellation
     )
     {
-        NodeReference[] asked = [.. nodes.DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
-        ConcurrentDictionary<NodeReference, IReadOnlyList<AppVersionInfo>> answers = [];
-        ConcurrentDictionary<NodeReference, Exception> failures = [];
-        await FleetRunner
-            .RunAsync(
-                [.. asked.Select(n => new[] { n })],
-                throttle,
-                async (node, ending) => answers[node] = await AskAsync(node, application, ending).ConfigureAwait(false),
-                (node, error) => failures[node] = error,
-                cancellation
-            )
+        SurveyResult<IReadOnlyList<AppVersionInfo>> result = await new NodeSurvey(throttle, cancellation)
+            .AskAsync(nodes, (node, timeout) => NodeTraffic.ReadVersionsAsync(node, application, timeout))
             .ConfigureAwait(false);
-        return new VersionSurvey(
-            [.. asked.Where(answers.ContainsKey).Select(n => (n, answers[n]))],
-            [.. asked.Where(failures.ContainsKey).Select(n => (n, failures[n]))]
-        );
-    }
-
-    private static async Task<IReadOnlyList<AppVersionInfo>> AskAsync(
-        NodeReference node,
-        string application,
-        CancellationToken cancellation
-    )
-    {
-        using CancellationTokenSource late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Patience);
-        try
-        {
-            VmNode target = await node.ConnectAsync(late.Token).ConfigureAwait(false);
-            IReadOnlyList<AppVersionInfo> all = await target.Client.GetVersionsAsync(late.Token).ConfigureAwait(false);
-            AppVersionInfo[] versions = [.. all.Where(v => v.Application == application)];
-            foreach (AppVersionInfo version in versions)
-                KnownFleet.Learn(version.Application, version.Version);
-            return versions;
-        }
-        catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
-        {
-            throw new NodeException(
-                NodeErrorKind.TimedOut,
-                node.Name,
-                $"{node.Name}: it did not answer within {Patience.TotalSeconds:0} s, and was left out. "
-                    + "Run the command again for it when it answers; marks reach it by themselves.",
-                error
-            );
-        }
+        return new VersionSurvey(result.Responses, result.Failures);
     }
 }

@@ -34,6 +34,10 @@ internal sealed class NodeCapabilities(string node, NodeInfo info)
     /// <summary>Whether the daemon has a <see cref="Capability"/>.</summary>
     public bool Has(string capability) => info.Capabilities?.Contains(capability) == true;
 
+    /// <summary>Fails if the daemon would make a rolled-back version obsolete without being asked to.</summary>
+    public void RequireWithdraw() =>
+        Require(Capability.Withdraw, "withdrawing a version, only retiring it permanently (-Obsolete)");
+
     /// <summary>Fails unless the daemon has a capability.</summary>
     /// <param name="capability">A <see cref="Capability"/>.</param>
     /// <param name="feature">What needs it, as a phrase that follows "does not support".</param>

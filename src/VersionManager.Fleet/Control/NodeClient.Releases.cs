@@ -82,7 +82,7 @@ internal sealed partial class NodeClient
     public async Task<RollBackResult> RollBackAsync(string application, RollBackRequest request, CancellationToken cancellation)
     {
         if (!request.Obsolete)
-            await RequireWithdrawAsync(cancellation).ConfigureAwait(false);
+            (await GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).RequireWithdraw();
         return Read(
             await PostAsync(
                     $"/v1/versions/{Escape(application)}/rollback",
@@ -94,10 +94,6 @@ internal sealed partial class NodeClient
             ContractsJson.Default.RollBackResult
         );
     }
-
-    /// <summary>Fails if the daemon would make a rolled-back version obsolete without being asked to.</summary>
-    public Task RequireWithdrawAsync(CancellationToken cancellation) =>
-        RequireAsync(Capability.Withdraw, "withdrawing a version, only retiring it permanently (-Obsolete)", cancellation);
 
     /// <summary>The usage of versions of one application, or of all.</summary>
     public Task<IReadOnlyList<AppUsageInfo>> GetUsageAsync(string? application, CancellationToken cancellation) =>

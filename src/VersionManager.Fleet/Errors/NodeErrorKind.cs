@@ -87,4 +87,19 @@ public enum NodeErrorKind
 
     /// <summary>The node's daemon is too old for the requested feature.</summary>
     CapabilityMissing,
+
+    /// <summary>A cutover was aborted, and the source version is still active.</summary>
+    CutoverAborted,
+
+    /// <summary>None of the given nodes can coordinate a cutover.</summary>
+    CutoverBlocked,
+
+    /// <summary>The version holds the data, and its clients move only by cutover.</summary>
+    CutoverRequired,
+
+    /// <summary>Clients remain paused after a cutover, or while its decision is unknown.</summary>
+    ClientsPaused,
+
+    /// <summary>A node to exclude or include cannot be identified as a member.</summary>
+    MemberNotFound,
 }

@@ -8,4 +8,8 @@ namespace VersionManager.Fleet;
 /// not run either.</param>
 /// <param name="IsObsolete">Whether <paramref name="From"/> never comes back; otherwise it does when it is published
 /// again.</param>
-public sealed record AppRollback(string Node, string Application, Version From, Version? To, bool IsObsolete);
+public sealed record AppRollback(string Node, string Application, Version From, Version? To, bool IsObsolete)
+{
+    /// <summary>How long the cutover back paused clients; null if there was none, or it was not measured.</summary>
+    public TimeSpan? Pause { get; init; }
+}

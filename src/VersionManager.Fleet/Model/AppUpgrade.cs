@@ -26,6 +26,12 @@ public sealed record AppUpgrade : UpgradeInfo
     /// <summary>Whether the upgrade has ended.</summary>
     public bool IsOver => State is UpgradeState.Succeeded or UpgradeState.Failed or UpgradeState.Cancelled;
 
+    /// <summary>Whether the version runs, and its cutover waits for the operator or for another member.</summary>
+    internal bool AwaitsCutover => State == UpgradeState.Waiting && NextAttempt is null;
+
+    /// <summary>Whether nothing more happens without an operator.</summary>
+    internal bool IsSettled => IsOver || AwaitsOperator;
+
     /// <summary>The progress, 0 to 1: steps, not time.</summary>
     public double Progress =>
         State == UpgradeState.Succeeded ? 1

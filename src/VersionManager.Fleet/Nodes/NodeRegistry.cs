@@ -5,6 +5,7 @@ internal sealed class NodeRegistry
 {
     private readonly object _gate = new();
     private readonly Dictionary<string, Task<VmNode>> _nodes = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, string> _lastAddresses = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>The registry of the process: cmdlets in all runspaces share its connections.</summary>
     public static NodeRegistry Shared { get; } = new();
@@ -29,6 +30,13 @@ internal sealed class NodeRegistry
 
     /// <summary>The node of that name; null when there is none.</summary>
     public VmNode? Find(string name) => Nodes.FirstOrDefault(n => n.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>The address that a node last reported, even if reconnecting has failed since; null if it is unknown.</summary>
+    public string? AddressOf(string name)
+    {
+        lock (_gate)
+            return Find(name) is { } node ? node.IPAddress : _lastAddresses.GetValueOrDefault(name);
+    }
 
     /// <summary>Another host that has a node's address; null where none is known. Virtual machines often have the same one in a
     /// network of their own.</summary>
@@ -83,6 +91,7 @@ internal sealed class NodeRegistry
         Task<VmNode>? node;
         lock (_gate)
         {
+            _lastAddresses.Remove(name);
             if (!_nodes.TryGetValue(name, out node))
                 return false;
             _nodes.Remove(name);
@@ -112,6 +121,8 @@ internal sealed class NodeRegistry
                     _nodes.Add(name, previous);
                     return;
                 }
+                if (previous is { IsCompletedSuccessfully: true } && previous.Result.IPAddress is { } address)
+                    _lastAddresses[name] = address;
             }
         }
         Close(previous);

@@ -92,7 +92,7 @@ public sealed class VmNode
         (settings.HostName, settings.Port, settings.User) == (HostName, SshPort, UserName);
 
     /// <summary>Gets the daemon's description of the node.</summary>
-    internal async Task RefreshAsync(CancellationToken cancellation) =>
+    internal async Task<NodeInfo> RefreshAsync(CancellationToken cancellation) =>
         _info = await Client.GetNodeAsync(cancellation).ConfigureAwait(false);
 
     /// <summary>Ends the connection.</summary>

@@ -8,7 +8,7 @@ internal sealed class UpgradeWatcher(VmNode node, string? application, Version? 
 {
     private const int WaitSeconds = 25;
 
-    /// <summary>Waits until every matching upgrade is over.</summary>
+    /// <summary>Waits until every matching upgrade is over or waits for the operator.</summary>
     /// <param name="changed">Gets the matching upgrades, at first and after every change.</param>
     /// <param name="expectOne">Whether to wait for a first upgrade where there is none yet, since a version header may arrive
     /// soon.</param>
@@ -30,7 +30,7 @@ internal sealed class UpgradeWatcher(VmNode node, string? application, Version? 
             after = list.Sequence;
             List<AppUpgrade> upgrades = [.. list.Items.Where(Matches).Select(u => new AppUpgrade(node.Name, u))];
             changed(upgrades);
-            if (upgrades.TrueForAll(u => u.IsOver) && (upgrades.Count > 0 || !expectOne))
+            if (upgrades.TrueForAll(u => u.IsSettled) && (upgrades.Count > 0 || !expectOne))
                 return upgrades;
         }
     }

@@ -1,0 +1,97 @@
+using System.Collections.Concurrent;
+using System.Management.Automation;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>A cmdlet that moves an application's clients by cutover.</summary>
+public abstract class CutoverCmdlet : ApplicationActionCmdlet
+{
+    /// <summary>How long a cutover may pause clients before it is aborted, up to an hour: seconds, a TimeSpan, or text such as
+    /// '500ms' or '2s'. The default is the release's limit.</summary>
+    [Parameter]
+    [PauseTransformation]
+    public TimeSpan? MaxPause { get; set; }
+
+    /// <summary>Nodes to leave out, as names, node objects or addresses. An excluded member of a cluster accepts no clients until
+    /// it is included again. Excluding a member that is only partitioned, or whose daemon alone is down, is unsafe.</summary>
+    [Parameter]
+    [NodeTransformation]
+    [ArgumentCompleter(typeof(NodeCompleter))]
+    public NodeReference[]? Exclude { get; set; }
+
+    /// <summary>Allows a cutover whose data cannot be copied, for example without a reverse hook. Data that can be copied still
+    /// is. -Force does not imply this.</summary>
+    [Parameter]
+    public SwitchParameter AcceptDataLoss { get; set; }
+
+    /// <summary>Runs no check, copy or verify hook in the cutover. Requires -AcceptDataLoss.</summary>
+    [Parameter]
+    public SwitchParameter SkipMigration { get; set; }
+
+    private protected CutoverOptions Options => new(MaxPause, AcceptDataLoss, SkipMigration, Exclude ?? [], []);
+
+    /// <summary>Makes a plan on another thread. Returns null if that fails or is cancelled, and reports the error.</summary>
+    private protected T? Prepare<T>(string activity, Func<PipelineOutput, Task<T?>> plan)
+        where T : class
+    {
+        T? result = null;
+        Progress.Begin(activity, 1);
+        Run(async output =>
+        {
+            try
+            {
+                result = await plan(output).ConfigureAwait(false);
+            }
+            catch (NodeException error)
+            {
+                output.WriteError(error, error.Node);
+            }
+        });
+        return result;
+    }
+
+    /// <summary>Shows the notes of confirmed cutovers, runs them, and reports their errors.</summary>
+    /// <returns>Those that succeeded, with a null result where none was needed.</returns>
+    private protected IReadOnlyDictionary<PlannedCutover, AppCutover?> RunCutovers(IReadOnlyList<PlannedCutover> cutovers)
+    {
+        ConcurrentDictionary<PlannedCutover, AppCutover?> results = [];
+        if (cutovers.Count == 0)
+            return results;
+        Progress.Begin(Activity, cutovers.Count);
+        // On this thread, so that -WarningAction Stop takes effect before any cutover starts.
+        foreach (PlannedCutover cutover in cutovers)
+            Announce(cutover);
+        Run(output =>
+            FleetRunner.RunAsync(
+                [.. cutovers.Select(cutover => new[] { cutover })],
+                ThrottleLimit,
+                async (cutover, cancellation) =>
+                {
+                    results[cutover] = await new CutoverRunner(cutover, output, cancellation).RunAsync().ConfigureAwait(false);
+                    output.Done(cutover.Coordinator.Name);
+                },
+                (cutover, error) =>
+                {
+                    output.Done(cutover.Coordinator.Name);
+                    output.WriteError(error, (error as NodeException)?.Node ?? cutover.Coordinator.Name);
+                },
+                Cancellation
+            )
+        );
+        return results;
+    }
+
+    private void Announce(PlannedCutover cutover)
+    {
+        string node = cutover.Coordinator.Name;
+        if (cutover.Running is { } running)
+            WriteWarning($"{node}: following a cutover to {running.To} that is already running. It keeps its own options.");
+        if (cutover.ExclusionWarning is { } exclusion)
+            WriteWarning(exclusion);
+        if (cutover.LossWarning is { } loss)
+            WriteWarning($"{node}: {loss}");
+        foreach (string note in cutover.Plan is { IsNeeded: false } ? [cutover.Describe()] : cutover.Plan?.Notes ?? [])
+            WriteInformation(new HostInformationMessage { Message = note }, ["PSHOST"]);
+    }
+}

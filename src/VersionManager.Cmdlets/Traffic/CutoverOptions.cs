@@ -1,0 +1,17 @@
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>The operator's choices for a cutover; see <see cref="SwitchRequest"/>.</summary>
+internal sealed record CutoverOptions(
+    TimeSpan? MaxPause,
+    bool AcceptDataLoss,
+    bool SkipMigration,
+    IReadOnlyList<NodeReference> Exclude,
+    IReadOnlyList<NodeReference> Include
+)
+{
+    /// <summary>The request for a node that switches by itself.</summary>
+    public SwitchRequest RequestFor(Version target) =>
+        new(target, (long?)MaxPause?.TotalMilliseconds, AcceptDataLoss, SkipMigration);
+}

@@ -1,0 +1,41 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Starts a planned cutover, and waits until every given member accepts clients again.</summary>
+internal sealed class CutoverRunner(PlannedCutover planned, PipelineOutput output, CancellationToken cancellation)
+{
+    /// <summary>Runs the cutover.</summary>
+    /// <returns>Its result; null if none was needed.</returns>
+    /// <exception cref="NodeException">It was aborted, its outcome is unknown, or clients remain paused.</exception>
+    /// <exception cref="ProblemException">The coordinator rejected it.</exception>
+    public async Task<AppCutover?> RunAsync()
+    {
+        NodeTraffic coordinator = planned.Coordinator;
+        CutoverInfo? cutover = planned.Running ?? await StartAsync().ConfigureAwait(false);
+        if (cutover is not null)
+            cutover = await Follower(coordinator).CommittedAsync(cutover).ConfigureAwait(false);
+        IReadOnlyList<string> members = cutover?.Members ?? planned.Plan?.Members ?? [];
+        IEnumerable<NodeTraffic> nodes = planned.Others.Where(node => members.Contains(node.Address)).Prepend(coordinator);
+        await Task.WhenAll(nodes.Select(node => Follower(node).ResumedAsync(planned.Request.Version))).ConfigureAwait(false);
+        return cutover is null ? null : AppCutover.Of(coordinator.Name, cutover);
+    }
+
+    private CutoverFollower Follower(NodeTraffic node) => new(node.Node, planned.Application, output, cancellation);
+
+    private async Task<CutoverInfo?> StartAsync()
+    {
+        if (planned.Plan is { IsNeeded: false })
+            return null;
+        VmNode node = await planned.Coordinator.Node.ConnectAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await node.Client.SwitchAsync(planned.Application, planned.Request, cancellation).ConfigureAwait(false);
+        }
+        catch (ProblemException busy) when (busy.Code == ProblemCode.CutoverInProgress)
+        {
+            return await RunningCutover.JoinAsync(node, planned, busy, cancellation).ConfigureAwait(false);
+        }
+    }
+}

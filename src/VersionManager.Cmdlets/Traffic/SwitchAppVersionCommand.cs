@@ -1,0 +1,145 @@
+using System.Management.Automation;
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Moves an application's clients to another running version by cutover, and returns the measured pause.</summary>
+/// <remarks>
+/// The newer release needs the cutover strategy. Data is copied while clients use the active version. Clients are then paused,
+/// the last writes are copied, and clients resume on the target. If a step fails or the pause limit is reached, they resume on
+/// the source version. All members of a clustered application switch together; otherwise each node switches by itself.
+/// Ctrl-C stops waiting but does not cancel the cutover: run the command again to follow it, or Stop-StateMigration to cancel it.
+/// </remarks>
+/// <example>
+/// <code>Get-VmNode | Switch-AppVersion shop -WhatIf</code>
+/// <para>Runs the release's checks and shows the plan for switching to the newest running version.</para>
+/// </example>
+/// <example>
+/// <code>Get-VmNode | Switch-AppVersion shop 2.0 -MaxPause 500ms</code>
+/// <para>Switches to 2.0, unless that would pause clients for more than half a second.</para>
+/// </example>
+/// <example>
+/// <code>Get-VmNode | Switch-AppVersion shop 1.0</code>
+/// <para>Switches back, copying the data with the reverse hook. Unlike Undo-AppUpgrade, it leaves 2.0 running.</para>
+/// </example>
+/// <example>
+/// <code>Switch-AppVersion shop 2.0 -Node n1, n2 -Exclude n3</code>
+/// <para>Switches a cluster without a member that is powered off. When it is back, repeat the command with -Include n3 in place
+/// of -Exclude n3.</para>
+/// </example>
+[Cmdlet(VerbsCommon.Switch, "AppVersion", SupportsShouldProcess = true)]
+[OutputType(typeof(AppCutover))]
+public sealed class SwitchAppVersionCommand : CutoverCmdlet
+{
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly List<(NodeReference Node, string Application, Version? Version)> _asked = [];
+    private volatile string? _advice;
+
+    /// <summary>The version that gets the clients. The default is the newest one that is running or starting, also if the
+    /// pipeline supplies several. With -Include, the default is the active version.</summary>
+    [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
+    [ArgumentCompleter(typeof(VersionCompleter))]
+    [VersionTransformation]
+    public Version? Version { get; set; }
+
+    /// <summary>Excluded members to admit again, as names, node objects or addresses. No data is copied: only their activate
+    /// hook runs.</summary>
+    [Parameter]
+    [NodeTransformation]
+    [ArgumentCompleter(typeof(NodeCompleter))]
+    public NodeReference[]? Include { get; set; }
+
+    /// <summary>Asks for no confirmation. By default, only excluding a member asks for one.</summary>
+    [Parameter]
+    public SwitchParameter Force { get; set; }
+
+    private protected override string Activity => "Switching clients";
+
+    private protected override string? DetachAdvice => _advice;
+
+    private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
+
+    /// <inheritdoc/>
+    protected override void EndProcessing()
+    {
+        foreach (var application in _asked.GroupBy(asked => asked.Application, StringComparer.Ordinal))
+        {
+            Version[] versions = [.. application.Select(asked => asked.Version).OfType<Version>().Distinct()];
+            Switch(application.Key, [.. application.Select(asked => asked.Node)], versions);
+        }
+        base.EndProcessing();
+    }
+
+    private void Switch(string application, NodeReference[] nodes, Version[] versions)
+    {
+        IReadOnlyList<PlannedCutover>? planned = Prepare(
+            $"Planning the cutover of {application}",
+            output => PlanAsync(application, nodes, versions, output)
+        );
+        if (planned?.Where(IsConfirmed).ToArray() is not { Length: > 0 } confirmed)
+            return;
+        _advice =
+            $"Cutovers that have started continue. Run Switch-AppVersion {application} {confirmed[0].Request.Version} again to "
+            + $"follow them, Get-AppTraffic {application} to see them, or Stop-StateMigration {application} to cancel them.";
+        IReadOnlyDictionary<PlannedCutover, AppCutover?> results = RunCutovers(confirmed);
+        _advice = null;
+        WriteObject(confirmed.Select(results.GetValueOrDefault).OfType<AppCutover>(), enumerateCollection: true);
+    }
+
+    private async Task<IReadOnlyList<PlannedCutover>?> PlanAsync(
+        string application,
+        NodeReference[] nodes,
+        Version[] versions,
+        PipelineOutput output
+    )
+    {
+        CutoverOptions options = Options with { Include = Include ?? [] };
+        var query = new NodeSurvey(ThrottleLimit, Cancellation);
+        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, options.Exclude).ConfigureAwait(false);
+        if (survey.Nodes.Count == 0)
+        {
+            foreach ((NodeReference node, Exception error) in survey.Failures)
+                output.WriteError(error, node.Name);
+            return null;
+        }
+        Version target =
+            options.Include.Count > 0 && versions.Length != 1 && survey.Cluster?.Active is { } active
+                ? active
+                : SwitchTarget.Choose(survey, versions);
+        // Publish-AppVersion returns before the version runs.
+        if (survey.Admitted.Where(node => node.StateOf(target) == AppVersionState.Upgrading).ToArray() is [_, ..] starting)
+        {
+            await Task.WhenAll(starting.Select(node => StartedAsync(node.Node, application, target, output)))
+                .ConfigureAwait(false);
+            survey = await TrafficSurvey.AskAsync(query, nodes, application, options.Exclude).ConfigureAwait(false);
+        }
+        var planner = new CutoverPlanner(options, output, ThrottleLimit, Cancellation);
+        return await planner.PlanAsync(survey, _ => target).ConfigureAwait(false);
+    }
+
+    private async Task StartedAsync(NodeReference node, string application, Version version, PipelineOutput output)
+    {
+        var follower = new UpgradeFollower(await node.ConnectAsync(Cancellation).ConfigureAwait(false), output);
+        await follower.StartedAsync(application, version, StartTimeout, Cancellation).ConfigureAwait(false);
+    }
+
+    private bool IsConfirmed(PlannedCutover cutover)
+    {
+        if (Force && !IsWhatIf)
+            return true;
+        string description = cutover.Describe();
+        string caption = $"Switch {cutover.Application} to {cutover.Request.Version}?";
+        return cutover.ExclusionWarning is not null && !IsWhatIf && ConfirmsHighImpact
+            ? ShouldContinue(description, caption)
+            : ShouldProcess(description, description, caption);
+    }
+
+    // A cmdlet declares one impact, and only an exclusion makes this one high.
+    private bool ConfirmsHighImpact =>
+        MyInvocation.BoundParameters.TryGetValue("Confirm", out object? bound)
+            ? LanguagePrimitives.IsTrue(bound)
+            : LanguagePrimitives.ConvertTo<ConfirmImpact>(GetVariableValue("ConfirmPreference", ConfirmImpact.High))
+                != ConfirmImpact.None;
+}

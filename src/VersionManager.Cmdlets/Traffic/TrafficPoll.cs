@@ -1,0 +1,55 @@
+using System.Diagnostics;
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Long-polls an application's traffic on a node, and reconnects while its daemon or host restarts.</summary>
+internal sealed class TrafficPoll(NodeReference node, string application, PipelineOutput output, CancellationToken cancellation)
+{
+    // Short, because callers check their deadlines between polls.
+    private const int WaitSeconds = 1;
+    private static readonly TimeSpan OutageTimeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
+
+    private long? _after;
+
+    /// <summary>The traffic: at once on the first call, then after a change or a second. Null if the node lacks the
+    /// application.</summary>
+    /// <exception cref="NodeException">The node stays unreachable.</exception>
+    public async Task<TrafficInfo?> NextAsync()
+    {
+        var outage = Stopwatch.StartNew();
+        while (true)
+        {
+            try
+            {
+                VmNode target = await node.ConnectAsync(cancellation).ConfigureAwait(false);
+                TrafficList list = await target
+                    .Client.GetTrafficAsync(application, _after, WaitSeconds, cancellation)
+                    .ConfigureAwait(false);
+                _after = list.Sequence;
+                return list.Items.FirstOrDefault(traffic => traffic.Application == application);
+            }
+            catch (NodeException error) when (IsTransient(error.Kind))
+            {
+                if (outage.Elapsed > OutageTimeout)
+                {
+                    string advice = $"The outcome of the cutover there is unknown. Run Get-AppTraffic {application}.";
+                    throw new NodeException(error.Kind, node.Name, $"{error.Message} {advice}", error);
+                }
+                // A restarted daemon has new sequence numbers.
+                _after = null;
+                output.Progress(node.Name, "Reconnecting");
+                await Task.Delay(RetryInterval, cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static bool IsTransient(NodeErrorKind kind) =>
+        kind
+            is NodeErrorKind.ConnectionLost
+                or NodeErrorKind.DaemonNotRunning
+                or NodeErrorKind.HostUnreachable
+                or NodeErrorKind.TimedOut;
+}

@@ -1,0 +1,59 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>The nodes' views of an application, collected before any node is changed.</summary>
+/// <param name="Application">The application.</param>
+/// <param name="Nodes">The nodes that responded, in the order given.</param>
+/// <param name="Failures">The other nodes, with their errors.</param>
+internal sealed record TrafficSurvey(
+    string Application,
+    IReadOnlyList<NodeTraffic> Nodes,
+    IReadOnlyList<(NodeReference Node, Exception Error)> Failures
+)
+{
+    /// <summary>Whether clients move only by cutover on any node.</summary>
+    public bool IsExclusive => Nodes.Any(node => node.Traffic is { IsExclusive: true });
+
+    /// <summary>The most recent record of the cluster; null if each node switches by itself.</summary>
+    public TrafficInfo? Cluster =>
+        Nodes
+            .Select(node => node.Traffic)
+            .Where(traffic => traffic is { IsClustered: true })
+            .MaxBy(traffic => traffic!.Generation);
+
+    /// <summary>The nodes that no earlier cutover excluded.</summary>
+    public IEnumerable<NodeTraffic> Admitted =>
+        Cluster is { } cluster ? Nodes.Where(node => !cluster.Excluded.Contains(node.Address)) : Nodes;
+
+    /// <summary>The addresses of all nodes, including the last known ones of those that did not respond.</summary>
+    public IReadOnlyList<string> Addresses =>
+        [.. Nodes.Select(node => node.Address).Concat(Failures.Select(f => f.Node.KnownAddress).OfType<string>()).Distinct()];
+
+    /// <summary>Queries nodes, except those that <paramref name="exclude"/> gives by name or address.</summary>
+    /// <exception cref="NodeException">All nodes are excluded.</exception>
+    public static async Task<TrafficSurvey> AskAsync(
+        NodeSurvey survey,
+        IEnumerable<NodeReference> nodes,
+        string application,
+        IReadOnlyList<NodeReference> exclude
+    )
+    {
+        var skipped = new HashSet<string?>(exclude.Select(node => node.Name), StringComparer.OrdinalIgnoreCase);
+        SurveyResult<NodeTraffic> result = await survey
+            .AskAsync(
+                nodes.Where(node => !skipped.Contains(node.Name) && !skipped.Contains(node.KnownAddress)),
+                (node, cancellation) => NodeTraffic.ReadAsync(node, application, cancellation)
+            )
+            .ConfigureAwait(false);
+        NodeTraffic[] views = [.. result.Responses.Select(r => r.Value).Where(node => !skipped.Contains(node.Address))];
+        return views.Length + result.Failures.Count > 0
+            ? new TrafficSurvey(application, views, result.Failures)
+            : throw new NodeException(
+                NodeErrorKind.CutoverBlocked,
+                string.Join(", ", skipped),
+                "Nothing was changed: all given nodes are excluded. Give another one with -Node."
+            );
+    }
+}

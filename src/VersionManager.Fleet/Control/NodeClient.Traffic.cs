@@ -1,0 +1,62 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet;
+
+internal sealed partial class NodeClient
+{
+    private static readonly TimeSpan CheckHookTimeout = TimeSpan.FromMinutes(5);
+
+    /// <summary>The traffic of one application, or of all. With <paramref name="after"/>, a long poll.</summary>
+    public Task<TrafficList> GetTrafficAsync(string? application, long? after, int waitSeconds, CancellationToken cancellation) =>
+        GetAsync(
+            "/v1/traffic" + Query(("application", application), ("after", after), ("wait", after is null ? null : waitSeconds)),
+            ContractsJson.Default.TrafficList,
+            cancellation,
+            waitSeconds
+        );
+
+    /// <summary>The traffic of an application; null if the node does not have it.</summary>
+    public async Task<TrafficInfo?> FindTrafficAsync(string application, CancellationToken cancellation)
+    {
+        TrafficList list = await GetTrafficAsync(application, null, 0, cancellation).ConfigureAwait(false);
+        return list.Items.FirstOrDefault(traffic => traffic.Application == application);
+    }
+
+    /// <summary>Runs the checks of a cutover, and changes nothing.</summary>
+    public async Task<SwitchPlan> PlanSwitchAsync(string application, SwitchRequest request, CancellationToken cancellation)
+    {
+        byte[] body = await PostSwitchAsync(application, "plan", request, cancellation).ConfigureAwait(false);
+        return Read(body, ContractsJson.Default.SwitchPlan);
+    }
+
+    /// <summary>Starts a cutover that this node coordinates; null if none is needed.</summary>
+    public async Task<CutoverInfo?> SwitchAsync(string application, SwitchRequest request, CancellationToken cancellation)
+    {
+        byte[] body = await PostSwitchAsync(application, "switch", request, cancellation).ConfigureAwait(false);
+        return body.Length == 0 ? null : Read(body, ContractsJson.Default.CutoverInfo);
+    }
+
+    /// <summary>Tells the node the addresses of a cluster's members.</summary>
+    public Task AddMembersAsync(string application, IReadOnlyList<string> members, CancellationToken cancellation) =>
+        PostAsync(
+            $"/v1/traffic/{Escape(application)}/members",
+            new AddMembersRequest(members),
+            ContractsJson.Default.AddMembersRequest,
+            cancellation
+        );
+
+    private Task<byte[]> PostSwitchAsync(
+        string application,
+        string action,
+        SwitchRequest request,
+        CancellationToken cancellation
+    ) =>
+        PostAsync(
+            $"/v1/traffic/{Escape(application)}/{action}",
+            request,
+            ContractsJson.Default.SwitchRequest,
+            cancellation,
+            CheckHookTimeout
+        );
+}

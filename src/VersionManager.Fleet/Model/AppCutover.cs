@@ -1,0 +1,41 @@
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet;
+
+/// <summary>A committed cutover. Its times are null if the daemon restarted before it could measure them.</summary>
+/// <param name="Node">The name of the node that measured the times, normally the coordinator.</param>
+/// <param name="Application">The application's name.</param>
+/// <param name="From">The version that had the clients; null if none did.</param>
+/// <param name="To">The version that has them now.</param>
+/// <param name="Members">The addresses of the nodes that switched together.</param>
+/// <param name="Pause">How long clients waited; from the coordinator, the longest time of any member.</param>
+/// <param name="HookTime">The part of the pause spent in hooks.</param>
+/// <param name="DrainTime">The part of the pause spent draining and closing client connections.</param>
+/// <param name="Id">The cutover's id, as in the nodes' logs.</param>
+public sealed record AppCutover(
+    string Node,
+    string Application,
+    Version? From,
+    Version To,
+    IReadOnlyList<string> Members,
+    TimeSpan? Pause,
+    TimeSpan? HookTime,
+    TimeSpan? DrainTime,
+    string Id
+)
+{
+    internal static AppCutover Of(string node, CutoverInfo cutover) =>
+        new(
+            node,
+            cutover.Application,
+            cutover.From,
+            cutover.To,
+            cutover.Members,
+            Time(cutover.PauseMilliseconds),
+            Time(cutover.HookMilliseconds),
+            Time(cutover.DrainMilliseconds),
+            cutover.Id
+        );
+
+    private static TimeSpan? Time(double? milliseconds) => milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;
+}
