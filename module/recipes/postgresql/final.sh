@@ -1,0 +1,25 @@
+#!/bin/bash
+# Completes the copy while clients wait. Each database takes one session on each server, and several databases run at once.
+# shellcheck source=lib/servers.sh
+. "${0%/*}/lib/servers.sh"
+# shellcheck source=lib/changes.sh
+. "$recipe/lib/changes.sh"
+concurrency=8
+pids=()
+
+start_database() {
+    if ((${#pids[@]} == concurrency)); then
+        wait "${pids[0]}"
+        pids=("${pids[@]:1}")
+    fi
+    (sql source "$1" -f "$recipe/sql/export-final.sql" "${survey[@]}" | load "$1") &
+    pids+=($!)
+    # Only the first session surveys the server.
+    survey=()
+}
+
+[[ -s $work/streamed ]] || fail 'The pre-copy of this cutover is incomplete. Switch again.'
+for_each_database "$(<"$work/streamed")" start_database
+for pid in "${pids[@]}"; do wait "$pid"; done
+assert_unchanged
+progress 1 'In sync' 0

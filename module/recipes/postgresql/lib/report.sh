@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+# Progress and errors. Operators see a hook's last line, but the cause is the first error of a pipeline, so it is repeated.
+activity=
+errors=/tmp/postgresql-hook.$$
+
+# progress FRACTION MESSAGE [LAG_BYTES]
+progress() {
+    activity=$2
+    local text=${2//\\/\\\\}
+    text=${text//\"/\\\"}
+    echo "{\"progress\":$1,\"message\":\"${text//[[:cntrl:]]/ }\"${3:+,\"lagBytes\":$3}}"
+}
+
+report_failure() {
+    local status=$?
+    if ((status != 0)); then
+        cat "$errors"
+        echo "${activity:+$activity: }$(sed -E 's/^psql:.*(ERROR|FATAL|error): +//; q' "$errors")"
+    fi
+    rm -f "$errors"
+}
+
+exec 2>"$errors"
+trap report_failure EXIT

@@ -1,0 +1,86 @@
+#!/bin/bash
+# Replaces the target's contents with a snapshot of the source, compares the two, and streams changes until the lag is small.
+# shellcheck source=lib/servers.sh
+. "${0%/*}/lib/servers.sh"
+# shellcheck source=lib/teardown.sh
+. "$recipe/lib/teardown.sh"
+# shellcheck source=lib/changes.sh
+. "$recipe/lib/changes.sh"
+# shellcheck source=lib/dump.sh
+. "$recipe/lib/dump.sh"
+
+copy_template() {
+    progress 0.1 "Copying database $1"
+    record_template "$1" "$2"
+    restore_database "$1"
+    compare_database "$1"
+}
+
+# The slot streams exactly what its snapshot lacks. The snapshot lasts as long as the session that created the slot.
+replicate_database() {
+    local database=$1 slot=vmproxy_cutover_${VM_CUTOVER_ID}_$2 snapshot session
+    progress 0.2 "Waiting for open transactions before copying database $database"
+    sql source "$database" -f "$recipe/sql/publish.sql"
+    coproc SLOT { sql source "$database" --dbname=replication=database --file=-; }
+    session=$!
+    echo "CREATE_REPLICATION_SLOT $slot LOGICAL pgoutput EXPORT_SNAPSHOT;" >&"${SLOT[1]}"
+    IFS='|' read -r _ _ snapshot _ <&"${SLOT[0]}"
+
+    progress 0.2 "Copying database $database"
+    restore_database "$database" "$snapshot"
+    progress 0.2 "Comparing database $database"
+    compare_database "$database" "$snapshot"
+    printf '%s\n' '\quit' >&"${SLOT[1]}"
+    wait "$session"
+
+    progress 0.2 "Subscribing to database $database"
+    SOURCE_PASSWORD=$password sql target "$database" -v slot="$slot" -v host="$VM_PREDECESSOR_ADDRESS" \
+        -f "$recipe/sql/subscribe.sql"
+}
+
+report_lag() {
+    local lag
+    lag=$(server_sql source -c "SELECT coalesce(sum(pg_current_wal_lsn() - coalesce(write_lsn, confirmed_flush_lsn)), 0)
+        FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid WHERE slot_name ~ '^vmproxy_cutover_'")
+    progress 0.9 'Catching up' "$lag"
+}
+
+# Sends markers until one arrives promptly.
+catch_up() {
+    local marker arrived=f
+    until [[ $arrived == t ]]; do
+        report_lag
+        marker=$(sql source "$1" -c 'CALL vmproxy_cutover.assert_replicable()' -c 'SELECT vmproxy_cutover.send_marker()')
+        arrived=$(sql target "$1" -c "SELECT vmproxy_cutover.await_marker($marker, '50 ms')")
+        if [[ $arrived == f ]]; then sql target "$1" -c "SELECT vmproxy_cutover.await_marker($marker, '1 s')" >/dev/null; fi
+    done
+}
+
+progress 0 'Preparing the servers'
+connect source
+connect target
+# This folder tells the cleanup hook that it has work to do.
+mkdir -p "$work"
+sync "$state"
+rm -f "$work/streamed"
+teardown target
+teardown source
+
+server_sql source -v baseline=1 "${survey[@]}"
+mv "$work/shared.now" "$work/shared"
+list_databases source datistemplate >"$work/templates"
+streamed=$(list_databases source 'NOT datistemplate')
+empty_target
+
+progress 0.1 'Copying roles and settings'
+copy_roles_and_settings
+for_each_database "$(<"$work/templates")" copy_template
+for_each_database "$streamed" replicate_database
+connect target
+# This also forces a checkpoint, which makes the restored data durable.
+server_sql target -c 'DROP DATABASE vmproxy_cutover WITH (FORCE)'
+
+for_each_database "$streamed" catch_up
+server_sql source "${survey[@]}"
+assert_unchanged
+echo "$streamed" >"$work/streamed"

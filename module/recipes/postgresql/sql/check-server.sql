@@ -1,0 +1,70 @@
+-- Prints "problem|TEXT" and "note|TEXT" lines about the source server.
+\getenv target TARGET_FACTS
+SELECT t ->> 'major' AS major, t ->> 'standby' AS standby, t ->> 'bytes' AS bytes, t ->> 'bootstrap_user' AS bootstrap_user,
+    t -> 'settings' AS settings
+FROM CAST(:'target' AS jsonb) t \gset target_
+SELECT count(*) FILTER (WHERE NOT datistemplate) AS streams, count(*) AS databases, sum(pg_database_size(oid)) AS bytes
+FROM pg_database WHERE datname <> 'template0' \gset
+
+SELECT 'note', format('Copies %s databases (%s) from PostgreSQL %s to %s', :databases, pg_size_pretty(:bytes::numeric),
+    current_setting('server_version_num')::int / 10000, :target_major);
+
+SELECT 'problem', message FROM (VALUES
+    (current_setting('wal_level') <> 'logical', 'set wal_level = logical on the source, and restart it'),
+    (pg_is_in_recovery(), 'the source is a standby'),
+    (:target_standby, 'the target is a standby'),
+    (:streams = 0, 'the source has only template databases'),
+    (current_setting('fsync')::bool AND :'target_settings'::jsonb ->> 'fsync' = 'off', 'the target has fsync = off'),
+    (pg_get_userbyid(10) <> :'target_bootstrap_user',
+        format('the target must be initialized with the superuser %I (POSTGRES_USER)', pg_get_userbyid(10))),
+    (:bytes::numeric - :target_bytes > :free_bytes,
+        format('the copy needs %s, but only %s are free', pg_size_pretty(:bytes::numeric), pg_size_pretty(:free_bytes::numeric)))
+) checks (failed, message) WHERE failed;
+
+SELECT 'problem', format('set %s to at least %s on the source', name, :streams)
+FROM unnest('{max_replication_slots,max_wal_senders}'::text[]) name WHERE current_setting(name)::int < :streams;
+
+SELECT 'problem', format('set %s to at least %s on the target', name, needed) FROM (VALUES
+    ('max_logical_replication_workers', :streams),
+    ('max_worker_processes', :streams + 1),
+    (CASE WHEN :target_major < 18 THEN 'max_replication_slots' ELSE 'max_active_replication_origins' END, :streams)
+) limits (name, needed) WHERE (:'target_settings'::jsonb ->> name)::int < needed;
+
+SELECT 'problem', format('database %s %s', to_json(datname), message) FROM pg_database, LATERAL (VALUES
+    (NOT datallowconn OR datconnlimit = -2, 'does not allow connections'),
+    (datname ~ '[\r\n]', 'has a line break in its name'),
+    (datname = 'vmproxy_cutover', 'has a name that the recipe uses'),
+    (datlocprovider = 'b' AND :target_major < 17, 'uses the builtin locale provider, which the target lacks')
+) checks (failed, message) WHERE failed AND datname <> 'template0';
+
+SELECT 'problem', format('tablespace %I is not supported (move its contents and drop it)', spcname)
+FROM pg_tablespace WHERE spcname !~ '^pg_';
+
+SELECT 'problem', format('prepared transaction %L is open (commit it or roll it back)', gid) FROM pg_prepared_xacts;
+
+SELECT 'problem', format('replication slot %I would lose its position (drop it)', slot_name)
+FROM pg_replication_slots WHERE slot_name !~ '^vmproxy_cutover_';
+
+SELECT 'problem', format('replica %s at %s cannot follow the target (stop it)', application_name, client_addr)
+FROM pg_stat_replication WHERE application_name !~ '^vmproxy_cutover';
+
+SELECT 'problem', format('subscription %I would lose its position (drop it)', subname)
+FROM pg_subscription WHERE subname <> 'vmproxy_cutover';
+
+SELECT 'problem', format('the membership of %s in %s has INHERIT or SET options, which the target lacks',
+    member::regrole, roleid::regrole)
+FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) options
+WHERE :target_major < 16 AND NOT admin_option
+    AND ((options ->> 'inherit_option')::bool <> rolinherit OR NOT (options ->> 'set_option')::bool);
+
+-- Server-wide text settings hold paths, commands and libraries, which may be wrong for another server.
+SELECT kind, format(message, f.name)
+FROM pg_file_settings f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name),
+    jsonb_extract_path_text(:'target_settings', lower(f.name)) on_target,
+    LATERAL (VALUES
+        (on_target IS NULL, 'problem', 'the target has no setting %s (run ALTER SYSTEM RESET)'),
+        (vartype = 'string' AND context IN ('postmaster', 'sighup') AND on_target NOT IN (f.setting, s.setting), 'problem',
+            'setting %s is not copied (put it in the target''s postgresql.conf, or run ALTER SYSTEM RESET)'),
+        (context = 'postmaster' AND on_target <> s.setting, 'note', 'setting %s takes effect when the target restarts')
+    ) checks (applies, kind, message)
+WHERE applies AND f.sourcefile ~ '/postgresql\.auto\.conf$';

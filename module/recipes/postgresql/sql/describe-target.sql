@@ -1,0 +1,8 @@
+-- What the checks on the source need to know about the target.
+SELECT json_build_object(
+    'major', current_setting('server_version_num')::int / 10000,
+    'standby', pg_is_in_recovery(),
+    'bytes', (SELECT sum(pg_database_size(oid)) FROM pg_database),
+    'bootstrap_user', pg_get_userbyid(10),
+    'extensions', (SELECT json_agg(name) FROM pg_available_extensions),
+    'settings', (SELECT json_object_agg(lower(name), setting) FROM pg_settings));

@@ -1,0 +1,34 @@
+-- Runs on the fenced source, and prints the script that completes one database of the target.
+CALL vmproxy_cutover.end_transactions();
+
+-- The final marker is always 0, so that a repeated run finds it although the subscription is disabled.
+INSERT INTO vmproxy_cutover.markers VALUES (0) ON CONFLICT DO NOTHING;
+CALL vmproxy_cutover.assert_replicable();
+SELECT 'SELECT vmproxy_cutover.await_marker(0, NULL); BEGIN; ALTER SUBSCRIPTION vmproxy_cutover DISABLE;';
+
+SELECT vmproxy_cutover.export_sequence(relation) FROM vmproxy_cutover.user_relations WHERE relkind = 'S';
+
+SELECT format('SELECT %L', format('DELETE FROM ONLY %1$s; COPY %1$s %2$s FROM stdin;', relation, columns)),
+    format('COPY %s %s TO stdout', relation, columns),
+    $$SELECT '\.'$$
+FROM vmproxy_cutover.user_relations, LATERAL (
+    SELECT '(' || string_agg(quote_ident(attname), ', ') || ')' AS columns
+    FROM pg_attribute WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+) attributes
+WHERE relkind = 'r' AND relation NOT IN (TABLE vmproxy_cutover.published) \gexec
+
+-- Large objects that were deleted, created or written since the pre-copy started.
+SELECT format('SELECT lo_unlink(oid) FROM pg_largeobject_metadata WHERE oid <> ALL (%L);', coalesce(array_agg(oid), '{}'))
+FROM pg_largeobject_metadata;
+SELECT oldest_transaction FROM vmproxy_cutover.baseline \gset
+SELECT format('CALL vmproxy_cutover.import_large_object(%s, %L, %L);', oid, pg_get_userbyid(lomowner), lo_get(oid))
+FROM pg_largeobject_metadata
+WHERE age(xmin) <= age(:'oldest_transaction'::xid)
+    OR oid IN (SELECT loid FROM pg_largeobject WHERE age(xmin) <= age(:'oldest_transaction'::xid));
+
+SELECT format('REFRESH MATERIALIZED VIEW %s WITH %s;', object,
+    (SELECT CASE WHEN relispopulated THEN 'DATA' ELSE 'NO DATA' END FROM pg_class WHERE oid = object::regclass))
+FROM vmproxy_cutover.ddl_log GROUP BY object ORDER BY max(logged);
+
+-- This commit is synchronous, so it also flushes everything that the subscription applied.
+SELECT 'COMMIT;';

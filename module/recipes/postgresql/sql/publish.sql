@@ -1,0 +1,18 @@
+-- Installs the recipe's schema in a database of the source, and publishes the tables. The dump takes the schema to the target.
+BEGIN;
+CREATE SCHEMA vmproxy_cutover;
+\set schema vmproxy_cutover
+\ir tables.sql
+\ir markers.sql
+\ir identities.sql
+\ir ddl-log.sql
+\ir unstreamed.sql
+-- FOR ALL TABLES would make UPDATE and DELETE fail on a new table without a key.
+CREATE PUBLICATION vmproxy_cutover FOR TABLE vmproxy_cutover.markers;
+COMMIT;
+
+-- One transaction per table, so that no lock is held while waiting for another.
+SET synchronous_commit = off;
+SELECT format('CALL vmproxy_cutover.retry_while_locked(%s, %L)', relation::oid,
+    format('CALL vmproxy_cutover.publish(%s)', relation::oid))
+FROM vmproxy_cutover.user_relations WHERE relkind = 'r' \gexec

@@ -1,0 +1,20 @@
+-- Without its slot, a subscription can be dropped while the other server is down.
+SELECT 'ALTER SUBSCRIPTION vmproxy_cutover DISABLE', 'ALTER SUBSCRIPTION vmproxy_cutover SET (slot_name = NONE)',
+    'DROP SUBSCRIPTION vmproxy_cutover'
+FROM pg_subscription JOIN pg_database d ON d.oid = subdbid WHERE subname = 'vmproxy_cutover' AND datname = current_database()
+\gexec
+
+-- A schema of this name that another role owns is not the recipe's, and its code must not run as the superuser.
+SELECT count(*) > 0 AS installed FROM pg_namespace n JOIN pg_roles r ON r.oid = nspowner
+WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.identities') IS NOT NULL \gset
+\if :installed
+    DROP PUBLICATION IF EXISTS vmproxy_cutover;
+    DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
+    DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_drop;
+
+    SELECT format('CALL vmproxy_cutover.retry_while_locked(%s, %L)', oid,
+        format('ALTER TABLE ONLY %s REPLICA IDENTITY %s', relation, original))
+    FROM vmproxy_cutover.identities JOIN pg_class ON oid = relation WHERE relreplident = 'f' \gexec
+
+    DROP SCHEMA vmproxy_cutover CASCADE;
+\endif

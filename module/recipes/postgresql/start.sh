@@ -1,0 +1,58 @@
+#!/bin/bash
+# Creates the data directory if there is none, and runs the server. Arguments are passed to postgres.
+# shellcheck source=lib/options.sh
+. "${0%/*}/lib/options.sh"
+authentication=${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}
+
+initialize() {
+    local -a options
+    [[ $password || $authentication == trust ]] ||
+        fail "The superuser needs a password. Run: Set-AppSetting $VM_APPLICATION POSTGRES_PASSWORD -Secret PASSWORD"
+    [[ $password != *[$'\r\n']* ]] || fail "POSTGRES_PASSWORD must not contain a line break."
+    read -ra options <<<"${POSTGRES_INITDB_ARGS:-}"
+    if [[ $password ]]; then options+=(--pwfile=/dev/stdin); fi
+
+    # The rename keeps an interrupted initdb from leaving half a data directory.
+    rm -rf "$data.new"
+    "$bin/initdb" --pgdata="$data.new" --username="$superuser" --encoding=UTF8 --locale=C.UTF-8 --auth=reject \
+        --no-instructions "${options[@]}" <<<"$password"
+    mv --no-target-directory "$data.new" "$data"
+    sync "${data%/*}"
+}
+
+# PostgreSQL rejects the byte order mark that Windows editors write.
+without_bom() { LC_ALL=C sed '1s/^\xef\xbb\xbf//' "$1"; }
+
+configuration() {
+    echo "include_if_exists '$data/postgresql.conf'"
+    cat "$recipe/defaults.conf"
+    if (($(<"$data/PG_VERSION") >= 18)); then echo 'max_active_replication_origins = 32'; fi
+    if [[ -f $VM_PATH/pg_ident.conf ]]; then echo "ident_file = '$VM_PATH/pg_ident.conf'"; fi
+    if [[ -f $VM_PATH/postgresql.conf ]]; then
+        # Relative includes refer to the release's folder.
+        without_bom "$VM_PATH/postgresql.conf" | LC_ALL=C sed -E "s|^(\s*include\w*\s*=?\s*')([^/])|\1$VM_PATH/\2|"
+    fi
+}
+
+access_rules() {
+    # Only the release's user, in this guest, can open the socket.
+    echo 'local all all trust'
+    if [[ -f $VM_PATH/pg_hba.conf ]]; then
+        # The other version on this node.
+        echo "host all \"$superuser\" 169.254.77.0/30 $authentication"
+        without_bom "$VM_PATH/pg_hba.conf"
+    else
+        echo "host all,replication all all $authentication"
+    fi
+}
+
+[[ -f $data/PG_VERSION ]] || initialize
+mkdir -p "$sockets"
+configuration >"$sockets/postgresql.conf"
+access_rules >"$sockets/pg_hba.conf"
+
+# After a crash this file names a process of the previous guest, whose id may be in use again.
+rm -f "$data/postmaster.pid"
+unset POSTGRES_PASSWORD POSTGRES_PREVIOUS_PASSWORD PGBOUNCER_PASSWORD
+exec "$bin/postgres" -D "$data" -p "$port" -k "$sockets" --config-file="$sockets/postgresql.conf" --data-directory="$data" \
+    --hba-file="$sockets/pg_hba.conf" "$@"
