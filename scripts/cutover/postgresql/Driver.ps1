@@ -1,0 +1,82 @@
+# The PostgreSQL driver (see ../README.md): an independent server on every node, with PgBouncer beside it.
+
+function Initialize-PostgresqlNode {
+    param([pscustomobject] $Demo)
+    # The punctuation exercises the recipe's quoting.
+    $Demo.Driver.Password = "it's \ `$$([guid]::NewGuid())"
+    $secret = [Net.NetworkCredential]::new('', $Demo.Driver.Password).SecurePassword
+    foreach ($application in 'postgresql', 'pgbouncer') {
+        Set-AppSetting $application POSTGRES_PASSWORD -Secret $secret -Node $Demo.VmNodes
+    }
+}
+
+function Get-PostgresqlRelease {
+    param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
+    Set-Content -Path (Join-Path $Tree 'postgresql.conf') -Value "cluster_name = 'release $Version'"
+    $environment = @{ POSTGRES_BIN = Get-DemoProgram -Demo $Demo -Version $Version; PGBOUNCER_HOST = '127.0.0.1' }
+    @{ Recipe = 'postgresql'; Environment = $environment }
+}
+
+# PgBouncer is an application of its own, so that the node restarts it after a power cut.
+function Initialize-PostgresqlService {
+    param([pscustomobject] $Demo)
+    $tree = Join-Path $Demo.Folder 'pgbouncer'
+    Copy-Item -Path (Join-Path $PSScriptRoot 'pgbouncer') -Destination $tree -Recurse
+    $release = @{ Start = 'start.sh'; User = 'postgres'; Port = 'tcp/6432'; HostPort = 'tcp/5432'; SigningKey = $Demo.SigningKey }
+    New-AppRelease $tree -Application pgbouncer -Version 1.0 @release | Publish-AppVersion -Node $Demo.VmNodes
+    foreach ($upgrade in $Demo.VmNodes | Wait-AppUpgrade -Application pgbouncer -Version 1.0 -TimeoutSeconds $Demo.TimeoutSeconds) {
+        if ("$($upgrade.State)" -ne 'Succeeded') { throw "PgBouncer did not start on $($upgrade.Node): $($upgrade.Reason)" }
+    }
+    Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres'
+}
+
+function Get-PostgresqlEndpoint {
+    param([pscustomobject] $Demo)
+    foreach ($node in $Demo.Hosts) {
+        $endpoint = @{ address = $node.Address; store = $node.Name; options = @{ password = $Demo.Driver.Password } }
+        $endpoint + @{ port = 5432 }
+        $endpoint + @{ port = 6432; pooler = $true }
+    }
+}
+
+function Set-PostgresqlData {
+    param([pscustomobject] $Demo, [int] $Megabytes)
+    Invoke-PostgresqlScript -Demo $Demo -Name 'grow.sql' -Variable "megabytes=$Megabytes"
+    $Demo.Driver.Digest = "$(Invoke-PostgresqlScript -Demo $Demo -Name 'digest.sql')"
+}
+
+function Assert-PostgresqlData {
+    param([pscustomobject] $Demo)
+    $digest = "$(Invoke-PostgresqlScript -Demo $Demo -Name 'digest.sql')"
+    if ($digest -ne $Demo.Driver.Digest) { throw "The sample data was '$($Demo.Driver.Digest)' and is now '$digest'." }
+}
+
+function Measure-PostgresqlPeer {
+    param([pscustomobject] $Demo, [int] $Megabytes)
+    $programs = '1.0', '2.0' | ForEach-Object { Get-DemoProgram -Demo $Demo -Version $_ }
+    $output = @(Invoke-Tool (Join-Path $PSScriptRoot 'time-pg-upgrade.sh') @programs $Megabytes)
+    @{ Name = 'pg_upgrade --link'; Milliseconds = [double]$output[-1] }
+}
+
+# Runs a file of this folder on every node.
+function Invoke-PostgresqlScript {
+    param([pscustomobject] $Demo, [string] $Name, [string] $Database = 'shop', [string[]] $Variable = @())
+    $arguments = @('-XAtq', "--file=$(Join-Path $PSScriptRoot $Name)") + ($Variable + 'ON_ERROR_STOP=1' -replace '^', '--set=')
+    foreach ($node in $Demo.Hosts) {
+        Invoke-PostgresqlClient -Demo $Demo -Address $node.Address -Database $Database -Program psql -ArgumentList $arguments
+    }
+}
+
+# Runs one of PostgreSQL's client programs as the superuser.
+function Invoke-PostgresqlClient {
+    param(
+        [pscustomobject] $Demo,
+        [string] $Program,
+        [string[]] $ArgumentList,
+        [string] $Address = $Demo.Hosts[0].Address,
+        [string] $Database = 'shop'
+    )
+    $path = Join-Path (Get-DemoProgram -Demo $Demo -Version 2.0) $Program
+    $connection = "PGHOST=$Address", "PGDATABASE=$Database", 'PGUSER=postgres', "PGPASSWORD=$($Demo.Driver.Password)"
+    Invoke-Tool env --ignore-environment PGCONNECT_TIMEOUT=60 @connection $path @ArgumentList
+}
