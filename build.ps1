@@ -98,9 +98,12 @@ function Invoke-Demo {
 
 function Invoke-Faults {
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
-    param()
-    Invoke-Build -Sample irislog
-    & (Join-Path $PSScriptRoot 'scripts/Start-FaultSuite.ps1') -Artifacts $out @args
+    param(
+        [ValidateSet('irislog', 'redis', 'postgresql', 'etcd')]
+        [string] $Application = 'irislog'
+    )
+    Invoke-Build -Sample @($Application | Where-Object { $_ -eq 'irislog' })
+    & (Join-Path $PSScriptRoot 'scripts/Start-FaultSuite.ps1') -Application $Application -Artifacts $out @args
 }
 
 function Invoke-Compat {

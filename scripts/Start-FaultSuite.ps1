@@ -12,6 +12,11 @@
     'build.ps1 Faults'.
     With -Calm nothing is broken: one fleet is upgraded back and forth under load for as long as it is to be watched, and the
     memory and the descriptors of its daemons are printed after each run.
+
+    With -Application redis, postgresql or etcd, each run is a cutover of three nodes with one fault in one phase, followed by a
+    cutover without a fault. The clients' history is checked. Any 96 consecutive seeds cover every fault in every phase.
+.EXAMPLE
+    ./build.sh faults -Application redis -Seed 1 -Count 100
 .EXAMPLE
     ./build.sh faults -Count 200
 .EXAMPLE
@@ -44,6 +49,10 @@ param(
     [ValidateRange(1, 1000)]
     [int] $RunsPerFleet = 25,
 
+    # irislog upgrades through the gateway. The others cut over with their recipes.
+    [ValidateSet('irislog', 'redis', 'postgresql', 'etcd')]
+    [string] $Application = 'irislog',
+
     # Where the build put the module, the daemon and the samples, and where the logs of failed runs go.
     [string] $Artifacts = (Join-Path $PSScriptRoot '../out')
 )
@@ -53,21 +62,29 @@ $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psd1')
 
+# The two scenarios have the same functions, with different nouns.
+$noun, $fleetOptions, $runOptions = 'Fault', @{}, @{ Calm = $Calm }
+if ($Application -ne 'irislog') {
+    if ($Calm) { throw "-Calm needs -Application irislog. For cutovers without faults, run './build.sh demo'." }
+    $noun, $fleetOptions, $runOptions = 'CutoverFault', @{ Application = $Application }, @{}
+}
+
 # From a command line, several names come as one word.
 $Fault = @($Fault -split ',' | Where-Object { $_ })
-$unknown = @($Fault | Where-Object { $_ -notin (Get-FaultName) })
-if ($unknown) { throw "There is no fault '$unknown'. There are: $((Get-FaultName) -join ', ')." }
+$known = & "Get-${noun}Name"
+$unknown = @($Fault | Where-Object { $_ -notin $known })
+if ($unknown) { throw "There is no fault '$unknown'. There are: $($known -join ', ')." }
 
 $results = [Collections.Generic.List[object]]::new()
 $clock = [Diagnostics.Stopwatch]::StartNew()
 $fleet = $null
 try {
     while ($Minutes ? $clock.Elapsed.TotalMinutes -lt $Minutes : $results.Count -lt $Count) {
-        if (-not $fleet) { $fleet = New-FaultFleet -Artifacts $Artifacts }
-        $result = Invoke-FaultRun -Fleet $fleet -Seed ($Seed + $results.Count) -Fault $Fault -Calm:$Calm
+        if (-not $fleet) { $fleet = & "New-${noun}Fleet" -Artifacts $Artifacts @fleetOptions }
+        $result = & "Invoke-${noun}Run" -Fleet $fleet -Seed ($Seed + $results.Count) -Fault $Fault @runOptions
         $results.Add($result)
-        Write-FaultResult $result
-        if ($result.Failure) { Save-FaultLog -Fleet $fleet -Result $result -Artifacts $Artifacts }
+        & "Write-${noun}Result" $result
+        if ($result.Failure) { & "Save-${noun}Log" -Fleet $fleet -Result $result -Artifacts $Artifacts }
         if ($result.Failure -or (-not $Calm -and $results.Count % $RunsPerFleet -eq 0)) {
             Close-FaultFleet -Fleet $fleet
             $fleet = $null
@@ -76,6 +93,6 @@ try {
 }
 finally {
     if ($fleet) { Close-FaultFleet -Fleet $fleet }
-    if ($results.Count -gt 0) { Write-FaultSummary -Results $results -Fault $Fault }
+    if ($results.Count -gt 0) { & "Write-${noun}Summary" -Results $results -Fault $Fault }
 }
 if ($results | Where-Object Failure) { exit 1 }

@@ -83,8 +83,9 @@ function Get-LastPause {
 # Copies the history and the nodes' logs and state files out of the testbed.
 function Save-CutoverEvidence {
     param([pscustomobject] $Demo, [string] $Destination)
-    $wanted = '*/', '*.log', 'history.jsonl', 'vmproxy/state/*.json' | ForEach-Object { "--include=$_" }
+    $testbed = Get-TestbedFolder $Demo.Testbed
+    $wanted = '*/', '*.log', 'log', 'history.jsonl', 'vmproxy/state/*.json' | ForEach-Object { "--include=$_" }
     $null = New-Item -ItemType Directory -Path $Destination -Force
     # Files vanish while nodes run, and that must not hide the failure that is being reported.
-    & rsync --recursive --delete --prune-empty-dirs --quiet @wanted '--exclude=*' "$(Get-TestbedFolder $Demo.Testbed)/" $Destination
+    & rsync --recursive --delete --prune-empty-dirs --quiet @wanted '--exclude=*' "$testbed/" $Destination
 }

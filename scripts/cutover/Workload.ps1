@@ -7,6 +7,14 @@ function Invoke-DemoPython {
     Invoke-Tool $script:Python @args
 }
 
+# Starts a Python module with pipes for its standard input and output, and returns the process.
+function Start-DemoPython {
+    param([string[]] $Arguments)
+    $start = [Diagnostics.ProcessStartInfo]::new($script:Python, $Arguments)
+    $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
+    [Diagnostics.Process]::Start($start)
+}
+
 # Starts the clients in the stage 'before'.
 function Start-Workload {
     param(
@@ -15,9 +23,7 @@ function Start-Workload {
         [int] $IntervalMilliseconds = 20,
         [int] $RequestTimeoutSeconds = 60
     )
-    $start = [Diagnostics.ProcessStartInfo]::new($script:Python, 'cutover.workload')
-    $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
-    $Demo.Client = @{ Process = [Diagnostics.Process]::Start($start) }
+    $Demo.Client = @{ Process = Start-DemoPython -Arguments 'cutover.workload' }
     Send-WorkloadCommand -Demo $Demo -Command @{
         application = $Demo.Application; endpoints = @(Invoke-Driver -Demo $Demo -Function 'Get-*Endpoint')
         history = Get-HistoryPath -Demo $Demo; interval = $IntervalMilliseconds / 1000; timeout = $RequestTimeoutSeconds

@@ -33,12 +33,7 @@ function New-FaultFleet {
             Set-NodeFile -Node $node -Path /etc/irislog.conf -Content 'sense = 0'
         }
         Install-DemoDaemon -Demo $demo
-        foreach ($node in $demo.Hosts) { Start-Supervisor -Node $node }
-        Wait-Condition -Demo $demo -What 'every daemon serves' -Condition {
-            # The one before has a file with its id, and answers until it has ended.
-            $before = $demo.Hosts | Where-Object { Test-Path (Join-Path $_.Folder 'run/vmproxy/vmproxy.pid') }
-            -not ($before -or ($demo.Hosts | Where-Object { -not (Get-NodeAnswer -Node $_ -Path /v1/health) }))
-        }
+        Start-FleetSupervisor -Demo $demo
         $fleet.Operators = Open-Operator -Demo $demo
         Publish-DemoRelease -Demo $demo -Release (New-FaultRelease -Fleet $fleet -Version 1.0)
         $calm = New-FaultPlan -Fleet $fleet -Seed 1 -Calm
@@ -63,6 +58,17 @@ function Get-HierarchyFile {
     param($Fleet)
     $null = New-Item -ItemType Directory -Path $Fleet.Demo.Folder -Force
     Join-Path $Fleet.Demo.Folder 'irislog.xml'
+}
+
+# Starts a supervisor on every node, and waits for its daemon.
+function Start-FleetSupervisor {
+    param([pscustomobject] $Demo)
+    foreach ($node in $Demo.Hosts) { Start-Supervisor -Node $node }
+    Wait-Condition -Demo $Demo -What 'every daemon serves' -Condition {
+        # The one before has a file with its id, and answers until it has ended.
+        $before = $Demo.Hosts | Where-Object { Test-Path (Join-Path $_.Folder 'run/vmproxy/vmproxy.pid') }
+        -not ($before -or ($Demo.Hosts | Where-Object { -not (Get-NodeAnswer -Node $_ -Path /v1/health) }))
+    }
 }
 
 # Replaces the daemon that Install-VmNode started by one that is started again a second after its end: a testbed's node has no

@@ -7,14 +7,7 @@ $script:faults['power-cut'] = @{
         Stop-DemoNode -Demo $Fleet.Demo -Index $Strike.Index
         Start-Sleep -Milliseconds ($Strike.Value % 2000)
     }
-    Mend   = {
-        param($Fleet, $Run, $Strike)
-        $about = @{ Testbed = $Strike.Node.Testbed; Node = Split-Path $Strike.Node.Folder -Leaf }
-        Start-TestbedNode @about -Address $Strike.Node.Address
-        Wait-TestbedNode @about -Deadline (Get-Date).AddSeconds(60)
-        Start-Supervisor -Node $Strike.Node
-        $Fleet.Demo.VmNodes[$Strike.Index] = $Strike.Node | Connect-VmNode -TimeoutSec 60
-    }
+    Mend   = { param($Fleet, $Run, $Strike) Restore-NodePower -Demo $Fleet.Demo -Index $Strike.Index }
 }
 $script:faults['network-cut'] = @{
     Away   = $true
@@ -24,6 +17,16 @@ $script:faults['network-cut'] = @{
         Start-Sleep -Milliseconds (500 + $Strike.Value % 3000)
     }
     Mend   = { param($Fleet, $Run, $Strike) Set-NodeCable -Node $Strike.Node -State up }
+}
+
+function Restore-NodePower {
+    param([pscustomobject] $Demo, [int] $Index)
+    $node = $Demo.Hosts[$Index]
+    $about = @{ Testbed = $node.Testbed; Node = Split-Path $node.Folder -Leaf }
+    Start-TestbedNode @about -Address $node.Address
+    Wait-TestbedNode @about -Deadline (Get-Date).AddSeconds(60)
+    Start-Supervisor -Node $node
+    $Demo.VmNodes[$Index] = $node | Connect-VmNode -TimeoutSec 60
 }
 
 function Set-NodeCable {

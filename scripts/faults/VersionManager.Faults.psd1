@@ -8,10 +8,16 @@
     PowerShellVersion = '7.4'
     FunctionsToExport = @(
         'Close-FaultFleet'
+        'Get-CutoverFaultName'
         'Get-FaultName'
+        'Invoke-CutoverFaultRun'
         'Invoke-FaultRun'
+        'New-CutoverFaultFleet'
         'New-FaultFleet'
+        'Save-CutoverFaultLog'
         'Save-FaultLog'
+        'Write-CutoverFaultResult'
+        'Write-CutoverFaultSummary'
         'Write-FaultResult'
         'Write-FaultSummary'
     )

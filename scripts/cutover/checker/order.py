@@ -30,6 +30,10 @@ def check_versions(history: History, clustered: bool) -> Iterator[Violation]:
     for probes in groups.values():
         for stage, end in history.periods():
             within = [probe for probe in probes if stage.start <= probe.start and probe.end < end]
+            # The probes around a switch tell which versions it began and ended with.
+            if stage.switches:
+                within += [probe for probe in probes if probe.end < stage.start][-1:]
+                within += [probe for probe in probes if probe.start >= end][:1]
             for first in sorted({probe.server or "" for probe in within}):
                 chain = _alternations(within, first)
                 if len(chain) > stage.switches + 1:

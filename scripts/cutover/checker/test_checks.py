@@ -113,7 +113,11 @@ class OrderTests(CheckerTest):
 
     def test_old_version_must_not_return(self) -> None:
         self.expect(Kind.TWO_VERSIONS, op("identify", 101, server="new"), op("identify", 103, server="old"))
-        self.expect(Kind.TWO_VERSIONS, op("identify", 201, server="old"))
+        self.expect(Kind.TWO_VERSIONS, op("identify", 290, server="old"))
+
+    def test_target_of_an_aborted_switch_must_not_serve(self) -> None:
+        aborted = [replace(one, server="old") if one.server and one.start > AFTER else one for one in background()]
+        self.assertEqual([Kind.TWO_VERSIONS], [violation.kind for violation in check(history_of(aborted), False)])
 
     def test_held_request_may_reach_the_new_version(self) -> None:
         self.expect(None, op("identify", 101, end=110, server="new"), op("identify", 103, server="old"))

@@ -1,0 +1,62 @@
+# A gate holds one node in a phase of the cutover, so that a fault hits exactly that phase.
+
+# Returns New-AppRelease parameters that wrap all cutover hooks in gate.sh, including those that the recipe does not have.
+function Add-HookGate {
+    param([hashtable] $Parameters, [hashtable] $Recipe)
+    Copy-Item (Join-Path $PSScriptRoot 'gate.sh') $Parameters.Path
+    $wrapped = $Parameters.Clone()
+    foreach ($hook in 'check', 'migrate', 'reverse', 'pause', 'deactivate', 'verify', 'activate', 'resume', 'cleanup') {
+        $wrapped["${hook}Hook"] = @('gate.sh') + ($Parameters["${hook}Hook"] ?? $Recipe.hooks[$hook] ?? 'true')
+    }
+    $wrapped
+}
+
+# Sets up the run's gate. The file 'reached' appears in the gate's folder when the node arrives.
+function New-PhaseGate {
+    param([pscustomobject] $Fleet, [pscustomobject] $Run)
+    $Run.HookPhase ? (New-HookGate -Run $Run) : (New-WriteGate -Fleet $Fleet -Run $Run)
+}
+
+function New-HookGate {
+    param([pscustomobject] $Run)
+    $version = switch ($Run.HookPhase) { 'deactivate' { $Run.From } 'activate' { $Run.To } default { '2.0' } }
+    $folder = "/proc/$(Get-GuestProcessId -Node $Run.Node -Version $version)/root/tmp/fault-gate/$($Run.HookPhase)"
+    Invoke-Tool install -d -m 777 $folder
+    $null = New-Item (Join-Path $folder $Run.Moment)
+    @{ Folder = $folder; Process = $null }
+}
+
+function New-WriteGate {
+    param([pscustomobject] $Fleet, [pscustomobject] $Run)
+    $folder = (New-Item -ItemType Directory -Path (Join-Path $Fleet.Demo.Folder 'gate')).FullName
+    $process = Start-DemoPython -Arguments 'cutover.hold_write', $Run.Phase, (Get-VersionsFile -Node $Run.Node), "$folder/reached"
+    if ($process.StandardOutput.ReadLine() -ne 'armed') { throw 'Cannot take a lease on the state file. See the error above.' }
+    @{ Folder = $folder; Process = $process }
+}
+
+function Wait-PhaseGate {
+    param([pscustomobject] $Fleet, [pscustomobject] $Run, [pscustomobject] $Command)
+    $deadline = (Get-Date).AddSeconds($Fleet.Demo.TimeoutSeconds)
+    # Wait-Condition polls too slowly to hit a running hook.
+    while (-not [IO.File]::Exists("$($Run.Gate.Folder)/reached")) {
+        if ($Command.Begun.IsCompleted -and $Command.Shell.HadErrors) {
+            throw "The cutover failed before the fault: $(Wait-OperatorCommand $Command)"
+        }
+        if ((Get-Date) -gt $deadline) { throw "The cutover did not reach the phase '$($Run.Phase)'." }
+        Start-Sleep -Milliseconds 10
+    }
+}
+
+# Lets the node continue.
+function Open-PhaseGate {
+    param([pscustomobject] $Run)
+    $gate, $Run.Gate = $Run.Gate, $null
+    if (-not $gate) { return }
+    if ($gate.Process) {
+        $gate.Process.StandardInput.Close()
+        $gate.Process.WaitForExit()
+        $gate.Process.Dispose()
+    }
+    # Renaming cannot race with the hook's own files. It fails if the fault took the guest, and the gate with it.
+    & mv $gate.Folder "$($gate.Folder)-$(New-Guid)" 2>$null
+}

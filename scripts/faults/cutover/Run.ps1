@@ -1,0 +1,70 @@
+# A cutover run: a switch with a fault, recovery, and a switch without a fault, all in one checked history.
+
+# Returns the seed's plan with its results.
+function Invoke-CutoverFaultRun {
+    param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault = @())
+    $run = New-CutoverPlan -Fleet $Fleet -Seed $Seed -Fault $Fault
+    try { Invoke-CutoverPlan -Fleet $Fleet -Run $run }
+    catch { $run.Failure = "$_" }
+    finally { Open-PhaseGate -Run $run }
+    $run.Clock.Stop()
+    $run
+}
+
+function Invoke-CutoverPlan {
+    param([pscustomobject] $Fleet, [pscustomobject] $Run)
+    $demo = $Fleet.Demo
+    if ((Wait-FleetSettled -Fleet $Fleet) -ne $Run.From) {
+        Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.From
+    }
+    Start-Workload -Demo $demo -IntervalMilliseconds 25 -RequestTimeoutSeconds ($Fleet.MaxPause.TotalSeconds + 2)
+    Wait-Workload -Demo $demo
+
+    Set-WorkloadStage -Demo $demo -Name 'fault' -Switches 1 -Faults
+    $active = Invoke-FaultySwitch -Fleet $Fleet -Run $Run
+    Wait-Workload -Demo $demo -Requests 3
+    Set-WorkloadStage -Demo $demo -Name 'recovered'
+    Wait-Workload -Demo $demo
+    $null = Invoke-Driver -Demo $demo -Function 'Assert-*Data'
+
+    Set-WorkloadStage -Demo $demo -Name 'later switch' -Switches 1
+    Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Node -Version ($active -eq $Run.To ? $Run.From : $Run.To)
+    Set-WorkloadStage -Demo $demo -Name 'after'
+    Wait-Workload -Demo $demo
+
+    $report = Complete-Workload -Demo $demo -Clustered
+    $Run.Writes = ($report.Stages | Measure-Object Writes -Sum).Sum
+    Assert-History -Report $report
+    Assert-ServingVersion -Run $Run -Report $report
+    $null = Invoke-Driver -Demo $demo -Function 'Assert-*Data'
+}
+
+# Returns the version that is active once the fleet has recovered.
+function Invoke-FaultySwitch {
+    param([pscustomobject] $Fleet, [pscustomobject] $Run)
+    $fault = $script:cutoverFaults[$Run.Fault]
+    $Run.Gate = New-PhaseGate -Fleet $Fleet -Run $Run
+    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To
+    Wait-PhaseGate -Fleet $Fleet -Run $Run -Command $command
+    $null = & $fault.Inject $Fleet $Run
+    $Run.Injected = $true
+    Open-PhaseGate -Run $Run
+    if ($fault['Heal']) {
+        Start-Sleep -Duration $Run.Duration
+        $null = & $fault.Heal $Fleet $Run
+    }
+    $result = Wait-FleetSwitch -Fleet $Fleet -Command $command -Version $Run.To
+    $Run.Errors = $result.Errors
+    $Run.Outcome = $result.Active -eq $Run.To ? 'committed' : 'aborted'
+    $result.Active
+}
+
+# Checks that clients changed version exactly when the nodes reported a commit.
+function Assert-ServingVersion {
+    param([pscustomobject] $Run, [pscustomobject] $Report)
+    $before, $recovered, $after = $Report.Stages | Where-Object Stage -In 'before', 'recovered', 'after' |
+        ForEach-Object { $_.Servers[0] }
+    if (($before -ne $recovered) -ne ($Run.Outcome -eq 'committed') -or $recovered -eq $after) {
+        throw "The cutover was $($Run.Outcome) and the next one committed, but clients saw '$before', '$recovered' and '$after'."
+    }
+}
