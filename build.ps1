@@ -13,6 +13,7 @@
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
       Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
       Bench    builds, then measures the data path (bench/, which takes the other arguments)
+      Pauses   builds, then measures cutovers (scripts/Start-PauseBenchmark.ps1, which takes the other arguments)
       Paper    builds, then measures what the paper's evaluation did (scripts/Start-PaperEvaluation.ps1, which takes the other
                arguments)
       Package  builds, then makes one archive of what an operator needs
@@ -28,7 +29,7 @@
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
-        'Compat', 'Recipes', 'Clean')]
+        'Compat', 'Recipes', 'Pauses', 'Clean')]
     [string] $Task = 'Build'
 )
 
@@ -126,6 +127,13 @@ function Invoke-Bench {
     $results = Join-Path $PSScriptRoot 'bench/results'
     & (Join-Path $out 'bench/vmbench') --daemon (Join-Path $out 'vmproxy/vmproxy') --results $results @args
     if ($LASTEXITCODE -ne 0) { throw "The benchmark ended with status $LASTEXITCODE." }
+}
+
+function Invoke-Pauses {
+    [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
+    param()
+    Invoke-Build
+    & (Join-Path $PSScriptRoot 'scripts/Start-PauseBenchmark.ps1') -Artifacts $out @args
 }
 
 function Invoke-Paper {

@@ -35,7 +35,6 @@
         'Resume-Query'
         'Set-NodeFile'
         'Start-DemoClient'
-        'Start-DemoNode'
         'Start-DemoTestbed'
         'Stop-DemoClient'
         'Stop-DemoNode'

@@ -1,0 +1,58 @@
+<#
+.SYNOPSIS
+    Measures how long cutovers pause clients, and the memory for connections that wait.
+.DESCRIPTION
+    Prints a Markdown report, and writes it to pauses.md and every sample to pauses.json. If a part fails, the others still run
+    and the exit status is 1. docs/cutover-benchmark.md describes the method. Needs root, and the output of 'build.ps1 Build'.
+.EXAMPLE
+    ./build.sh pauses
+.EXAMPLE
+    ./build.sh pauses -Part overhead,redis -Rounds 10
+#>
+[CmdletBinding()]
+param(
+    # Any of overhead, redis, postgresql, etcd and connections. The default is all.
+    [string[]] $Part = @(),
+
+    # Measurements per case.
+    [ValidateRange(1, 100)]
+    [int] $Rounds = 5,
+
+    # Each program is measured with this much data, and with ten times as much.
+    [ValidateRange(1, 1000)]
+    [int] $Megabytes = 5,
+
+    [ValidateRange(1, 25000)]
+    [int] $Connections = 10000,
+
+    # Where the build put the module and the daemon.
+    [string] $Artifacts = (Join-Path $PSScriptRoot '../out'),
+
+    # The folder for the report.
+    [string] $Results = (Join-Path $Artifacts 'pauses')
+)
+
+Set-StrictMode -Version 3.0
+$ErrorActionPreference = 'Stop'
+& (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
+Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1')
+
+$known = 'overhead', 'redis', 'postgresql', 'etcd', 'connections'
+# From a command line, several names come as one word.
+$Part = $Part ? $Part -split ',' : $known
+$unknown = @($Part | Where-Object { $_ -notin $known })
+if ($unknown.Count) { throw "There is no part '$unknown'. There are: $($known -join ', ')." }
+$null = New-Item -ItemType Directory -Path $Results -Force
+
+$options = @{ Rounds = $Rounds; Megabytes = $Megabytes; Connections = $Connections; Artifacts = $Artifacts }
+$failures = @()
+$samples = foreach ($name in $Part) {
+    try { Measure-BenchmarkPart -Part $name @options }
+    catch { $failures += "$_" }
+}
+if ($samples) {
+    $command = "./build.sh pauses -Part $($Part -join ',') -Rounds $Rounds -Megabytes $Megabytes -Connections $Connections"
+    ConvertTo-Json @($samples) | Set-Content (Join-Path $Results 'pauses.json')
+    Format-BenchmarkReport -Samples $samples -Command $command | Tee-Object (Join-Path $Results 'pauses.md')
+}
+if ($failures) { throw ($failures -join "`n") }

@@ -1,0 +1,47 @@
+# The cutover demos. The fault scenario and the benchmark share their code, and run with the long tests.
+
+BeforeAll {
+    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+
+    # Runs a script in a process of its own, checks its exit status, and returns its standard output.
+    function Invoke-Script {
+        param([string] $Name, [string[]] $Arguments, [int] $Status = 0)
+        $log = Join-Path $TestDrive 'errors.log'
+        $output = & (Join-Path $PSHOME pwsh) -NoProfile -NonInteractive -File (Get-RepositoryScript $Name) @Arguments 2>$log
+        $LASTEXITCODE | Should -Be $Status -Because (@(Get-Content $log) + $output -join "`n")
+        $output
+    }
+}
+
+Describe 'A cutover demo' -Tag Demo {
+    It 'takes <_> forward, back and forward again without a violation' -ForEach 'redis', 'postgresql', 'etcd' {
+        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', $_, '-Json' | ConvertFrom-Json
+        $summary.Violations | Should -BeNullOrEmpty
+        $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
+        $servers = ($summary.Stages | Where-Object Stage -Match '^(before|after)').Servers
+        $servers | Should -Be ($servers[0, 1] * 2)
+        $servers[1] | Should -Not -Be $servers[0]
+    }
+
+    It 'fails with lost writes if the releases have no strategy' {
+        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', 'redis', '-WithoutCutover', '-Json' -Status 1 | ConvertFrom-Json
+        $summary.Violations.Kind | Should -Contain 'lost write'
+        $summary.Violations.Kind | Should -Contain 'two versions serving'
+    }
+}
+
+Describe 'Cutovers under faults' -Tag Recipes {
+    It 'survive the loss of the coordinator in verify, prepare and commit' {
+        $arguments = '-Application', 'redis', '-Fault', 'coordinator-killed', '-Seed', 5, '-Count', 3
+        Invoke-Script 'Start-FaultSuite.ps1' $arguments | Should -Contain '3 of 3 runs passed.'
+    }
+}
+
+Describe 'The pause benchmark' -Tag Recipes {
+    It 'reports pauses and held connections' {
+        $null = Invoke-Script 'Start-PauseBenchmark.ps1' '-Part', 'overhead,connections', '-Rounds', 1, '-Results', $TestDrive
+        $samples = Get-Content (Join-Path $TestDrive 'pauses.json') | ConvertFrom-Json
+        $samples.Case | Should -Be 'no-op hooks, 3 nodes, forward', 'no-op hooks, 3 nodes, back', '10000'
+        $samples[0].Figures.pause | Should -BeGreaterThan 0
+    }
+}
