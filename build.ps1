@@ -60,7 +60,7 @@ function Invoke-Test {
     )
     # From a command line, several tags come as one word.
     $Tag = $Tag -split ','
-    Invoke-Build -Sample ('Demo' -in $Tag ? ('cfs', 'irislog') : @())
+    Invoke-Build
     Invoke-Step 'Building the tests' { dotnet build VersionManager.slnx --configuration Release --nologo --verbosity quiet }
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item (Join-Path $out 'test-results/*')
@@ -74,7 +74,11 @@ function Invoke-Test {
     )
     # The long ones first, so that both ends are busy to the end.
     $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Demo', 'Pester.Unit'
-    $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
+    # Only the demos need these samples. Compiling them takes minutes, so it uses the time in which other suites wait.
+    $demos = $suites | Where-Object Name -EQ 'Pester.Demo'
+    if ($demos) { $demos.Prerequisite = Publish-Lane (Get-SampleProgram cfs), (Get-SampleProgram irislog) -Background }
+    try { $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name)) }
+    finally { if ($demos) { Remove-Job $demos.Prerequisite -Force } }
     Write-TestSummary $results
 }
 

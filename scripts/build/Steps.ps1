@@ -44,23 +44,25 @@ function Get-SampleProgram {
 }
 
 # Publishes lanes of programs, two lanes at a time. The programs of a lane share projects, and are published in sequence.
+# With -Background, returns a job that runs at the lowest priority.
 function Publish-Lane {
-    param([object[][]] $Lane)
+    param([object[][]] $Lane, [switch] $Background)
+    $niceness = $Background ? 19 : 0
     $folder, $steps = $PWD, (Join-Path $PWD 'scripts/build/Steps.ps1')
-    $Lane | ForEach-Object -ThrottleLimit 2 -Parallel {
+    $Lane | ForEach-Object -ThrottleLimit 2 -AsJob:$Background -Parallel {
         Set-Location $using:folder
         $out = $using:out
         . $using:steps
-        foreach ($program in $_) { Publish-Program @program }
+        foreach ($program in $_) { Publish-Program @program -Niceness $using:niceness }
     }
 }
 
 # Publishes a project as one native file in out/ (Native AOT).
 function Publish-Program {
-    param([string] $Name, [string] $Project, [string] $Destination, [string[]] $Property = @())
+    param([string] $Name, [string] $Project, [string] $Destination, [string[]] $Property = @(), [int] $Niceness = 0)
     $folder = Join-Path $out $Destination
     Invoke-Step "Publishing $Name" {
-        dotnet publish $Project @Property --configuration Release --use-current-runtime --output $folder `
+        nice -n $Niceness dotnet publish $Project @Property --configuration Release --use-current-runtime --output $folder `
             --nologo --verbosity quiet
     }
 }

@@ -6,6 +6,8 @@ function New-Suite {
     [pscustomobject]@{
         Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
         Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
+        # A job that must finish before the suite starts.
+        Prerequisite = $null
     }
 }
 
@@ -23,16 +25,22 @@ function New-PesterSuite {
         '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-ResultPath')
 }
 
-# Runs suites in this order, two at a time. Most suites wait more than they compute.
+# Runs suites in this order, two at a time, passing over those that are not ready. Most suites wait more than they compute.
 function Invoke-Suite {
     param([object[]] $Suites)
-    $waiting = [Collections.Generic.Queue[object]]::new($Suites)
+    $waiting = [Collections.Generic.List[object]]::new($Suites)
     $running = [Collections.Generic.List[object]]::new()
     try {
         while ($waiting.Count + $running.Count -gt 0) {
-            while ($waiting.Count -gt 0 -and $running.Count -lt 2) { $running.Add((Start-Suite $waiting.Dequeue())) }
+            $ready = $waiting.Where({ -not $_.Prerequisite -or $_.Prerequisite.Finished.WaitOne(0) })
+            foreach ($suite in $ready | Select-Object -First (2 - $running.Count)) {
+                if ($suite.Prerequisite) { Receive-Job $suite.Prerequisite -ErrorAction Stop }
+                $null = $waiting.Remove($suite)
+                $running.Add((Start-Suite $suite))
+            }
+            Start-Sleep -Milliseconds 200
             foreach ($suite in $running.ToArray()) {
-                if ($suite.Process.WaitForExit(100)) {
+                if ($suite.Process.HasExited) {
                     Receive-Suite $suite
                     $null = $running.Remove($suite)
                 }
