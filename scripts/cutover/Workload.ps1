@@ -75,6 +75,6 @@ function Complete-Workload {
 # Throws if the checker's report has violations.
 function Assert-History {
     param([pscustomobject] $Report)
-    $found = @($Report.Violations | ForEach-Object { "$($_.Kind) ($($_.Total)), such as: $($_.Examples[0])" })
+    $found = @($Report.Violations | ForEach-Object { "$($_.Total) x $($_.Kind), such as $($_.Examples[0])." })
     if ($found) { throw "The history check failed:`n$($found -join "`n")" }
 }

@@ -56,7 +56,7 @@ class Client(ABC):
     def identify(self) -> str:
         """Asks which release is serving. The text is the same on all nodes and after restarts.
 
-        It should differ between the releases even if both run the same binary: add a configuration value to the version.
+        It must change at every switch, even if both releases run the same binary: add a configuration value to the version.
         """
 
     @abstractmethod

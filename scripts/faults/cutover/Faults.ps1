@@ -23,7 +23,7 @@ $script:cutoverFaults = [ordered]@{
             # Outside the pause, a hook's timeout is minutes.
             if ($Run.Phase -notin 'pause', 'fence', 'final', 'verify') { return Start-Sleep -Duration $Run.Duration }
             Wait-Condition -Demo $Fleet.Demo -What 'the pause limit has aborted the cutover' -Condition {
-                (Get-NodeTraffic -Node $Run.Coordinator).cutover.state -eq 'Aborted'
+                (Get-NodeTraffic -Node $Run.Coordinator -Application $Run.Application).cutover.state -eq 'Aborted'
             }
         }
     }
@@ -83,5 +83,5 @@ function Stop-NodeDaemon {
 
 function Stop-NodeGuest {
     param([pscustomobject] $Fleet, [pscustomobject] $Node, [version] $Version)
-    Stop-GuestProcess -Demo $Fleet.Demo -Id (Get-GuestProcessId -Node $Node -Version $Version)
+    Stop-GuestProcess -Demo $Fleet.Demo -Id (Get-GuestProcessId -Node $Node -Application $Fleet.Demo.Application -Version $Version)
 }

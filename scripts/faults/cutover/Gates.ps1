@@ -20,7 +20,8 @@ function New-PhaseGate {
 function New-HookGate {
     param([pscustomobject] $Run)
     $version = switch ($Run.HookPhase) { 'deactivate' { $Run.From } 'activate' { $Run.To } default { '2.0' } }
-    $folder = "/proc/$(Get-GuestProcessId -Node $Run.Node -Version $version)/root/tmp/fault-gate/$($Run.HookPhase)"
+    $guest = Get-GuestProcessId -Node $Run.Node -Application $Run.Application -Version $version
+    $folder = "/proc/$guest/root/tmp/fault-gate/$($Run.HookPhase)"
     Invoke-Tool install -d -m 777 $folder
     $null = New-Item (Join-Path $folder $Run.Moment)
     @{ Folder = $folder; Process = $null }

@@ -7,15 +7,16 @@ function Get-VersionsFile {
 
 # Returns nothing if the daemon does not respond.
 function Get-NodeTraffic {
-    param([pscustomobject] $Node)
-    $response = Get-NodeAnswer -Node $Node -Path '/v1/traffic'
+    param([pscustomobject] $Node, [string] $Application)
+    $response = Get-NodeAnswer -Node $Node -Path "/v1/traffic?application=$Application"
     if ($response -and $response.Status -eq 200) { $response.Body.items }
 }
 
 # Returns this machine's id for a guest's first process. The daemon knows only the id in the node's PID namespace.
 function Get-GuestProcessId {
-    param([pscustomobject] $Node, [version] $Version)
-    $guest = (Get-NodeAnswer -Node $Node -Path '/v1/guests').Body | Where-Object version -EQ "$Version"
+    param([pscustomobject] $Node, [string] $Application, [version] $Version)
+    $guest = (Get-NodeAnswer -Node $Node -Path '/v1/guests').Body |
+        Where-Object { $_.application -eq $Application -and $_.version -eq "$Version" }
     foreach ($process in Read-NodeProcess $Node) {
         if ((Read-ProcFile "/proc/$($process.Id)/status") -match "^NSpid:\s+\d+\s+$($guest.pid)\b") { return $process.Id }
     }
@@ -24,11 +25,11 @@ function Get-GuestProcessId {
 
 # Says why a node is not ready for the next cutover. Returns nothing if it is ready.
 function Get-UnsettledReason {
-    param([pscustomobject] $Node)
-    $traffic = Get-NodeTraffic -Node $Node
+    param([pscustomobject] $Node, [string] $Application)
+    $traffic = Get-NodeTraffic -Node $Node -Application $Application
     if (-not $traffic) { return 'the daemon does not respond' }
     if ($traffic.isPaused) { return "clients are paused: $(ConvertTo-Json $traffic -Compress)" }
-    if (@(Get-NodeVersion -Node $Node | Where-Object state -EQ 'Running').Count -ne 2) { return 'a version is not running' }
+    if (Get-NodeVersion -Node $Node | Where-Object state -NE 'Running') { return 'a version is not running' }
     $health = Get-NodeAnswer -Node $Node -Path '/v1/health'
     if (-not $health -or $health.Status -ge 300) { return "the daemon is unhealthy: $(ConvertTo-Json $health -Compress)" }
     # Not read with .NET, whose advisory lock would make the daemon's next write fail.
@@ -42,12 +43,12 @@ function Wait-FleetSettled {
     param([pscustomobject] $Fleet)
     $deadline = (Get-Date).AddSeconds($Fleet.Demo.TimeoutSeconds)
     foreach ($node in $Fleet.Demo.Hosts) {
-        while ($reason = Get-UnsettledReason -Node $node) {
+        while ($reason = Get-UnsettledReason -Node $node -Application $Fleet.Demo.Application) {
             if ((Get-Date) -gt $deadline) { throw "$($node.Name) has not recovered in $($Fleet.Demo.TimeoutSeconds) s: $reason." }
             Start-Sleep -Milliseconds 100
         }
     }
-    $active = @($Fleet.Demo.Hosts | ForEach-Object { (Get-NodeTraffic -Node $_).active })
+    $active = @($Fleet.Demo.Hosts | ForEach-Object { (Get-NodeTraffic -Node $_ -Application $Fleet.Demo.Application).active })
     if ($active -ne $active[0]) { throw "The nodes have different active versions: $active." }
     [version]$active[0]
 }

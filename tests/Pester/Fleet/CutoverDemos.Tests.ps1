@@ -19,8 +19,8 @@ Describe 'A cutover demo' -Tag Demo {
         $summary.Violations | Should -BeNullOrEmpty
         $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
         $servers = ($summary.Stages | Where-Object Stage -Match '^(before|after)').Servers
-        $servers | Should -Be ($servers[0, 1] * 2)
-        $servers[1] | Should -Not -Be $servers[0]
+        $servers | Should -HaveCount 4
+        foreach ($stage in 1..3) { $servers[$stage] | Should -Not -Be $servers[$stage - 1] }
     }
 
     It 'fails with lost writes if the releases have no strategy' {
