@@ -21,6 +21,7 @@
     CmdletsToExport      = @(
         'Connect-VmNode'
         'Disconnect-VmNode'
+        'Get-AppSetting'
         'Get-AppTraffic'
         'Get-AppUpgrade'
         'Get-AppUsage'
@@ -37,7 +38,9 @@
         'New-VmGuest'
         'Publish-AppVersion'
         'Register-VmPort'
+        'Remove-AppSetting'
         'Remove-VmGuest'
+        'Set-AppSetting'
         'Start-StateMigration'
         'Stop-AppUpgrade'
         'Stop-AppVersion'

@@ -21,6 +21,8 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<PortInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<PathInfo>))]
 [JsonSerializable(typeof(RegisterPortRequest))]
+[JsonSerializable(typeof(IReadOnlyList<SettingInfo>))]
+[JsonSerializable(typeof(SetSettingRequest))]
 [JsonSerializable(typeof(IReadOnlyList<AppVersionInfo>))]
 [JsonSerializable(typeof(SyncVersionRequest))]
 [JsonSerializable(typeof(StopVersionRequest))]

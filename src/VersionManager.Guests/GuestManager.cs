@@ -297,7 +297,7 @@ public sealed class GuestManager : IAsyncDisposable
         if (heard.IsCompletedSuccessfully)
         {
             IReadOnlyList<string> hook = guest.Stage == GuestStage.Started ? guest.Spec.Manifest.Hooks.Stop ?? [] : [];
-            Task told = guest.Channel.SendAsync(GuestCommand.Stop(hook, grace), both.Token);
+            Task told = guest.Channel.SendAsync(guest.WithSettings(GuestCommand.Stop(hook, grace)), both.Token);
             await Task.WhenAny(told, guest.Ended);
         }
         else
@@ -321,7 +321,7 @@ public sealed class GuestManager : IAsyncDisposable
             if (result.Error is not null)
                 throw new GuestException(
                     ProblemCode.GuestFailed,
-                    (result.Error + " " + (stage == GuestStage.Started ? LogFile.LastWords(guest.LogPath) : "")).Trim()
+                    (result.Error + " " + (stage == GuestStage.Started ? guest.LastOutput() : "")).Trim()
                 );
             Report(guest, stage);
         }

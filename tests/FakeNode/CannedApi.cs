@@ -89,6 +89,7 @@ public sealed class CannedApi : IAsyncDisposable
         On("POST /v1/fleet/request", CertificateRequest);
         On("GET /v1/guests", "[]");
         On("GET /v1/ports", "[]");
+        On("GET /v1/settings", "[]");
         On("GET /v1/versions", "[]");
         On("GET /v1/usage", "[]");
         On("GET /v1/upgrades", """{"sequence":1,"items":[]}""");

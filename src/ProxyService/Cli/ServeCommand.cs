@@ -16,6 +16,7 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Logs;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.Storage;
 
@@ -60,6 +61,7 @@ internal static class ServeCommand
         DataFolder folder = new DataFolder(options.DataFolder, logs.CreateLogger<StateHealth>()).Create();
         Directory.CreateDirectory(options.RunFolder);
         NodeIdentity identity = NodeIdentity.LoadOrCreate(folder, GuestManager.FindNodeId(options.RunFolder));
+        var settings = new SettingStore(folder, TimeProvider.System);
         await using var guests = new GuestManager(
             new GuestOptions
             {
@@ -68,6 +70,7 @@ internal static class ServeCommand
                 RunFolder = options.RunFolder,
                 Hidden = configuration.Hidden,
                 HostPorts = configuration.HostPorts,
+                Settings = settings,
             },
             network,
             tools,
@@ -89,7 +92,8 @@ internal static class ServeCommand
             Network = network,
             Kernel = obstacle is null ? kernel : kernel.WithoutIp6(obstacle),
             Isolations = guests.Isolations,
-            Guests = new GuestHost(guests),
+            Guests = new GuestHost(guests, settings),
+            Settings = settings,
             Tools = tools,
             MarkConnect = (peer, application, token) =>
                 peers.ConnectAsync(peer, MarkMessage.Purpose, application, version: null, token),

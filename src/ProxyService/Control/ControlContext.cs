@@ -8,6 +8,7 @@ using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Upgrades;
@@ -26,6 +27,7 @@ internal sealed record ControlContext(
     ReleaseStore Releases,
     ReleaseUploads Uploads,
     PortRegistry Ports,
+    SettingStore Settings,
     VersionTable VersionTable,
     FleetWrites Fleet,
     VersionReport Versions,

@@ -114,6 +114,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         UsageEndpoints.Map(application, context);
         GuestEndpoints.Map(application, context);
         InsideEndpoints.Map(application, context);
+        SettingEndpoints.Map(application, context.Settings);
         PortEndpoints.Map(application, context);
         UpgradeEndpoints.Map(application, context);
         MigrationEndpoints.Map(application, context);

@@ -3,6 +3,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
+using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Control;
 
@@ -32,15 +33,18 @@ internal static class InsideEndpoints
                 $"There is no log of {key} on this node: it never had a guest here.",
                 "Get-AppVersion (GET /v1/versions) lists the versions."
             );
+        context.Settings.RequireIntact();
         http.Response.ContentType = "text/plain; charset=utf-8";
         // The client learns at once that there is a log, which may be silent for long.
         await http.Response.StartAsync(http.RequestAborted);
+        await using var redacted = new RedactingStream(http.Response.Body, () => context.Settings.RedactorOf(key.Application));
         await new LogReader(path, TimeProvider.System).CopyAsync(
-            http.Response.Body,
+            redacted,
             lines,
             Requests.Query(http, "follow") == "true",
             http.RequestAborted
         );
+        await redacted.CompleteAsync(http.RequestAborted);
     }
 
     private static async Task RunAsync(HttpContext http, ControlContext context)

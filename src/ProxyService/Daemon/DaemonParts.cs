@@ -10,6 +10,7 @@ using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions.Marks;
@@ -43,6 +44,9 @@ internal sealed record DaemonParts
     public required IReadOnlyList<Isolation> Isolations { get; init; }
 
     public required IGuestHost Guests { get; init; }
+
+    /// <summary>The settings that <see cref="Guests"/> uses; null to load them from <see cref="Data"/>.</summary>
+    public SettingStore? Settings { get; init; }
 
     public required ToolRunner Tools { get; init; }
 

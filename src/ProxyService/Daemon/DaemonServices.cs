@@ -14,6 +14,7 @@ using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
@@ -100,6 +101,7 @@ internal static class DaemonServices
     {
         services.AddSingleton(parts.Data);
         services.AddSingleton(parts.Guests);
+        services.AddSingleton(parts.Settings ?? new SettingStore(parts.Data, parts.Clock));
         services.AddSingleton(parts.Tools);
         services.AddSingleton(parts.Kernel);
         services.AddSingleton(parts.SyncConnect);

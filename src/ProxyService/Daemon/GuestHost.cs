@@ -7,6 +7,7 @@ using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Daemon;
 
@@ -16,11 +17,12 @@ internal sealed class GuestHost : IGuestHost
     private static readonly TimeSpan ListeningPatience = TimeSpan.FromSeconds(10);
 
     private readonly GuestManager _guests;
+    private readonly SettingStore _settings;
 
     /// <summary>A host of the guests of <paramref name="guests"/>.</summary>
-    public GuestHost(GuestManager guests)
+    public GuestHost(GuestManager guests, SettingStore settings)
     {
-        _guests = guests;
+        (_guests, _settings) = (guests, settings);
         guests.Failed += guest => Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it ended.");
         guests.Changed += () => Changed?.Invoke();
     }
@@ -47,8 +49,13 @@ internal sealed class GuestHost : IGuestHost
     /// <inheritdoc/>
     public Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation) =>
         ExplainAsync(() =>
-            _guests.BootAsync(new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest), cancellation)
-        );
+        {
+            _settings.RequireIntact();
+            return _guests.BootAsync(
+                new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest),
+                cancellation
+            );
+        });
 
     /// <inheritdoc/>
     public Task InstallAsync(ReleaseKey key, CancellationToken cancellation) =>
@@ -60,7 +67,9 @@ internal sealed class GuestHost : IGuestHost
 
     /// <inheritdoc/>
     public Task<CommandResult> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation) =>
-        ExplainAsync(() => _guests.RunAsync(Require(key), command, cancellation));
+        new RedactedCommand(command, () => _settings.RedactorOf(key.Application)).RunAsync(redacted =>
+            ExplainAsync(() => _guests.RunAsync(Require(key), redacted, cancellation))
+        );
 
     /// <inheritdoc/>
     public async Task<IReadOnlySet<ManagedPort>> ListeningAsync(
@@ -73,7 +82,9 @@ internal sealed class GuestHost : IGuestHost
         if (guest is { Spec.Isolation: Isolation.Namespace } && guest.ToInfo().Pid is > 0 and var process)
             return ListeningPorts.Find(process, ports);
         var command = GuestCommand.Run(ListeningPorts.Command(ports), ListeningPatience);
-        return ListeningPorts.Parse((await RunAsync(key, command, cancellation)).Output.Split('\n'));
+        // Not redacted: a short secret could match a port number.
+        CommandResult result = await ExplainAsync(() => _guests.RunAsync(guest, command, cancellation));
+        return ListeningPorts.Parse(result.Output.Split('\n'));
     }
 
     /// <inheritdoc/>

@@ -12,6 +12,7 @@ using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 
 namespace VersionManager.ProxyService.Daemon;
@@ -49,6 +50,7 @@ internal static class NodeCleaner
                 NodeId = identity.Id,
                 DataFolder = dataFolder,
                 RunFolder = runFolder,
+                Settings = new SettingStore(folder, TimeProvider.System),
             },
             network,
             tools,

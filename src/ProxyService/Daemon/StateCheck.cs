@@ -10,6 +10,7 @@ using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
@@ -36,6 +37,7 @@ internal static class StateCheck
             () => _ = new UpgradeTable(folder, clock),
             () => _ = new MigrationTable(folder, clock),
             () => _ = new GatewayStore(folder, clock),
+            () => _ = new SettingStore(folder, clock),
             () => _ = new PortRegistry(folder, network.Address, clock, NullLogger<PortRegistry>.Instance),
             () => _ = new FleetMembership(folder, network.Address, new PeerAuthentication(), clock),
         ];

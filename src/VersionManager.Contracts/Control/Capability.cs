@@ -37,6 +37,9 @@ public static class Capability
     /// <summary>Supports <c>workingFolder</c> in <c>release.json</c>.</summary>
     public const string ReleaseWorkingFolder = "release-working-folder";
 
+    /// <summary>Stores settings and secrets of applications.</summary>
+    public const string Settings = "settings";
+
     /// <summary>Stores and verifies the signatures of releases.</summary>
     public const string Signatures = "signatures";
 
@@ -57,6 +60,7 @@ public static class Capability
         ReleaseHostPorts,
         ReleaseRoot,
         ReleaseWorkingFolder,
+        Settings,
         Signatures,
         Withdraw,
     ];

@@ -69,7 +69,7 @@ internal sealed class GuestAgent : IDisposable
                     "stop",
                     () =>
                     {
-                        Stop([], TimeSpan.FromSeconds(10));
+                        Stop(GuestCommand.Stop([], TimeSpan.FromSeconds(10)));
                         _over.Set();
                     }
                 );
@@ -119,12 +119,12 @@ internal sealed class GuestAgent : IDisposable
             result = command.Kind switch
             {
                 GuestCommandKind.Install => Install(),
-                GuestCommandKind.Start => Start(),
+                GuestCommandKind.Start => Start(command),
                 GuestCommandKind.Run when command.Identity is not null => _named.Run(command, said => Report(command, said)),
                 GuestCommandKind.Run when command.Streams => new StreamedCommand(_processes, _daemon, command).Execute(),
                 GuestCommandKind.Run => Execute(command),
                 GuestCommandKind.End => End(command),
-                GuestCommandKind.Stop => Stop(command.Arguments, command.Timeout),
+                GuestCommandKind.Stop => Stop(command),
                 _ => CommandResult.NotDone($"The guest's agent does not know '{command.Kind}'."),
             };
         }
@@ -153,7 +153,7 @@ internal sealed class GuestAgent : IDisposable
         return CommandResult.Done;
     }
 
-    private CommandResult Start()
+    private CommandResult Start(GuestCommand command)
     {
         Process application;
         lock (_lock)
@@ -162,7 +162,7 @@ internal sealed class GuestAgent : IDisposable
                 return CommandResult.NotDone("The guest is stopping.");
             if (_application is not null && _stage == GuestStage.Started)
                 return CommandResult.Done;
-            application = _application = _processes.Start(_spec.Start, new Dictionary<string, string>(), capture: false);
+            application = _application = _processes.Start(_spec.Start, command.Environment, capture: false);
         }
         if (application.WaitForExit(_spec.ObservedMilliseconds))
         {
@@ -224,7 +224,7 @@ internal sealed class GuestAgent : IDisposable
         );
     }
 
-    private CommandResult Stop(IReadOnlyList<string> hook, TimeSpan grace)
+    private CommandResult Stop(GuestCommand command)
     {
         Process? application;
         lock (_lock)
@@ -236,9 +236,9 @@ internal sealed class GuestAgent : IDisposable
         bool killed = false;
         if (application is not null)
         {
-            if (hook.Count == 0 || !RunStopHook(hook, grace))
+            if (command.Arguments.Count == 0 || !RunStopHook(command))
                 ProcessCalls.Kill(application.Id, 15);
-            TimeSpan left = grace - Stopwatch.GetElapsedTime(start);
+            TimeSpan left = command.Timeout - Stopwatch.GetElapsedTime(start);
             killed = !application.WaitForExit(left > TimeSpan.Zero ? left : TimeSpan.Zero);
             if (killed)
                 application.Kill(entireProcessTree: true);
@@ -247,11 +247,11 @@ internal sealed class GuestAgent : IDisposable
         return CommandResult.Done with { TimedOut = killed };
     }
 
-    private bool RunStopHook(IReadOnlyList<string> hook, TimeSpan grace)
+    private bool RunStopHook(GuestCommand stop)
     {
         try
         {
-            return Execute(GuestCommand.Run(hook, grace)).Succeeded;
+            return Execute(stop).Succeeded;
         }
         catch (Win32Exception error)
         {

@@ -59,6 +59,9 @@ public sealed record GuestOptions
     /// <summary>The ports of the node, as <c>tcp/5432</c>, that releases may have in <c>hostPorts</c>; null for all.</summary>
     public IReadOnlyList<string>? HostPorts { get; init; }
 
+    /// <summary>The settings and secrets of applications; null for none.</summary>
+    public IGuestSettings? Settings { get; init; }
+
     /// <summary>The name that <c>runc</c> and <c>ip netns</c> have for the guest in a slot, if it is in namespaces.</summary>
     public string NameOf(int slot) => string.Create(CultureInfo.InvariantCulture, $"{NamePrefix}{NodeId}-{slot}");
 }

@@ -2,6 +2,7 @@ using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Files;
 
 namespace VersionManager.Guests.Registry;
 
@@ -73,6 +74,19 @@ public sealed class Guest
         get => _record;
         set => _record = value;
     }
+
+    /// <summary>Adds the application's current settings to a command's environment.</summary>
+    internal GuestCommand WithSettings(GuestCommand command) =>
+        Folders.Options.Settings?.EnvironmentOf(Application) is { Count: > 0 } settings
+            ? command with
+            {
+                Environment = command.Environment.UnionBy(settings, variable => variable.Key).ToDictionary(),
+            }
+            : command;
+
+    /// <summary>The last lines of the log without secrets, for an error message.</summary>
+    internal string LastOutput() =>
+        LogFile.LastWords(LogPath, tail => Folders.Options.Settings?.RedactTail(Application, tail) ?? tail);
 
     /// <summary>Makes or removes something of the guest while nobody else does (<see cref="Gate"/>).</summary>
     internal async Task AloneAsync(Func<Task> work)

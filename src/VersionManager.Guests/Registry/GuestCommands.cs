@@ -24,7 +24,7 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     )
     {
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancellation, guest.Stopping.Token);
-        Task<CommandResult> sent = guest.Channel.SendAsync(command, both.Token);
+        Task<CommandResult> sent = guest.Channel.SendAsync(guest.WithSettings(command), both.Token);
         return await GuestWait.BeforeEndAsync(guest, sent, patience, what, time);
     }
 

@@ -1,5 +1,4 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Kernel.Files;
 
 namespace VersionManager.Guests.Registry;
 
@@ -8,7 +7,7 @@ internal static class GuestWait
 {
     /// <summary>Why a guest ended: what its agent said, and the application's last output.</summary>
     public static string WhyEnded(Guest guest) =>
-        $"{guest.EndReason ?? "The guest ended by itself."} {LogFile.LastWords(guest.LogPath)}".Trim();
+        $"{guest.EndReason ?? "The guest ended by itself."} {guest.LastOutput()}".Trim();
 
     /// <summary>The result of <paramref name="work"/>.</summary>
     /// <exception cref="GuestException">The guest ended first, or did not <paramref name="what"/> within
@@ -32,7 +31,7 @@ internal static class GuestWait
         else
             throw new GuestException(
                 ProblemCode.DeadlineExceeded,
-                $"The guest did not {what} within {timeout.TotalSeconds:0.#} s. {LogFile.LastWords(guest.LogPath)}".Trim()
+                $"The guest did not {what} within {timeout.TotalSeconds:0.#} s. {guest.LastOutput()}".Trim()
             );
     }
 }

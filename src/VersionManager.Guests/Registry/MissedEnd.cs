@@ -1,5 +1,3 @@
-using VersionManager.Kernel.Files;
-
 namespace VersionManager.Guests.Registry;
 
 /// <summary>Why a guest does not go on that an earlier daemon left.</summary>
@@ -13,5 +11,5 @@ internal static class MissedEnd
     public static string ReasonOf(Guest guest, bool ranUntilNow, string address) =>
         ranUntilNow ? $"The host had the address {guest.Record.Address}, and has {address} now."
         : guest.Record.Process?.IsOfEarlierBoot() == true ? "The host was restarted."
-        : $"It ended while no daemon ran to see why; the end of its log may say. {LogFile.LastWords(guest.LogPath)}";
+        : $"It ended while no daemon ran to see why; the end of its log may say. {guest.LastOutput()}";
 }

@@ -53,7 +53,9 @@ internal static class LogFile
     }
 
     /// <summary>The last lines of the log, as the end of a sentence; empty where there are none.</summary>
-    public static string LastWords(string path)
+    /// <param name="path">The log.</param>
+    /// <param name="redact">Removes secrets from the end of the log; null if it has none.</param>
+    public static string LastWords(string path, Func<string, string>? redact = null)
     {
         if (!File.Exists(path))
             return "";
@@ -61,9 +63,11 @@ internal static class LogFile
         file.Seek(-Math.Min(file.Length, LastWordsLimit), SeekOrigin.End);
         byte[] bytes = new byte[LastWordsLimit];
         int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-        string[] lines = Encoding
-            .UTF8.GetString(bytes, 0, length)
-            .Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        string tail = Encoding.UTF8.GetString(bytes, 0, length);
+        string[] lines = (redact?.Invoke(tail) ?? tail).Split(
+            '\n',
+            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
+        );
         // The first line may be cut; the agent's own lines are reported elsewhere.
         IEnumerable<string> last = lines.Where(line => !line.StartsWith("vmproxy init:", StringComparison.Ordinal)).TakeLast(3);
         string words = string.Join(" | ", last);

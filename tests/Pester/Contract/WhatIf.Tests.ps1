@@ -19,7 +19,7 @@ BeforeAll {
     # A value for every mandatory parameter.
     $values = @{
         Node = $nodes.name; Application = 'sourcerouter'; Version = '2.0'; To = '2.0'; Port = 'tcp/7000'; Path = $folder
-        Start = 'run'; Command = 'true'; DaemonPath = New-FakeDaemonFile "$TestDrive/daemon"
+        Start = 'run'; Command = 'true'; DaemonPath = New-FakeDaemonFile "$TestDrive/daemon"; Name = 'LEVEL'; Value = 'debug'
     }
 }
 

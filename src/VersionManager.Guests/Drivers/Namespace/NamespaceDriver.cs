@@ -7,7 +7,6 @@ using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
-using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
 using VersionManager.Kernel.Users;
@@ -84,7 +83,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         return NodeProcess.Find(pid)
             ?? throw new GuestException(
                 ProblemCode.GuestFailed,
-                $"The guest ended as soon as it was started. {LogFile.LastWords(guest.Folders.Log)}".TrimEnd()
+                $"The guest ended as soon as it was started. {guest.LastOutput()}".TrimEnd()
             );
     }
 

@@ -8,7 +8,6 @@ using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
-using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
@@ -73,7 +72,7 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
             ? kernel
             : throw new GuestException(
                 ProblemCode.GuestFailed,
-                $"User-mode Linux did not start. {error} {LogFile.LastWords(guest.LogPath)}".Trim()
+                $"User-mode Linux did not start. {error} {guest.LastOutput()}".Trim()
             );
     }
 

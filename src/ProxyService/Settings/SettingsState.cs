@@ -1,0 +1,27 @@
+using System.Text.Json.Serialization;
+using VersionManager.Storage;
+
+namespace VersionManager.ProxyService.Settings;
+
+/// <summary>The content of <c>state/settings.json</c>.</summary>
+/// <param name="Format">The file's format.</param>
+/// <param name="Settings">The current settings of all applications.</param>
+/// <param name="FormerSecrets">Replaced and removed secrets, oldest first. Logs and running guests may still have them.</param>
+internal sealed record SettingsState(int Format, IReadOnlyList<Setting> Settings, IReadOnlyList<Setting> FormerSecrets)
+    : IVersionedState;
+
+/// <summary>One environment variable of one application.</summary>
+internal sealed record Setting(string Application, string Name, string Value, bool IsSecret, DateTimeOffset Changed)
+{
+    /// <summary>Omits the value.</summary>
+    public override string ToString() => $"{Name} of {Application}";
+}
+
+/// <summary>The JSON serialization of <c>state/settings.json</c>.</summary>
+[JsonSourceGenerationOptions(
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    WriteIndented = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(SettingsState))]
+internal sealed partial class SettingsJson : JsonSerializerContext;

@@ -1,0 +1,39 @@
+using System.Management.Automation;
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Gets the settings of applications on nodes, without the values of secrets.</summary>
+/// <example>
+/// <code>Get-VmNode | Get-AppSetting sourcerouter</code>
+/// <para>Lists one application's settings on every node.</para>
+/// </example>
+[Cmdlet(VerbsCommon.Get, "AppSetting")]
+[OutputType(typeof(AppSetting))]
+public sealed class GetAppSettingCommand : ApplicationQueryCmdlet
+{
+    /// <summary>Names of settings, with wildcards; all when absent.</summary>
+    [Parameter(Position = 1)]
+    [SupportsWildcards]
+    public string[]? Name { get; set; }
+
+    private protected override string Activity => "Getting settings";
+
+    private protected override void ProcessNode(NodeReference node)
+    {
+        var applications = new NameFilter(Application);
+        var names = new NameFilter(Name);
+        Enqueue(
+            node,
+            async (target, output, cancellation) =>
+            {
+                foreach (SettingInfo setting in await target.Client.GetSettingsAsync(cancellation).ConfigureAwait(false))
+                {
+                    if (applications.Matches(setting.Application) && names.Matches(setting.Name))
+                        output.Write(AppSetting.Of(target.Name, setting));
+                }
+            }
+        );
+    }
+}

@@ -1,0 +1,11 @@
+namespace VersionManager.Guests.Model;
+
+/// <summary>The node's settings for applications. They travel in commands only, so no guest record contains them.</summary>
+public interface IGuestSettings
+{
+    /// <summary>The environment variables that override those of the application's releases.</summary>
+    IReadOnlyDictionary<string, string> EnvironmentOf(string application);
+
+    /// <summary>Removes the application's secrets from the end of its log, which may start in the middle of one.</summary>
+    string RedactTail(string application, string tail);
+}
