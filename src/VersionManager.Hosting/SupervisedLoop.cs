@@ -6,12 +6,14 @@ namespace VersionManager.Hosting;
 public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
 {
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
 
     private long _failures;
 
     /// <summary>Tells the time of pauses.</summary>
     protected TimeProvider Clock { get; } = clock;
+
+    /// <summary>The limit of the pause after a failure.</summary>
+    protected virtual TimeSpan LongestPause => TimeSpan.FromSeconds(5);
 
     /// <summary>The loop's name, for operators.</summary>
     public string Name => GetType().Name;
@@ -19,7 +21,7 @@ public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
     /// <summary>How many turns have failed since the loop began.</summary>
     public long Failures => Volatile.Read(ref _failures);
 
-    /// <summary>One turn. The next one follows at once or, after a failure, after a pause of 0.1 s, doubling to 5 s.</summary>
+    /// <summary>One turn. The next one follows at once or, after a failure, after a pause that doubles from 0.1 s.</summary>
     protected abstract Task TurnAsync(CancellationToken stoppingToken);
 
     /// <summary>Reports a turn that failed. It must not throw.</summary>

@@ -58,11 +58,15 @@ public sealed class FakeDaemon : IAsyncDisposable
     public long Publish(params IEnumerable<GatewayRoute> routes) => Publish(routes, returning: null);
 
     /// <summary>The same, with versions that are being started again.</summary>
-    public long Publish(IEnumerable<GatewayRoute> routes, IReadOnlyList<Version>? returning)
+    public long Publish(IEnumerable<GatewayRoute> routes, IReadOnlyList<Version>? returning) =>
+        Publish(new GatewayRoutes(0, [.. routes.OrderByDescending(route => route.Version)], returning));
+
+    /// <summary>Announces routes under the next sequence.</summary>
+    public long Publish(GatewayRoutes routes)
     {
         lock (_gate)
         {
-            _routes = new GatewayRoutes(_routes.Sequence + 1, [.. routes.OrderByDescending(route => route.Version)], returning);
+            _routes = routes with { Sequence = _routes.Sequence + 1 };
             _changed.SetResult();
             _changed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return _routes.Sequence;

@@ -86,6 +86,7 @@ public sealed class FakeVersion(string version) : IAsyncDisposable
                 kestrel.Listen(IPAddress.Any, _port, listen => listen.Protocols = HttpProtocols.Http1);
             });
         _app = builder.Build();
+        _app.UseWebSockets();
         _app.Run(HandleAsync);
         await _app.StartAsync();
         _port = new Uri(

@@ -9,7 +9,7 @@ namespace VersionManager.GatewayService.Handover;
 /// end here, and later ones wait for the next gateway. Then this gateway releases the data folder, and the next one begins to
 /// accept.
 /// </summary>
-internal sealed class HandoverState(GatewayFolder folder, RouteWatcher watcher, IdempotencyStore keys, DivergenceLog divergences)
+internal sealed class HandoverState(GatewayFolder folder, VersionMemory memory, IdempotencyStore keys, DivergenceLog divergences)
     : IDisposable
 {
     private readonly Lock _gate = new();
@@ -51,7 +51,8 @@ internal sealed class HandoverState(GatewayFolder folder, RouteWatcher watcher, 
         // Outside the lock: held requests continue at once.
         await _giving.CancelAsync();
         await _quiet.Task.WaitAsync(cancellationToken);
-        await watcher.StopAsync(cancellationToken);
+        // Routes are still followed, so that a cutover can fence the streams that remain here.
+        await memory.CloseAsync(cancellationToken);
         await keys.DisposeAsync();
         await divergences.DisposeAsync();
     }

@@ -87,6 +87,18 @@ internal static class ClientProblems
             Versions = divergence.Versions,
         };
 
+    /// <summary>The response to a write is missing or incomplete, and the gateway does not send the write again.</summary>
+    public static GatewayProblem WriteUnconfirmed(IReadOnlyList<VersionWrite> versions) =>
+        new(
+            GatewayProblemCode.WriteFailed,
+            "The application did not complete its response to the write.",
+            "The write may have been applied. Check that before you repeat it.",
+            StatusCodes.Status504GatewayTimeout
+        )
+        {
+            Versions = versions,
+        };
+
     /// <summary>The body has more than <paramref name="limit"/> bytes.</summary>
     public static GatewayProblem BodyTooLarge(long limit) =>
         new(

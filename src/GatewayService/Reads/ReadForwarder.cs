@@ -73,6 +73,7 @@ internal sealed class ReadForwarder(
             bool passOlder = last && attempts.TrueForAll(attempt => attempt.End == ReadEnd.Older);
             try
             {
+                using CancellationTokenRegistration cutOff = route.Use.CutOff.Register(request.Context.Abort);
                 var passed = new PassedAnswers(passOlder, last, passBusy, current.Replaced);
                 attempts.Add(await AskAsync(request, current, route, passed));
             }

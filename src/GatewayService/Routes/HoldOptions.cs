@@ -9,6 +9,12 @@ internal sealed record HoldOptions
     /// <summary>The most requests that may wait at once; further ones are refused.</summary>
     public int Limit { get; init; } = 1000;
 
+    /// <summary>Replaces <see cref="Longest"/> while clients are paused.</summary>
+    public TimeSpan PausedTimeout { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Replaces <see cref="Limit"/> while clients are paused.</summary>
+    public int PausedLimit { get; init; } = 10_000;
+
     /// <summary>How long an unreachable version may take to leave the routes, or to come back.</summary>
     public TimeSpan Settle { get; init; } = TimeSpan.FromSeconds(3);
 

@@ -12,13 +12,14 @@ internal sealed class HoldQueue(HoldOptions options, LiveRoutes routes, TimeProv
     /// <returns>Routes with such a version; null when none came in time, or too many requests wait already.</returns>
     public async Task<RouteSnapshot?> WaitForVersionAsync(CancellationToken cancellationToken)
     {
-        var patience = new Patience(options.Longest, time);
+        long started = time.GetTimestamp();
         while (true)
         {
             RouteSnapshot current = routes.Current;
             if (current.Active.Count > 0)
                 return current;
-            if (!await WaitAsync(current.Replaced, patience.Left, cancellationToken))
+            TimeSpan timeout = current.IsPaused ? options.PausedTimeout : options.Longest;
+            if (!await WaitAsync(current.Replaced, timeout - time.GetElapsedTime(started), cancellationToken))
                 return null;
         }
     }
@@ -31,7 +32,10 @@ internal sealed class HoldQueue(HoldOptions options, LiveRoutes routes, TimeProv
             return false;
         try
         {
-            if (Interlocked.Increment(ref _held) > options.Limit)
+            if (
+                Interlocked.Increment(ref _held) > (routes.Current.IsPaused ? options.PausedLimit : options.Limit)
+                && !replaced.IsCompleted
+            )
                 return false;
             await replaced.WaitAsync(limit, time, cancellationToken);
             return true;

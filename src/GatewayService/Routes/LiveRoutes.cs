@@ -46,6 +46,9 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
                 _left = time.GetTimestamp();
             _routes = routes;
             memory.Saw(next.All.Select(route => route.Version));
+            // A cutover opens a version only after it has received all data.
+            if (next is { IsExclusive: true, Active: [var open] })
+                memory.CaughtUp(open.Version);
             Swap(next);
         }
     }
@@ -61,7 +64,7 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
         lock (_gate)
         {
             marked = false;
-            if (Current.Active.Any(route => !committed.Contains(route.Version)))
+            if (Current.IsExclusive || Current.Active.Any(route => !committed.Contains(route.Version)))
                 return false;
             marked = memory.MarkBehind(committed);
             return true;
@@ -106,13 +109,25 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
         return false;
     }
 
+    /// <summary>Waits until nothing is in flight at inactive versions, and cuts off what outlasts the grace period.</summary>
+    public Task FenceAsync(TimeSpan grace, CancellationToken cancellationToken) =>
+        Task.WhenAll(Uses.Where(use => !Current.IsActive(use.Key)).Select(use => use.Value.DrainAsync(grace, cancellationToken)));
+
     private RouteSnapshot Build(GatewayRoutes routes) =>
         new(
             routes.Sequence,
             routes.Versions.Select(route =>
-                Route.From(route, route.Behind || memory.BehindSince(route.Version) is not null, Use(route.Version))
+                Route.From(
+                    route,
+                    !routes.IsExclusive && (route.Behind || memory.BehindSince(route.Version) is not null),
+                    Use(route.Version)
+                )
             )
-        );
+        )
+        {
+            IsExclusive = routes.IsExclusive,
+            IsPaused = routes.IsPaused,
+        };
 
     private VersionUse Use(Version version)
     {

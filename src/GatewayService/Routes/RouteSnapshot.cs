@@ -20,6 +20,12 @@ internal sealed class RouteSnapshot
     /// <summary>The daemon's sequence of these routes; -1 before it has sent any.</summary>
     public long Sequence { get; }
 
+    /// <summary>Whether clients move only by cutover, so that at most one version is active.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Whether no version is active because clients are paused.</summary>
+    public bool IsPaused { get; init; }
+
     /// <summary>Every running version, newest first.</summary>
     public IReadOnlyList<Route> All { get; }
 

@@ -23,6 +23,9 @@ internal sealed partial class RouteWatcher(
     private readonly TimeProvider _time = time;
     private bool _saveFailed;
 
+    // Paused clients wait until the gateway has found a restarted daemon.
+    protected override TimeSpan LongestPause => TimeSpan.FromMilliseconds(200);
+
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
         long started = _time.GetTimestamp();
@@ -35,6 +38,9 @@ internal sealed partial class RouteWatcher(
         {
             routes.Publish(latest);
             RoutesChanged(logger, latest.Sequence, Describe(latest));
+            // The next poll confirms the fence to the daemon.
+            if (latest.FenceMilliseconds is { } grace)
+                await routes.FenceAsync(TimeSpan.FromMilliseconds(grace), stoppingToken);
         }
         await SaveAsync();
         // A daemon that answers at once although nothing changed must not be polled in a tight loop.

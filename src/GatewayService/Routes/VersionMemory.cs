@@ -17,6 +17,7 @@ internal sealed partial class VersionMemory : IDisposable
     private long _revision,
         _markRevision,
         _savedRevision;
+    private bool _isClosed;
 
     /// <summary>Reads the file at <paramref name="path"/>, if there is one. Without a damaged one, no version counts as
     /// behind.</summary>
@@ -121,6 +122,14 @@ internal sealed partial class VersionMemory : IDisposable
 
     public void Dispose() => _saving.Dispose();
 
+    /// <summary>Stops saving, because the next gateway takes over the file.</summary>
+    public async Task CloseAsync(CancellationToken cancellationToken)
+    {
+        await _saving.WaitAsync(cancellationToken);
+        _isClosed = true;
+        _saving.Release();
+    }
+
     /// <summary>Returns when all changes up to now are on disk.</summary>
     /// <exception cref="IOException">The disk is full or failed; the changes stay in memory, to be saved later.</exception>
     public async Task SaveAsync()
@@ -132,7 +141,7 @@ internal sealed partial class VersionMemory : IDisposable
             long revision;
             lock (_gate)
             {
-                if (_savedRevision == _revision)
+                if (_isClosed || _savedRevision == _revision)
                     return;
                 (known, revision) = ([.. _versions.Select(version => new KnownVersion(version.Key, version.Value))], _revision);
             }

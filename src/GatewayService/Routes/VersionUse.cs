@@ -1,20 +1,27 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 
 namespace VersionManager.GatewayService.Routes;
 
-/// <summary>Counts the usage of one version; lives as long as the gateway.</summary>
+/// <summary>Tracks the requests to one version; lives as long as the gateway.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds no resources.")]
 internal sealed class VersionUse(TimeProvider time)
 {
     private const int ClientLimit = 32;
 
     private readonly Lock _gate = new();
     private readonly LinkedList<IPAddress> _clients = [];
+    private volatile CancellationTokenSource _cutOff = new();
+    private TaskCompletionSource? _idle;
     private int _inFlight;
     private long _reads,
         _writes,
         _lastUse;
 
     public int InFlight => Volatile.Read(ref _inFlight);
+
+    /// <summary>Cancelled when the requests in flight must stop. Valid from <see cref="Begin"/> to <see cref="End"/>.</summary>
+    public CancellationToken CutOff => _cutOff.Token;
 
     public long Reads => Volatile.Read(ref _reads);
 
@@ -44,11 +51,42 @@ internal sealed class VersionUse(TimeProvider time)
         Volatile.Write(ref _lastUse, time.GetUtcNow().UtcTicks);
         if (client is not null)
             Remember(client);
-        Interlocked.Decrement(ref _inFlight);
+        Leave();
     }
 
     /// <summary>Undoes a <see cref="Begin"/> after which nothing was sent.</summary>
-    public void Undo() => Interlocked.Decrement(ref _inFlight);
+    public void Undo() => Leave();
+
+    /// <summary>Waits until nothing is in flight, cutting requests off after the grace period. One caller at a time.</summary>
+    public async Task DrainAsync(TimeSpan grace, CancellationToken cancellationToken)
+    {
+        var idle = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (InFlight == 0)
+                return;
+            _idle = idle;
+        }
+        try
+        {
+            await idle.Task.WaitAsync(grace, time, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            await _cutOff.CancelAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await idle.Task.WaitAsync(cancellationToken);
+            _cutOff = new CancellationTokenSource();
+        }
+    }
+
+    private void Leave()
+    {
+        lock (_gate)
+        {
+            if (Interlocked.Decrement(ref _inFlight) == 0)
+                _idle?.TrySetResult();
+        }
+    }
 
     private void Remember(IPAddress client)
     {

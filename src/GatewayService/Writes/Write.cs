@@ -52,8 +52,21 @@ internal sealed class Write : IDisposable
     /// <summary>The translation for each version. Several tasks fill the dictionary, which is also their lock.</summary>
     public Dictionary<Version, TranslationResult> Translations { get; } = [];
 
+    /// <summary>The tokens by which a cutover stops the write, one for each version at which it is in flight.</summary>
+    public IEnumerable<CancellationToken> CutOffs => _entered.Select(route => route.Use.CutOff);
+
     /// <summary>Records that the write counts as under way at <paramref name="route"/>, until it is over.</summary>
     public void Entered(Route route) => _entered.Add(route);
+
+    /// <summary>Forgets the attempts that reached no version, and stops counting as in flight.</summary>
+    public void ResetUnsent()
+    {
+        foreach (Version version in _results.Keys.Where(version => _results[version].Outcome == WriteOutcome.Unsent).ToArray())
+            _results.Remove(version);
+        foreach (Route route in _entered)
+            route.Use.Undo();
+        _entered.Clear();
+    }
 
     /// <summary>Sets or replaces the result at <paramref name="version"/>.</summary>
     public void Set(Version version, WriteResult result)

@@ -2,6 +2,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
+using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Writes;
@@ -43,8 +44,9 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
         if (write.Begun)
             divergences.Forget(write.Describe());
         Version newest = write
-            .Results.Where(result => result.Value.Response is not null && routes.IsActive(result.Key))
-            .Max(result => result.Key)!;
+            .Results.Where(result => result.Value.Response is not null)
+            .MaxBy(result => (routes.IsActive(result.Key), result.Key))
+            .Key;
         await SendAsync(write, newest, write.Results[newest].Response!, null);
     }
 
@@ -78,10 +80,21 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
         if (keep is null)
             write.EndTurn();
         using var limited = new CancellationTokenSource(AnswerTimeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource(limited.Token, write.Request.Aborted);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource([
+            limited.Token,
+            write.Request.Aborted,
+            .. write.CutOffs,
+        ]);
         try
         {
             await KeptAnswer.SendAsync(version, response, context, keep, linked.Token);
+        }
+        catch (OperationCanceledException)
+            when (!context.Response.HasStarted && write.CutOffs.Any(cutOff => cutOff.IsCancellationRequested))
+        {
+            // Many clients would repeat the write if the connection closed without a response.
+            context.Response.Clear();
+            await ClientProblems.WriteUnconfirmed(write.Describe().Versions).WriteAsync(context.Response);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
         {

@@ -21,6 +21,7 @@ internal sealed class WriteFanOut(
     DivergenceLog divergences,
     WriteAnswer answer,
     WriteFailure failure,
+    ExclusiveWriter exclusive,
     TimeProvider time
 )
 {
@@ -47,6 +48,12 @@ internal sealed class WriteFanOut(
         {
             // Each round uses the versions that run by then: the write may have waited for its turn, or for a version.
             RouteSnapshot current = routes.Current;
+            if (current.IsExclusive)
+            {
+                if (await exclusive.TryRunAsync(write))
+                    return;
+                continue;
+            }
             switch (WriteVerdict.Decide(write.Outcomes, [.. current.Active.Select(route => route.Version)]))
             {
                 case WriteStep.Wait:

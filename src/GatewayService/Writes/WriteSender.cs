@@ -25,6 +25,7 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
         }
         TranslatedRequest? translated = translation?.Request;
         using var limited = new CancellationTokenSource(route.Timeout, time);
+        using CancellationTokenRegistration cutOff = route.Use.CutOff.Register(limited.Cancel);
         void Progress() => limited.CancelAfter(route.Timeout);
         try
         {
@@ -40,7 +41,16 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
             {
                 Response = response,
             };
-            return translated is null ? result : result with { Response = await BackAsync(translated, response) };
+            return translated is null
+                ? result
+                : result with
+                {
+                    Response = await BackAsync(translated, response, route.Use.CutOff),
+                };
+        }
+        catch (OperationCanceledException) when (route.Use.CutOff.IsCancellationRequested)
+        {
+            return new WriteResult(WriteOutcome.Unknown, null, "was cut off by a cutover");
         }
         catch (OperationCanceledException)
         {
@@ -72,12 +82,17 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
 
     /// <summary>The answer in the client's interface. The write's outcome is known by now, and a failed translation does not
     /// change it.</summary>
-    private async Task<HttpResponseMessage> BackAsync(TranslatedRequest request, HttpResponseMessage response)
+    private async Task<HttpResponseMessage> BackAsync(
+        TranslatedRequest request,
+        HttpResponseMessage response,
+        CancellationToken cutOff
+    )
     {
         HttpStatusCode status = response.StatusCode;
         try
         {
             using var limited = new CancellationTokenSource(request.Steps[^1].Route.Timeout, time);
+            using CancellationTokenRegistration registration = cutOff.Register(limited.Cancel);
             (HttpResponseMessage answer, string? cannot) = await translators.AnswerAsync(request, response, limited.Token);
             return cannot is null ? answer : Bare(status, cannot, answer);
         }

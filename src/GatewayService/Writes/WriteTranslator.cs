@@ -48,8 +48,20 @@ internal sealed class WriteTranslator(TranslatorClient translators)
             return;
         TranslationResult translation = reason is not null
             ? new TranslationResult(null, reason, null)
-            : await translators.TranslateAsync(write.Request, chain, CancellationToken.None);
+            : await AskTranslatorsAsync(write, chain, route.Use.CutOff);
         lock (write.Translations)
             write.Translations[route.Version] = translation;
+    }
+
+    private async Task<TranslationResult> AskTranslatorsAsync(Write write, IReadOnlyList<Route> chain, CancellationToken cutOff)
+    {
+        try
+        {
+            return await translators.TranslateAsync(write.Request, chain, cutOff);
+        }
+        catch (OperationCanceledException)
+        {
+            return new TranslationResult(null, null, "the translation was cut off by a cutover");
+        }
     }
 }

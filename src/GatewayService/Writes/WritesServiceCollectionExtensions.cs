@@ -10,6 +10,7 @@ internal static class WritesServiceCollectionExtensions
             .AddSingleton<WriteSender>()
             .AddSingleton<WriteAnswer>()
             .AddSingleton<WriteFailure>()
+            .AddSingleton<ExclusiveWriter>()
             .AddSingleton<WriteFanOut>()
             .AddSingleton<WriteForwarder>();
 }

@@ -39,6 +39,7 @@ internal sealed record ControlContext(
     IGuestHost Guests,
     GatewayFolders GatewayFolders,
     GatewayProcesses GatewayProcesses,
+    GatewayPolls GatewayPolls,
     PublishedRoutes GatewayRoutes,
     NodeGateways Gateways,
     Compensations Compensations,

@@ -132,7 +132,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         Listen(settings.Socket, (features, peer) => features.Set(peer));
         Listen(
             _gatewaySocket,
-            (features, peer) => features.Set(new GatewayPeer(peer.Process, context.GatewayProcesses.ApplicationOf))
+            (features, peer) => features.Set(new GatewayPeer(peer.Process, context.GatewayProcesses.RecordOf))
         );
         if (settings.GuestApi is not null)
             kestrel.Listen(settings.GuestApi);

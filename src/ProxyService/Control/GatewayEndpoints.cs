@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Gateways;
 
 namespace VersionManager.ProxyService.Control;
 
@@ -29,8 +30,14 @@ internal static class GatewayEndpoints
             {
                 string application = Application(http);
                 (long after, TimeSpan wait) = Requests.Watch(http);
-                if (http.Features.Get<GatewayPeer>() is not null)
+                if (http.Features.Get<GatewayPeer>()?.Record is { } gateway)
+                {
                     context.GatewayProcesses.Asked(application, after);
+                    context.GatewayPolls.Record(
+                        gateway.Process,
+                        new GatewayPoll(after, Requests.Query(http, "fenced") == "true")
+                    );
+                }
                 GatewayRoutes answer = await context.GatewayRoutes.WatchAsync(application, after, wait, http.RequestAborted);
                 await Answers.WriteAsync(http, answer, ContractsJson.Default.GatewayRoutes);
             }

@@ -43,6 +43,13 @@ internal static partial class GatewayLog
     )]
     public static partial void NotEnded(ILogger log, string application, int processId, Exception error);
 
+    [LoggerMessage(
+        EventIds.GatewayNotFenced,
+        LogLevel.Warning,
+        "The gateway of {Application}, process {ProcessId}, did not confirm the fence in time"
+    )]
+    public static partial void NotFenced(ILogger log, string application, int processId);
+
     [LoggerMessage(EventIds.GatewayLogNotTrimmed, LogLevel.Warning, "The log {Path} could not be kept within its limit")]
     public static partial void NotTrimmed(ILogger log, string path, Exception error);
 }

@@ -79,8 +79,8 @@ internal sealed class GatewayProcesses(
     /// <summary>Where the application's HTTP gateway answers the daemon.</summary>
     public string Socket(string application) => folders.SocketOf(application);
 
-    /// <summary>Which application's gateway a process belongs to; null when it is no gateway.</summary>
-    public string? ApplicationOf(int process)
+    /// <summary>The gateway that a process belongs to; null when it is no gateway.</summary>
+    public GatewayRecord? RecordOf(int process)
     {
         string groups = "";
         try
@@ -93,11 +93,9 @@ internal sealed class GatewayProcesses(
         {
             // It has ended.
         }
-        return records
-            .All.FirstOrDefault(record =>
-                record.Process.Id == process || groups.Contains(record.ControlGroup, StringComparison.Ordinal)
-            )
-            ?.Spec.Application;
+        return records.All.FirstOrDefault(record =>
+            record.Process.Id == process || groups.Contains(record.ControlGroup, StringComparison.Ordinal)
+        );
     }
 
     /// <summary>A gateway uses routes.</summary>

@@ -41,6 +41,8 @@ internal static class GatewayServices
             provider.GetRequiredService<GatewayStore>().First,
             provider.GetRequiredService<TimeProvider>()
         ));
+        services.AddSingleton<GatewayPolls>();
+        services.AddSingleton<GatewayFence>();
         services.AddSingleton<NodeGateways>();
         services.AddSingleton<IGateways>(provider => provider.GetRequiredService<NodeGateways>());
         return services.AddSingleton<Compensations>();

@@ -22,6 +22,7 @@ internal interface IGateways
     /// <param name="application">The application's name.</param>
     /// <param name="grace">How long requests in flight may take before they are cut off.</param>
     /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="RefusalException">Clients are not paused, or the gateway cannot be inspected.</exception>
     Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation);
 
     /// <summary>A migration has made good what the version missed.</summary>

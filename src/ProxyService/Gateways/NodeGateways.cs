@@ -7,9 +7,13 @@ using VersionManager.ProxyService.Releases;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>The node's gateways, for the parts of the daemon that must go step by step with them.</summary>
-internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, GatewayProcesses fleet, TimeProvider clock)
-    : IGateways,
-        IDisposable
+internal sealed class NodeGateways(
+    PublishedRoutes table,
+    ReleaseStore store,
+    GatewayProcesses fleet,
+    GatewayFence fence,
+    TimeProvider clock
+) : IGateways, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -61,16 +65,8 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
     }
 
     /// <inheritdoc/>
-    public async Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation)
-    {
-        while (fleet.IsUp(application))
-        {
-            GatewayUsage? usage = await UsageAsync(application, cancellation);
-            if (usage?.Versions.All(version => version.InFlight == 0 && (version.Draining || !version.Running)) == true)
-                return;
-            await Task.Delay(Interval, clock, cancellation);
-        }
-    }
+    public Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation) =>
+        fence.RunAsync(application, grace, cancellation);
 
     /// <inheritdoc/>
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation) =>

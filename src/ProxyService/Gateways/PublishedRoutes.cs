@@ -3,12 +3,13 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Gateways;
 
-/// <summary>Which versions each application's gateway may use: every running one whose release has a gateway section.</summary>
+/// <summary>Derives each gateway's routes from the running versions and the traffic record.</summary>
 internal sealed class PublishedRoutes : IDisposable
 {
     private readonly VersionTable _versions;
@@ -19,6 +20,7 @@ internal sealed class PublishedRoutes : IDisposable
     private readonly Lock _lock = new();
     private readonly ChangeFeed<ImmutableSortedDictionary<string, GatewayRoutes>> _feed;
     private ImmutableHashSet<ReleaseKey> _draining = [];
+    private ImmutableDictionary<string, TimeSpan> _fences = ImmutableDictionary<string, TimeSpan>.Empty;
     private long _last;
 
     /// <summary>A table that is empty until it is started.</summary>
@@ -64,6 +66,16 @@ internal sealed class PublishedRoutes : IDisposable
         return Of(key.Application);
     }
 
+    /// <summary>Tells the gateway to cut off its requests after a grace period. It lasts as long as clients are paused.</summary>
+    /// <returns>The routes that say so.</returns>
+    public GatewayRoutes Fence(string application, TimeSpan grace)
+    {
+        lock (_lock)
+            _fences = _fences.SetItem(application, grace > TimeSpan.Zero ? grace : TimeSpan.Zero);
+        Refresh();
+        return Of(application);
+    }
+
     /// <summary>The routes of an application, as soon as they are not those of <paramref name="after"/>, or when
     /// <paramref name="wait"/> is over.</summary>
     public async Task<GatewayRoutes> WatchAsync(string application, long after, TimeSpan wait, CancellationToken cancellation)
@@ -95,43 +107,14 @@ internal sealed class PublishedRoutes : IDisposable
         {
             VersionView view = _versions.View;
             _draining = [.. _draining.Where(view.Running.Contains)];
-            ILookup<string, GatewayRoute> running = _guests
-                .All.Where(guest => guest.State == GuestState.Running)
-                .Select(guest => (guest, Key: new ReleaseKey(guest.Application, guest.Version)))
-                .Where(entry => view.Running.Contains(entry.Key))
-                .Select(entry =>
-                    (
-                        entry.guest,
-                        entry.Key,
-                        _store.Find(entry.Key)?.Manifest.Gateway,
-                        _store.Find(entry.Key)?.Manifest.Predecessor
-                    )
-                )
-                .Where(entry => entry.Gateway is not null)
-                .OrderByDescending(entry => entry.Key.Version)
-                .ToLookup(
-                    entry => entry.Key.Application,
-                    entry => new GatewayRoute(
-                        entry.Key.Version,
-                        entry.guest.PrivateAddress,
-                        !view.TakesClients(entry.Key) || _draining.Contains(entry.Key),
-                        entry.Gateway!,
-                        entry.Predecessor,
-                        entry.Key.Version > (view.TrafficOf(entry.Key.Application).ReadWatermark ?? entry.Key.Version)
-                    ),
-                    StringComparer.Ordinal
-                );
+            _fences = _fences.RemoveRange(_fences.Keys.Where(application => !IsPaused(view.TrafficOf(application))));
+            ILookup<string, GatewayRoute> running = RunningVersions(view);
             ImmutableSortedDictionary<string, GatewayRoutes> next = All;
-            foreach (string application in running.Select(group => group.Key).Union(next.Keys, StringComparer.Ordinal).ToArray())
+            foreach (string application in running.Select(group => group.Key).Union(All.Keys).Union(_fences.Keys))
             {
-                GatewayRoute[] routes = [.. running[application]];
-                Version[] returning = [.. Returning(view, application).Except(routes.Select(route => route.Version))];
-                if (
-                    next.GetValueOrDefault(application) is not { } old
-                    || !old.Versions.SequenceEqual(routes)
-                    || !(old.Returning ?? []).SequenceEqual(returning)
-                )
-                    next = next.SetItem(application, new GatewayRoutes(++_last, routes, returning.Length > 0 ? returning : null));
+                GatewayRoutes routes = Derive(view, application, [.. running[application]]);
+                if (next.GetValueOrDefault(application) is not { } old || !AreEquivalent(old, routes))
+                    next = next.SetItem(application, routes with { Sequence = ++_last });
             }
             if (ReferenceEquals(next, All))
                 return;
@@ -139,6 +122,55 @@ internal sealed class PublishedRoutes : IDisposable
         }
         Changed?.Invoke();
     }
+
+    private ILookup<string, GatewayRoute> RunningVersions(VersionView view) =>
+        (
+            from guest in _guests.All
+            let key = new ReleaseKey(guest.Application, guest.Version)
+            where guest.State == GuestState.Running && view.Running.Contains(key)
+            let manifest = _store.Find(key)?.Manifest
+            where manifest?.Gateway is not null
+            let traffic = view.TrafficOf(key.Application)
+            orderby key.Version descending
+            select (
+                key.Application,
+                Route: new GatewayRoute(
+                    key.Version,
+                    guest.PrivateAddress,
+                    Draining: !Admits(traffic, key.Version) || !view.TakesClients(key) || _draining.Contains(key),
+                    manifest.Gateway!,
+                    manifest.Predecessor,
+                    Behind: !traffic.IsExclusive && key.Version > (traffic.ReadWatermark ?? key.Version)
+                )
+            )
+        ).ToLookup(entry => entry.Application, entry => entry.Route, StringComparer.Ordinal);
+
+    private GatewayRoutes Derive(VersionView view, string application, GatewayRoute[] running)
+    {
+        TrafficRecord traffic = view.TrafficOf(application);
+        Version[] returning = traffic.IsExclusive
+            ? []
+            : [.. Returning(view, application).Except(running.Select(route => route.Version)).Except(traffic.Stale)];
+        // The HTTP gateway needs closed versions for their translators. A program might fall back to them, so it sees none.
+        bool hidesClosed = running.Any(route => route.Gateway.Program is not null);
+        GatewayRoute[] listed = [.. running.Where(route => !hidesClosed || Admits(traffic, route.Version))];
+        return new GatewayRoutes(_last, listed, returning.Length > 0 ? returning : null)
+        {
+            IsExclusive = traffic.IsExclusive,
+            IsPaused = IsPaused(traffic),
+            FenceMilliseconds = _fences.TryGetValue(application, out TimeSpan grace) ? (long)grace.TotalMilliseconds : null,
+        };
+    }
+
+    private static bool Admits(TrafficRecord traffic, Version version) =>
+        traffic.IsExclusive ? version == traffic.Open : !traffic.Stale.Contains(version);
+
+    private static bool IsPaused(TrafficRecord traffic) => traffic is { IsExclusive: true, Open: null };
+
+    private static bool AreEquivalent(GatewayRoutes old, GatewayRoutes next) =>
+        old.Versions.SequenceEqual(next.Versions)
+        && (old.Returning ?? []).SequenceEqual(next.Returning ?? [])
+        && (old.IsExclusive, old.IsPaused, old.FenceMilliseconds) == (next.IsExclusive, next.IsPaused, next.FenceMilliseconds);
 
     private IEnumerable<Version> Returning(VersionView view, string application) =>
         view.TrafficOf(application)

@@ -96,6 +96,7 @@ internal static class EventIds
     public const int GatewayKilled = 1706;
     public const int GatewayLogNotTrimmed = 1707;
     public const int GatewayNotEnded = 1708;
+    public const int GatewayNotFenced = 1709;
 
     public const int ReadsAgreed = 1800;
     public const int ReadsWaiting = 1801;

@@ -10,7 +10,17 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Versions">The running versions whose releases have a gateway section, newest first.</param>
 /// <param name="Returning">Versions that have clients' writes, whose guests ended and are being started again: a write waits for
 /// them a while. Null for none.</param>
-public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Versions, IReadOnlyList<Version>? Returning = null);
+public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Versions, IReadOnlyList<Version>? Returning = null)
+{
+    /// <summary>Whether clients move only by cutover. All versions but one are draining, and writes are sent once.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
+    public bool IsPaused { get; init; }
+
+    /// <summary>How long requests in flight may take before the gateway must cut them off; null for no limit.</summary>
+    public long? FenceMilliseconds { get; init; }
+}
 
 /// <summary>One running version, as a gateway reaches it.</summary>
 /// <param name="Version">The version.</param>

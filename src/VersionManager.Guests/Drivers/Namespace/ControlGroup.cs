@@ -56,6 +56,9 @@ internal static class ControlGroup
         }
     }
 
+    /// <summary>The processes in a group, in any hierarchy.</summary>
+    public static IReadOnlyList<int> Processes(string path) => [.. Folders(path).SelectMany(ProcessesIn).Distinct()];
+
     /// <summary>The paths of the groups in a group, in any hierarchy.</summary>
     public static IReadOnlyList<string> Below(string path) =>
         [
@@ -101,14 +104,24 @@ internal static class ControlGroup
     private static void Kill(string folder)
     {
         const int kill = 9;
+        foreach (int process in ProcessesIn(folder))
+            ProcessCalls.Kill(process, kill);
+    }
+
+    private static int[] ProcessesIn(string folder)
+    {
         try
         {
-            foreach (string line in File.ReadAllLines(Path.Combine(folder, "cgroup.procs")))
-                ProcessCalls.Kill(int.Parse(line, CultureInfo.InvariantCulture), kill);
+            return
+            [
+                .. File.ReadAllLines(Path.Combine(folder, "cgroup.procs"))
+                    .Select(line => int.Parse(line, CultureInfo.InvariantCulture)),
+            ];
         }
         catch (IOException)
         {
             // The group has gone in the meantime.
+            return [];
         }
     }
 

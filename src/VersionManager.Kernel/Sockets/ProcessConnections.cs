@@ -1,0 +1,91 @@
+using System.Globalization;
+using System.Net;
+using VersionManager.Kernel.Native;
+using static VersionManager.Kernel.Native.SocketConstants;
+
+namespace VersionManager.Kernel.Sockets;
+
+/// <summary>Finds and shuts down the TCP and connected UDP sockets that other processes have to some IPv4 addresses.</summary>
+/// <remarks>Methods throw <see cref="IOException"/> if a socket cannot be inspected.</remarks>
+internal sealed class ProcessConnections(IReadOnlySet<IPAddress> peers)
+{
+    // SO_PEERNAME. Unlike getpeername(2), it also works while a socket is connecting.
+    private const int PeerName = 28;
+    private const int BothDirections = 2;
+
+    private readonly HashSet<string> _shutDown = [];
+
+    /// <summary>Whether a process has such a socket that was not shut down here.</summary>
+    public bool AnyOpen(int process) => Find(process).Any();
+
+    /// <summary>Shuts down those sockets of a process, and returns their number.</summary>
+    public int ShutDown(int process)
+    {
+        int before = _shutDown.Count;
+        foreach ((string name, int descriptor) in Find(process))
+        {
+            // It fails only if the connection is already closed.
+            _ = LibC.Shutdown(descriptor, BothDirections);
+            _shutDown.Add(name);
+        }
+        return _shutDown.Count - before;
+    }
+
+    // Each descriptor is a copy that is valid until the next item.
+    private IEnumerable<(string Name, int Descriptor)> Find(int process)
+    {
+        foreach (string link in DescriptorLinks(process))
+        {
+            if (SocketName(link) is not { } name || _shutDown.Contains(name))
+                continue;
+            int copy = DescriptorCalls.CopyOf(process, int.Parse(Path.GetFileName(link), CultureInfo.InvariantCulture));
+            if (copy < 0 && SocketName(link) == name)
+                throw new IOException($"pidfd_getfd(2) failed for {link}.");
+            if (copy < 0)
+                continue;
+            try
+            {
+                if (PeerOf(copy) is { } peer && peers.Contains(peer))
+                    yield return (name, copy);
+            }
+            finally
+            {
+                _ = LibC.Close(copy);
+            }
+        }
+    }
+
+    private static string[] DescriptorLinks(int process)
+    {
+        string folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/fd");
+        try
+        {
+            return Directory.GetFileSystemEntries(folder);
+        }
+        catch (IOException) when (!Directory.Exists(folder))
+        {
+            return [];
+        }
+    }
+
+    private static string? SocketName(string link) =>
+        new FileInfo(link).LinkTarget is { } target && target.StartsWith("socket:", StringComparison.Ordinal) ? target : null;
+
+    private static unsafe IPAddress? PeerOf(int descriptor)
+    {
+        const int ip4Offset = 4,
+            ip6Offset = 8;
+        byte* address = stackalloc byte[(int)SocketAddress6.Size];
+        // The kernel rejects a length that exceeds the family's address.
+        uint length = SocketAddress4.Size;
+        if (LibC.GetOption(descriptor, LevelSocket, PeerName, address, &length) != 0)
+            return null;
+        if (*(ushort*)address == FamilyInternet)
+            return new IPAddress(new ReadOnlySpan<byte>(address + ip4Offset, 4));
+        length = SocketAddress6.Size;
+        if (*(ushort*)address != FamilyInternet6 || LibC.GetOption(descriptor, LevelSocket, PeerName, address, &length) != 0)
+            return null;
+        var peer = new IPAddress(new ReadOnlySpan<byte>(address + ip6Offset, 16));
+        return peer.IsIPv4MappedToIPv6 ? peer.MapToIPv4() : peer;
+    }
+}
