@@ -3,9 +3,10 @@
 # shellcheck disable=SC2154 # common.sh sets the options.
 
 # exchange HOST PORT [SECONDS]: sends the input and prints the response, until the server closes the connection.
+# The peer port can take five seconds to close, so its response, a JSON array on one line, also ends the exchange.
 exchange() {
     # shellcheck disable=SC2016 # The inner shell expands its arguments.
-    timeout "${3:-3}" bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit; cat <&0 >&3 & exec cat <&3' "$1" "$2" 2>/dev/null
+    timeout "${3:-3}" bash -c 'exec 3<>"/dev/tcp/$0/$1" || exit; cat <&0 >&3 & exec sed "/^\[/q" <&3' "$1" "$2" 2>/dev/null
 }
 
 # http METHOD HOST PORT PATH [BODY]: prints the response body, and fails unless the status is 200.
@@ -31,7 +32,7 @@ status_field() { rpc "$1" maintenance/status | fields "$2"; }
 barrier() { rpc "$1" maintenance/alarm >/dev/null; }
 
 # The peer port responds even without a quorum.
-is_running() { http GET "$1" "$peer_port" /version >/dev/null; }
+is_running() { http GET "$1" "$peer_port" /members >/dev/null; }
 
 lease_ids() { rpc "$1" kv/lease/leases | fields ID; }
 
