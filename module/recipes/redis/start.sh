@@ -39,7 +39,7 @@ print_config() {
     quote "$acl_file" && echo "aclfile $quoted"
 }
 
-[[ ! $requirepass || "${declared_users[default]:-} " != *' on '*'nopass '* ]] ||
+[[ ! $requirepass || "${declared_users[default]:-} " != *' nopass '* ]] ||
     fail "A password is set, but 'user default' has 'nopass' in the configuration. Remove one of them."
 server=$(find_program server)
 declare_user default "$requirepass"

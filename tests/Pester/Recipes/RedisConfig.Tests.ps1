@@ -1,0 +1,94 @@
+# The redis recipe reads the user's configuration, and names what it cannot work with.
+
+BeforeAll { . "$PSScriptRoot/RedisServers.ps1" }
+
+Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
+    AfterEach { Stop-Background }
+
+    It "may be Debian's, saved on Windows, with an included 'requirepass <Written>'" -ForEach @(
+        @{ Written = '"a \"b\" \x41\\"'; Password = 'a "b" A\' }
+        @{ Written = "'it\'s #1'"; Password = "it's #1" }
+    ) {
+        $server = New-Server -Password ''
+        $lines = @(Get-Content /etc/redis/redis.conf) + "  INCLUDE`t`"more *.conf`" "
+        Set-Content "$($server.Folder)/redis.conf" ($lines -join "`r`n") -Encoding utf8BOM -NoNewline
+        Set-Content "$($server.Folder)/more 1.conf" "RequirePass $Written", 'user app on ">secret" ~* +ping'
+        $server.Password = $Password
+
+        Start-Server $server
+
+        Invoke-Script health $server.Environment
+        (redis-cli -p $server.Port PING)[0] | Should -BeLike 'NOAUTH*'
+        Send-Command $server 'CONFIG GET dir', 'AUTH app secret' | Should -Be dir, $server.Environment.VM_STATE, OK
+    }
+
+    It 'keeps protected mode for a server that was bound to localhost' {
+        $server = New-Server -Config 'bind 127.0.0.1 -::1' -Password ''
+
+        Start-Server $server
+
+        Send-Command $server 'CONFIG GET protected-mode' | Should -Contain yes
+    }
+
+    It 'is refused with <Reason>' -ForEach @(
+        @{ Line = 'maxmemory 1gb'; Encoding = 'unicode'; Reason = 'UTF-16' }
+        @{ Line = 'include missing.conf'; Encoding = 'utf8'; Reason = 'missing.conf' }
+        @{ Line = 'user default nopass on +@all'; Encoding = 'utf8'; Reason = 'nopass' }
+    ) {
+        $server = New-Server
+        Set-Content "$($server.Folder)/redis.conf" $Line -Encoding $Encoding
+
+        { Start-Server $server } | Should -Throw "*$Reason*"
+    }
+}
+
+Describe 'The check of the redis recipe' -Tag Recipes {
+    AfterEach { Stop-Background }
+
+    It 'refuses with <Reason>' -ForEach @(
+        @{ Commands = 'SELECT 9', 'SET a 1'; Config = 'databases 4'; Reason = 'Database 9' }
+        @{ Commands = 'SETRANGE a 9000000 x'; Config = 'maxmemory 4mb'; Reason = 'maxmemory' }
+        @{ Commands = 'SETRANGE a 9000000 x'; Config = 'appendonly no'; Reason = '-MaxPause' }
+        @{ Commands = 'PING'; Config = 'rename-command CONFIG ""'; Reason = 'rename-command' }
+        @{ Commands = 'PING'; Config = 'min-replicas-to-write 1'; Reason = 'min-replicas-to-write' }
+    ) {
+        $cutover = Start-Pair (New-Server) (New-Server -Config $Config)
+        $null = Send-Command $cutover.Source $Commands
+
+        { Invoke-Phase $cutover check -Limit 10 } | Should -Throw "*$Reason*"
+    }
+
+    It 'refuses cluster mode' {
+        $cutover = Start-Pair (New-Server -Config 'cluster-enabled yes', "cluster-port $((New-Server).Port)") (New-Server)
+
+        { Invoke-Phase $cutover check } | Should -Throw '*Cluster mode*'
+    }
+
+    It 'refuses to drop the password' {
+        $cutover = Start-Pair (New-Server) (New-Server -Password '')
+
+        { Invoke-Phase $cutover check } | Should -Throw '*would need none*'
+    }
+
+    It 'names the setting if the password is wrong, which does not block activation' {
+        $cutover = Start-Pair (New-Server) (New-Server)
+        $cutover.Target.Environment.REDIS_PASSWORD = 'changed'
+
+        { Invoke-Phase $cutover check } | Should -Throw '*Set REDIS_PASSWORD.'
+        Invoke-Phase $cutover activate, cleanup | Should -BeLike '*WRONGPASS*'
+    }
+
+    It 'accepts <Name>' -ForEach @(
+        @{ Name = 'a first password'; Before = ''; User = 'default' }
+        @{ Name = 'a new password for a named user'; Before = 'old'; User = 'admin' }
+    ) {
+        $source, $target = (New-Server -Password $Before), (New-Server -Config 'user app on >new +ping')
+        $source.Environment.REDIS_USER = $target.Environment.REDIS_USER = $User
+        $cutover = Start-Pair $source $target
+        $null = Send-Command $source 'SET a 1', 'ACL SETUSER app on >old'
+
+        $null = Invoke-Phase $cutover
+
+        Send-Command $target 'GET a', 'AUTH app new' | Should -Be 1, OK
+    }
+}

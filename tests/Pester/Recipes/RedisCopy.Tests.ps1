@@ -1,0 +1,155 @@
+# The redis recipe copies all data by both of its methods, also when it is interrupted.
+
+BeforeDiscovery { $noValkey = -not (Get-Command micromamba -ErrorAction Ignore) }
+
+BeforeAll { . "$PSScriptRoot/RedisServers.ps1" }
+
+Describe 'The redis recipe, <Direction> from release <From> to <To>' -Tag Recipes -ForEach @(
+    @{ From = '1.0'; To = '2.0'; Direction = 'forward' }
+    @{ From = '2.0'; To = '1.0'; Direction = 'reverse' }
+    @{ From = '1.0'; To = '1.0'; Direction = 'reverse' }
+    @{ From = '2.0'; To = '1.0'; Direction = 'forward' }
+) {
+    BeforeEach {
+        $source, $target = $From, $To | ForEach-Object { New-Server $_ 'appendfsync everysec' }
+        $cutover = Start-Pair $source $target $Direction
+        $null = Send-Command $source 'RPUSH list a', 'SET deleted 1'
+    }
+
+    AfterEach { Stop-Background }
+
+    It 'replaces old data with every type, under writes' {
+        Invoke-DemoPython cutover.redis.sample (Get-Url $source) 1
+        $null = Send-Command $target 'RPUSH list old', 'SELECT 7', 'SET old 1', 'ACL SETUSER revoked on', 'ACL SAVE',
+            'FUNCTION LOAD "#!lua name=old\nredis.register_function(''old'', function() end)"'
+        $writer = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $source) + -split '-r 60000 -i 0.001 INCR counter')
+
+        (Invoke-Phase $cutover check, precopy)[-1] | Should -Match '"lagBytes":\d+'
+        Stop-Background $writer
+        $null = Send-Command $source 'DEL deleted', 'SPOP sample:set:600 5', 'ACL SETUSER late on >x +get (~b* +set)',
+            'XREADGROUP GROUP workers late COUNT 2 STREAMS sample:stream >', 'SELECT 3', 'MULTI', 'INCR a', 'INCR b', 'EXEC'
+        $null = Invoke-Phase $cutover final
+
+        Assert-Copied $cutover
+        [int](Send-Command $target 'GET counter') | Should -BeGreaterThan 0
+    }
+
+    It 'survives a restart of the target, and a repeated final copy' {
+        $null = Invoke-Phase $cutover precopy
+        Start-Server $target
+        $null = Send-Command $source 'RPUSH list b'
+
+        $null = Invoke-Phase $cutover final, final
+
+        Assert-Copied $cutover
+    }
+
+    It 'restores both configurations after an abort' {
+        $before = $source, $target | ForEach-Object { Send-Command $_ 'CONFIG GET *' | Sort-Object }
+
+        $null = Invoke-Phase $cutover precopy, precopy, cleanup, cleanup
+
+        $source, $target | ForEach-Object { Send-Command $_ 'CONFIG GET *' | Sort-Object } | Should -Be $before
+    }
+
+    It 'copies between servers without an append-only file' {
+        foreach ($server in $source, $target) {
+            Set-Content "$($server.Folder)/redis.conf" 'appendonly no'
+            Start-Server $server
+        }
+        Invoke-Phase $cutover check | Should -BeLike '*includes a SAVE*'
+        $null = Invoke-Phase $cutover precopy
+        $null = Send-Command $source 'SET late 1'
+
+        $null = Invoke-Phase $cutover final, cleanup
+
+        Assert-Copied $cutover
+        Get-Info $source aof_enabled | Should -Be 0
+    }
+}
+
+Describe 'A Redis target that was left as a replica' -Tag Recipes {
+    BeforeEach {
+        $cutover = Start-Pair (New-Server) (New-Server)
+        $null = Invoke-Phase $cutover precopy
+    }
+
+    AfterEach { Stop-Background }
+
+    It 'accepts writes once it is activated' {
+        Stop-Background $cutover.Source.Process
+
+        Invoke-Phase $cutover activate
+
+        Send-Command $cutover.Target 'SET a 1' | Should -Be OK
+    }
+
+    It 'never becomes the primary of its own primary' {
+        $back = @{ Source = $cutover.Target; Target = $cutover.Source; Direction = 'reverse' }
+
+        { Invoke-Phase $back precopy } | Should -Throw '*is a replica*'
+
+        Get-Info $cutover.Source role | Should -Be master
+    }
+}
+
+Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag Recipes -Skip:$noValkey {
+    BeforeEach {
+        $source, $target = (New-Server 2.0), (New-Server 1.0)
+        $cutover = Start-Pair $source $target reverse
+        $null = Send-Command $source 'SET early 1 EX 25', 'SET plain 1'
+        $null = Invoke-Phase $cutover precopy
+    }
+
+    AfterEach { Stop-Background }
+
+    It 'keeps keys whose TTL was extended before it ran out' {
+        $null = Send-Command $source 'MULTI', 'SET lock 1 PX 20', 'PEXPIRE lock 900000 GT', 'SET kept 1 PX 20', 'INCR kept',
+            'PERSIST kept', 'SET gone 1 PX 20', 'INCR gone', 'EXEC'
+        Wait-Until { (Send-Command $source 'EXISTS gone') -eq '0' } -Because 'the first TTLs run out'
+
+        $null = Invoke-Phase $cutover final
+
+        Assert-Copied $cutover
+        Send-Command $target 'MGET lock kept' | Should -Be 1, 2
+        Get-Info $source aof_rewrites | Should -Be 1 -Because 'the final copy is incremental'
+    }
+
+    It 'keeps the expiry times of keys that moved or have binary names' {
+        $null = Send-Command $source 'RENAME early renamed', 'COPY renamed copied DB 2', 'MOVE renamed 4',
+            'SET "a\x00b\n" 1 EX 25', 'SET "a\x00c\n" 1 EX 25', 'SET "" 1 EX 25'
+
+        $null = Invoke-Phase $cutover final
+
+        Assert-Copied $cutover
+        Get-Info $source aof_rewrites | Should -Be 1
+    }
+
+    It 'copies large values, and those that end where lines are folded' {
+        $null = Send-Command $source (65533..65537 + 20MB | ForEach-Object { "SETRANGE a$_ $_ x", "APPEND b$_ `"\n\n`"" })
+
+        $null = Invoke-Phase $cutover
+
+        Assert-Copied $cutover
+    }
+
+    It 'stays exact after <_>' -ForEach 'SWAPDB 0 1', 'BGREWRITEAOF', 'SET plain 2 IFEQ 1', 'HGETDEL hash FIELDS 1 a' {
+        $null = Send-Command $source 'HSET hash a 1 b 2', $_, 'INCR plain'
+
+        $null = Invoke-Phase $cutover final
+
+        Assert-Copied $cutover
+    }
+
+    It 'refuses hash-field TTLs in the phase <_>' -ForEach check, final {
+        $null = Send-Command $source 'HSETEX hash EX 900 FIELDS 1 a 1'
+
+        { Invoke-Phase $cutover $_ } | Should -Throw '*Database 0 has hash-field TTLs*'
+    }
+
+    It 'refuses ACL rules that the target lacks' {
+        $null = Send-Command $source 'ACL SETUSER modern +hexpire'
+
+        { Invoke-Phase $cutover precopy } | Should -Throw "*ACL user 'modern'*hexpire*"
+    }
+}

@@ -1,0 +1,94 @@
+# Runs the redis recipe's scripts against two servers on loopback ports, without a daemon.
+
+Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
+$script:Recipe = Convert-Path "$PSScriptRoot/../../../module/recipes/redis"
+$script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
+
+# Describes a server. Release 1.0 is Debian's Redis, and 2.0 is Valkey.
+function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Password = 'a "b\c'' $(d) &é') {
+    $folder = Join-Path $TestDrive "$([guid]::NewGuid()) x"
+    $null = New-Item -ItemType Directory "$folder/state/0"
+    Set-Content "$folder/redis.conf" ($Config -join "`n") -NoNewline
+    $listener = [Net.Sockets.TcpListener]::new([ipaddress]::Loopback, 0)
+    $listener.Start()
+    $port = $listener.LocalEndpoint.Port
+    $listener.Stop()
+    @{
+        Folder = $folder; Port = $port; Password = $Password
+        Environment = @{
+            VM_PATH = $folder; VM_STATE = "$folder/state/0"; VM_ADDRESS = '127.0.0.1'; VM_PREDECESSOR_ADDRESS = '127.0.0.1'
+            REDIS_PORT = $port; REDIS_PASSWORD = $Password; REDIS_BIN = Get-ProgramFolder redis $Release
+        }
+    }
+}
+
+function Get-Assignment([hashtable] $Environment) { $Environment.Keys | ForEach-Object { "$_=$($Environment[$_])" } }
+
+function Start-Background([string] $Log, [string[]] $Command) {
+    $script:Processes.Add([Diagnostics.Process]::Start('sh', [string[]](@('-c', 'exec "$@" >>"$0" 2>&1', $Log) + $Command)))
+    $script:Processes[-1]
+}
+
+function Stop-Background([Diagnostics.Process[]] $Process = $script:Processes) {
+    foreach ($each in $Process) {
+        $each.Kill()
+        $each.WaitForExit()
+    }
+}
+
+# Starts a server. If it runs, it is killed first.
+function Start-Server([hashtable] $Server) {
+    if ($Server['Process']) { Stop-Background $Server.Process }
+    $log = "$($Server.Folder)/log"
+    $Server.Process = Start-Background $log (@('env') + (Get-Assignment $Server.Environment) + "$script:Recipe/start.sh")
+    Wait-Until -Because 'the server starts' {
+        if ($Server.Process.HasExited) { throw (Get-Content $log -Raw) }
+        (Send-Command $Server PING 2>$null) -eq 'PONG'
+    }
+}
+
+# Starts two servers, and returns a cutover between them.
+function Start-Pair([hashtable] $Source, [hashtable] $Target, [string] $Direction = 'forward') {
+    $Source, $Target | ForEach-Object { Start-Server $_ }
+    @{ Source = $Source; Target = $Target; Direction = $Direction }
+}
+
+function Get-CliOption([hashtable] $Server) {
+    '-p', $Server.Port
+    if ($Server.Password) { '--no-auth-warning', '-a', $Server.Password }
+}
+
+function Send-Command([hashtable] $Server, [string[]] $Command) { $Command | redis-cli @(Get-CliOption $Server) }
+
+function Get-Info([hashtable] $Server, [string] $Field) { @(Send-Command $Server INFO) -match "^${Field}:" -replace '^.*?:' }
+
+function Get-Url([hashtable] $Server) { "redis://:$([uri]::EscapeDataString($Server.Password))@127.0.0.1:$($Server.Port)" }
+
+function Get-Digest([hashtable] $Server) { Invoke-DemoPython cutover.redis.digest (Get-Url $Server) '*' }
+
+# Returns a script's output, or throws its last line.
+function Invoke-Script([string] $Name, [hashtable] $Environment) {
+    $output = @(timeout 60 env @(Get-Assignment $Environment) "$script:Recipe/$Name.sh" 2>&1 | ForEach-Object { "$_" })
+    if ($LASTEXITCODE) { throw "$Name.sh exited with ${LASTEXITCODE}: $($output | Select-Object -Last 1)" }
+    $output
+}
+
+function Invoke-Phase([hashtable] $Cutover, [string[]] $Phase = ('check', 'precopy', 'final', 'cleanup'), [int] $Limit = 5000) {
+    $older, $newer = $Cutover.Direction -eq 'forward' ? $Cutover['Source', 'Target'] : $Cutover['Target', 'Source']
+    foreach ($name in $Phase) {
+        $environment = $newer.Environment + @{
+            VM_PHASE = $name; VM_DIRECTION = $Cutover.Direction; VM_CUTOVER_ID = '0123456789abcdef'; VM_MAX_PAUSE_MS = $Limit
+            VM_MIGRATE_FROM = 'A'; VM_MIGRATE_TO = 'B'; VM_PREDECESSOR_STATE = "$($older.Folder)/state"
+            REDIS_PREDECESSOR_PORT = $older.Port; REDIS_PREDECESSOR_PASSWORD = $older.Password
+        }
+        Invoke-Script ($name -in 'precopy', 'final' ? 'copy' : $name) $environment
+    }
+}
+
+# Compares the servers after a crash of the target, so that only what reached its files counts.
+function Assert-Copied([hashtable] $Cutover) {
+    Get-Info $Cutover.Target role | Should -Be master
+    Start-Server $Cutover.Target
+    Get-Digest $Cutover.Target | Should -Be (Get-Digest $Cutover.Source)
+}
