@@ -42,6 +42,6 @@ else
     finish_copy
     persist "$target"
     restore_settings "$target"
-    read_info "$target" memory
-    check_memory
+    # The same data can take more memory in another version.
+    check_memory "$target"
 fi

@@ -38,7 +38,7 @@ function Get-RedisUrl {
 function Get-RedisDigest {
     param([pscustomobject] $Demo)
     foreach ($url in Get-RedisUrl -Demo $Demo) {
-        Invoke-DemoPython cutover.redis.digest $url 'sample:*' | ForEach-Object { "$(([uri]$url).Host) $_" }
+        Invoke-DemoPython cutover.redis.digest $url 'sample:' | ForEach-Object { "$(([uri]$url).Host) $_" }
     }
 }
 

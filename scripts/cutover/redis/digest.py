@@ -1,4 +1,4 @@
-"""Prints checksums of a server's keys, functions and users. Usage: cutover.redis.digest URL KEY_PATTERN"""
+"""Prints checksums of a server's keys, functions and users. Usage: cutover.redis.digest URL [KEY_PREFIX]"""
 
 import hashlib
 import sys
@@ -57,10 +57,10 @@ def read_server(url: str, pattern: str) -> Iterator[tuple[str, object]]:
         yield "users", sorted(set(user.split()) - {"alldbs", "sanitize-payload"})
 
 
-def main(url: str, pattern: str) -> None:
+def main(url: str, prefix: str = "") -> None:
     counts: Counter[str] = Counter()
     checksums: Counter[str] = Counter()
-    for group, content in read_server(url, pattern):
+    for group, content in read_server(url, prefix + "*"):
         counts[group] += 1
         checksums[group] ^= int.from_bytes(hashlib.sha256(repr(content).encode()).digest()[:8], "big")
     for group in sorted(counts):

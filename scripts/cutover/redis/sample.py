@@ -17,7 +17,9 @@ def add_streams(server: redis.Redis) -> None:
     server.xack("sample:stream", "workers", "2-1")
     server.xclaim("sample:stream", "workers", "second", 0, ["3-1"])
     server.xgroup_createconsumer("sample:stream", "workers", "idle")
-    server.xdel("sample:stream", "200-1")
+    # 1-1 and 4-1 stay pending without their entries.
+    server.xtrim("sample:stream", 199, approximate=False)
+    server.xdel("sample:stream", "4-1", "200-1")
     server.xgroup_create("sample:empty-stream", "workers", mkstream=True)
 
 

@@ -59,9 +59,29 @@ Describe 'The check of the redis recipe' -Tag Recipes {
     }
 
     It 'refuses cluster mode' {
-        $cutover = Start-Pair (New-Server -Config 'cluster-enabled yes', "cluster-port $((New-Server).Port)") (New-Server)
+        $cutover = Start-Pair (New-Server -Config 'cluster-enabled yes', "cluster-port $(Get-FreePort)") (New-Server)
 
         { Invoke-Phase $cutover check } | Should -Throw '*Cluster mode*'
+    }
+
+    It 'refuses a module that the target lacks' {
+        'int RedisModule_OnLoad(int (**api)(const char *, void *)) {
+            void (*describe)(void *, const char *, int, int);
+            api[0]("RedisModule_SetModuleAttribs", &describe);
+            describe(api, "example", 1, 1);
+            return 0;
+        }' | cc -shared -fPIC -x c -o "$TestDrive/example.so" -
+        $cutover = Start-Pair (New-Server -Config "loadmodule $TestDrive/example.so") (New-Server)
+
+        { Invoke-Phase $cutover check } | Should -Throw "*module 'example'*"
+    }
+
+    It 'refuses a source that has a replica' {
+        $cutover = Start-Pair (New-Server -Password '') (New-Server)
+        Start-Server (New-Server -Config "replicaof 127.0.0.1 $($cutover.Source.Port)", 'replica-announce-ip 127.9.9.9')
+        Wait-Until { (Get-Info $cutover.Source connected_slaves) -eq 1 } -Because 'the replica connects'
+
+        { Invoke-Phase $cutover check } | Should -Throw '*replica at 127.9.9.9*'
     }
 
     It 'refuses to drop the password' {

@@ -4,16 +4,21 @@ Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
 $script:Recipe = Convert-Path "$PSScriptRoot/../../../module/recipes/redis"
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
+$script:LastPort = 20000 + $PID % 50 * 200
+
+# Ports stay below the ephemeral range, where any connection could take one before its server starts or restarts.
+function Get-FreePort {
+    $taken = [Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().GetActiveTcpListeners() | ForEach-Object Port
+    do { $script:LastPort++ } while ($script:LastPort -in $taken)
+    $script:LastPort
+}
 
 # Describes a server. Release 1.0 is Debian's Redis, and 2.0 is Valkey.
 function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Password = 'a "b\c'' $(d) &é') {
     $folder = Join-Path $TestDrive "$([guid]::NewGuid()) x"
     $null = New-Item -ItemType Directory "$folder/state/0"
     Set-Content "$folder/redis.conf" ($Config -join "`n") -NoNewline
-    $listener = [Net.Sockets.TcpListener]::new([ipaddress]::Loopback, 0)
-    $listener.Start()
-    $port = $listener.LocalEndpoint.Port
-    $listener.Stop()
+    $port = Get-FreePort
     @{
         Folder = $folder; Port = $port; Password = $Password
         Environment = @{
@@ -65,7 +70,7 @@ function Get-Info([hashtable] $Server, [string] $Field) { @(Send-Command $Server
 
 function Get-Url([hashtable] $Server) { "redis://:$([uri]::EscapeDataString($Server.Password))@127.0.0.1:$($Server.Port)" }
 
-function Get-Digest([hashtable] $Server) { Invoke-DemoPython cutover.redis.digest (Get-Url $Server) '*' }
+function Get-Digest([hashtable] $Server) { Invoke-DemoPython cutover.redis.digest (Get-Url $Server) }
 
 # Returns a script's output, or throws its last line.
 function Invoke-Script([string] $Name, [hashtable] $Environment) {

@@ -28,16 +28,18 @@ check_databases() {
     done
 }
 
+# check_memory SERVER: compares the target's limit with the memory that the data takes in this server.
 check_memory() {
-    local limit=${info[$target.maxmemory]} current=${info[$source.maxmemory]}
-    local used=$((${info[$source.used_memory]} - ${info[$source.mem_not_counted_for_evict]}))
+    local current=${info[$source.maxmemory]} used=$((${info[$1.used_memory]} - ${info[$1.mem_not_counted_for_evict]}))
+    read_setting "$target" maxmemory
     # A full cache is always at its limit, and may move to a version with the same limit.
-    ((limit == 0 || used <= limit || (current > 0 && limit >= current))) ||
-        fail "The data needs $used bytes, but ${label[$target]} has 'maxmemory $limit' and would evict keys or reject writes."
+    if ((current > 0 && setting >= current && ${info[$source.used_memory]} > current * 9 / 10)); then return; fi
+    ((setting == 0 || used <= setting)) ||
+        fail "The data needs $used bytes, but ${label[$target]} has 'maxmemory $setting' and would evict keys or reject writes."
 }
 
 check_limits() {
     check_roles
     check_databases
-    check_memory
+    check_memory "$source"
 }

@@ -40,7 +40,8 @@ send_commands() (
     exec "$cli" -h "${host[$target]}" -p "${port[$target]}" --user "$user" --pipe --pipe-timeout 0 >/dev/null
 )
 
-# Executes $part from $offset in $database, and advances both. Sets $lag to the bytes read, or sets $problem and returns 1.
+# replay snapshot|log: executes $part from $offset in $database, and advances both.
+# Sets $lag to the bytes read, or sets $problem and returns 1.
 replay() {
     local size consumed
     problem='the source rewrote its append-only file'
@@ -50,7 +51,8 @@ replay() {
     ((lag > 0)) || return 0
     if ! dd if="$part" bs=64K iflag=skip_bytes,count_bytes skip="$offset" count="$lag" status=none | sed G | fold -b -w 65536 |
         WORK=$work awk -f "$recipe/lib/replay.awk" -v size="$lag" -v database="$database" -v horizon="$horizon" \
-            -v postponement="$postponement" -v script="$script" 2>>"$work/errors" | send_commands 2>>"$work/errors"; then
+            -v postponement="$postponement" -v kind="$1" -v expiry_script="$expiry_script" \
+            -v placeholder_script="$placeholder_script" 2>>"$work/errors" | send_commands 2>>"$work/errors"; then
         problem=$(sed 's/, with args.*//; q' "$work/errors")
         return 1
     fi
@@ -97,7 +99,7 @@ copy_snapshot() {
     call "$target" FLUSHALL
     call "$target" FUNCTION FLUSH
     offset=0 database=0
-    replay || fail "The data cannot be copied to ${label[$target]}: $problem"
+    replay snapshot || fail "The data cannot be copied to ${label[$target]}: $problem"
     ((offset == lag)) || fail "The append-only file of ${label[$source]} is truncated."
     offset=0 database=0
     reconnect
@@ -106,7 +108,7 @@ copy_snapshot() {
 # Replays what the source has appended to $log. Returns 1 if only a new snapshot can make the copy exact.
 replay_log() {
     part=$log
-    replay || return 1
+    replay log || return 1
     find_part i
     [[ $part == "$log" ]] || return 1
     problem='the copy is too slow'
@@ -167,4 +169,6 @@ cli=$(find_program cli)
 call "$target" SCRIPT LOAD "
     local time = redis.call('PEXPIRETIME', KEYS[1]) - $postponement
     if time >= 0 and time < tonumber(ARGV[1]) then redis.call('PEXPIREAT', KEYS[1], string.format('%.0f', time)) end"
-script=${reply[0]}
+expiry_script=${reply[0]}
+call "$target" SCRIPT LOAD "$(<"$recipe/lib/placeholders.lua")"
+placeholder_script=${reply[0]}

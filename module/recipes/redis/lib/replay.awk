@@ -47,14 +47,20 @@ function word(i,    text) {
 
 function bulk(text) { return "$" length(text) "\r\n" text "\r\n" }
 
+# Returns the encoded arguments from first to last.
+function arguments(first, last,    j, text) {
+    for (j = start[first]; j < start[last + 1]; j++) text = text piece[j]
+    return text
+}
+
 # Notes that the key in argument i may have a postponed expiry time in database db.
-function remember(db, i,    j, key) {
-    for (j = start[i]; j < start[i + 1]; j++) key = key piece[j]
+function remember(db, i,    key) {
+    key = arguments(i, i)
     if ((db, key) in remembered) return
     remembered[db, key]
     if (db "" != remembered_db) print "SELECT " db "\r\n" >> postponed
     remembered_db = db ""
-    print "*5\r\n" bulk("EVALSHA") bulk(script) bulk("1") key bulk(horizon) >> postponed
+    print "*5\r\n" bulk("EVALSHA") bulk(expiry_script) bulk("1") key bulk(horizon) >> postponed
 }
 
 function postpone(i,    time) {
@@ -85,6 +91,29 @@ function adapt(name,    i, db) {
     }
 }
 
+# In a snapshot, a stream's entries are followed by XSETID and its groups. Those wait until all pending ids are known.
+function hold(name) {
+    held[++held_count] = piece[1] arguments(1, count)
+    if (name == "XSETID") stream = arguments(2, 2)
+    if (name == "XCLAIM" && !pending[word(6)]++) pending_count++
+}
+
+function placeholders(action,    id) {
+    if (!pending_count) return
+    print "*" (5 + pending_count) "\r\n" bulk("EVALSHA") bulk(placeholder_script) bulk("1") stream bulk(action)
+    for (id in pending) print bulk(id)
+}
+
+function finish_stream(    i) {
+    placeholders("add")
+    for (i = 2; i <= held_count; i++) print held[i]
+    placeholders("remove")
+    # XSETID comes last, to correct the counters that the placeholders have changed.
+    print held[1]
+    held_count = pending_count = 0
+    split("", pending)
+}
+
 BEGIN {
     ORS = ""
     postponed = ENVIRON["WORK"] "/postponed"
@@ -94,10 +123,19 @@ BEGIN {
         name = word(1)
         # The target has no clients to isolate, and redis-cli does not count errors inside a transaction.
         if (name == "MULTI" || name == "EXEC") continue
+        if (kind == "snapshot" && (name == "XSETID" || name == "XGROUP" || name == "XCLAIM")) {
+            hold(name)
+            continue
+        }
+        if (held_count) finish_stream()
         adapt(name)
         print "*" count "\r\n"
         for (n = 2; n < start[count + 1]; n++) print piece[n]
     }
 }
 
-END { if (!failed) printf "%.0f %d\n", consumed, database > (ENVIRON["WORK"] "/position") }
+END {
+    if (failed) exit 1
+    if (held_count) finish_stream()
+    printf "%.0f %d\n", consumed, database > (ENVIRON["WORK"] "/position")
+}
