@@ -14,6 +14,7 @@ internal sealed unsafe class BpfProgram : IDisposable
     private const int LoadCommand = 5,
         AttachCommand = 8,
         DetachCommand = 9,
+        RunCommand = 10,
         OpenCommand = 13,
         QueryCommand = 16;
     private const int ClassifierProgram = 3;
@@ -107,6 +108,21 @@ internal sealed unsafe class BpfProgram : IDisposable
     /// <summary>Takes the program off an interface; that it is not there is no error.</summary>
     public void DetachFrom(int interfaceIndex, BpfHook hook) =>
         _ = BpfCalls.Call(DetachCommand, Place(stackalloc byte[BpfCalls.AttributeLength], interfaceIndex, hook));
+
+    /// <summary>Runs the program once on an Ethernet frame of at most 3 KB, in the calling thread's network namespace.</summary>
+    /// <returns>Whether it ran and returned 0.</returns>
+    public bool TryRun(ReadOnlySpan<byte> frame)
+    {
+        Span<byte> attribute = stackalloc byte[BpfCalls.AttributeLength];
+        attribute.Clear();
+        fixed (byte* bytes = frame)
+        {
+            BpfCalls.Write(attribute, 0, Descriptor);
+            BpfCalls.Write(attribute, 8, frame.Length);
+            BpfCalls.Write(attribute, 16, bytes);
+            return BpfCalls.Call(RunCommand, attribute) >= 0 && BinaryPrimitives.ReadInt32LittleEndian(attribute[4..]) == 0;
+        }
+    }
 
     /// <inheritdoc/>
     public void Dispose() => LibC.Close(Descriptor);

@@ -12,8 +12,7 @@ namespace VersionManager.Kernel.Netlink;
 /// <remarks>Each flow is named whole. Kernels before 6.8 delete none by a part of what it is known by.</remarks>
 internal static class Conntrack
 {
-    private const ushort DeleteFlows = (1 << 8) | 2,
-        Original = 1,
+    private const ushort Original = 1,
         Addresses = 1,
         Protocol = 2,
         Zone = 3;
@@ -64,8 +63,8 @@ internal static class Conntrack
     }
 
     /// <summary>Deletes the flow with the given original tuple.</summary>
-    public static void Forget(byte family, byte[] tuple) =>
-        _ = Send(Netfilter, DeleteFlows, [family, 0, 0, 0, .. Attribute(Original | Nested, tuple)]);
+    private static void Forget(byte family, byte[] tuple) =>
+        _ = ConntrackSocket.Request(ConntrackSocket.Delete, ConntrackSocket.One, family, Attribute(Original | Nested, tuple));
 
     private static byte[] BigEndian(uint value)
     {

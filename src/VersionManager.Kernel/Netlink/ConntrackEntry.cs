@@ -2,7 +2,9 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using VersionManager.Contracts;
+using static VersionManager.Kernel.Netlink.ConntrackSocket;
 using static VersionManager.Kernel.Netlink.FlowDump;
+using static VersionManager.Kernel.Netlink.NetlinkRequest;
 
 namespace VersionManager.Kernel.Netlink;
 
@@ -28,27 +30,56 @@ internal sealed record ConntrackEntry(
         SourcePort = 2,
         DestinationPort = 3;
 
-    /// <summary>The flows that an address originated or responds to.</summary>
+    private const byte TimeWait = 7;
+
+    /// <summary>The flows that an address originated or responds to. Connections in TIME_WAIT are left out: there may be very
+    /// many, and the kernel replaces such an entry when its ports are used again.</summary>
+    /// <exception cref="IOException">The kernel refused.</exception>
     public static IReadOnlyList<ConntrackEntry> Of(IPAddress address)
     {
         List<ConntrackEntry> entries = [];
         byte family = FamilyOf(address);
-        Read(
-            family,
-            attributes =>
-            {
-                if (
-                    Parse(attributes, family) is { } entry
-                    && (entry.Original.From.Address.Equals(address) || entry.Reply.From.Address.Equals(address))
-                )
-                    entries.Add(entry);
-            }
-        );
+        Check(Request(Get, All, family, [], Take));
         return entries;
+
+        void Take(ReadOnlySpan<byte> attributes)
+        {
+            if (
+                StreamState(attributes) != TimeWait
+                && Parse(attributes, family) is { } entry
+                && (entry.Original.From.Address.Equals(address) || entry.Reply.From.Address.Equals(address))
+            )
+                entries.Add(entry);
+        }
+    }
+
+    /// <summary>The flow that has these endpoints in either direction; null if there is none.</summary>
+    /// <exception cref="IOException">The kernel refused.</exception>
+    public static ConntrackEntry? Lookup(TransportProtocol protocol, IPEndPoint from, IPEndPoint to)
+    {
+        byte family = FamilyOf(from.Address);
+        (ushort Source, ushort Destination) types = family == Ip4 ? ((ushort)1, (ushort)2) : ((ushort)3, (ushort)4);
+        byte[] addresses =
+        [
+            .. Attribute(types.Source, from.Address.GetAddressBytes()),
+            .. Attribute(types.Destination, to.Address.GetAddressBytes()),
+        ];
+        byte[] transport =
+        [
+            .. Attribute(ProtocolNumber, [(byte)protocol]),
+            .. Attribute(SourcePort, [(byte)(from.Port >> 8), (byte)from.Port]),
+            .. Attribute(DestinationPort, [(byte)(to.Port >> 8), (byte)to.Port]),
+        ];
+        byte[] tuple = [.. Attribute(Addresses | Nested, addresses), .. Attribute(Transport | Nested, transport)];
+        ConntrackEntry? entry = null;
+        Check(Request(Get, One, family, Attribute(OriginalTuple | Nested, tuple), found => entry = Parse(found, family)));
+        return entry;
     }
 
     /// <summary>Deletes the entry, if it still exists.</summary>
-    public void Delete() => Conntrack.Forget(FamilyOf(Original.From.Address), Key);
+    /// <exception cref="IOException">The kernel refused.</exception>
+    public void Delete() =>
+        Check(Request(ConntrackSocket.Delete, One, FamilyOf(Original.From.Address), Attribute(OriginalTuple | Nested, Key)));
 
     private static byte FamilyOf(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork ? Ip4 : Ip6;
 

@@ -6,7 +6,7 @@ using static VersionManager.Kernel.Netlink.NetlinkRequest;
 
 namespace VersionManager.Kernel.Netlink;
 
-/// <summary>Hears of the IPv6 packets that rules of the network namespace log to a group (<c>log group</c>,
+/// <summary>Receives the packets that rules of the network namespace log to a group (<c>log group</c>,
 /// <c>linux/netfilter/nfnetlink_log.h</c>).</summary>
 public sealed unsafe class LoggedPackets : IDisposable
 {
@@ -18,7 +18,7 @@ public sealed unsafe class LoggedPackets : IDisposable
     /// <param name="logged">Gets each packet.</param>
     /// <param name="failed">Receives each defect; a defect costs one packet's report.</param>
     /// <exception cref="Win32Exception">The kernel has no such log, or refuses.</exception>
-    public LoggedPackets(ushort group, Action<byte[]> logged, Action<Exception> failed)
+    public LoggedPackets(ushort group, Action<LoggedPacket> logged, Action<Exception> failed)
     {
         _group = new Group(group, logged);
         _loop = new EventLoop("logged packets", failed);
@@ -42,10 +42,10 @@ public sealed unsafe class LoggedPackets : IDisposable
         private const ushort Configure = (4 << 8) | 1,
             Packet = 4 << 8;
 
-        private readonly Action<byte[]> _logged;
+        private readonly Action<LoggedPacket> _logged;
         private readonly byte[] _buffer = new byte[BufferSize];
 
-        public Group(ushort group, Action<byte[]> logged)
+        public Group(ushort group, Action<LoggedPacket> logged)
         {
             const ushort command = 1,
                 mode = 2,
@@ -58,6 +58,10 @@ public sealed unsafe class LoggedPackets : IDisposable
                 SocketConstants.TypeRaw | SocketConstants.NonBlocking | SocketConstants.CloseOnExec,
                 Netfilter
             );
+            // Room for a burst of connections. In a user namespace this fails, and the default size applies.
+            const int forceReceiveBuffer = 33;
+            int size = 8 << 20;
+            _ = LibC.SetOption(Descriptor, SocketConstants.LevelSocket, forceReceiveBuffer, &size, sizeof(int));
             // Each packet is told of at once, and not with the next ones.
             Send([
                 .. new byte[] { 0, 0, (byte)(group >> 8), (byte)group },
@@ -77,17 +81,14 @@ public sealed unsafe class LoggedPackets : IDisposable
 
         private void Take(ReadOnlySpan<byte> messages)
         {
-            const ushort payload = 9;
-            const int familyLength = 4,
-                ip6Header = 40;
+            const int familyLength = 4;
             while (messages.Length >= HeaderLength + familyLength)
             {
                 int length = BinaryPrimitives.ReadInt32LittleEndian(messages);
                 if (length < HeaderLength + familyLength || length > messages.Length)
                     return;
-                ReadOnlySpan<byte> packet = FlowDump.Find(messages[(HeaderLength + familyLength)..length], payload);
-                if (BinaryPrimitives.ReadUInt16LittleEndian(messages[4..]) == Packet && packet.Length >= ip6Header)
-                    _logged(packet.ToArray());
+                if (BinaryPrimitives.ReadUInt16LittleEndian(messages[4..]) == Packet)
+                    _logged(LoggedPacket.Of(messages[(HeaderLength + familyLength)..length]));
                 messages = messages[Math.Min(messages.Length, (length + 3) / 4 * 4)..];
             }
         }

@@ -55,6 +55,17 @@ public sealed class NftSession
         return result.Succeeded ? result.Output : throw new ToolException("nft", result);
     }
 
+    /// <summary>Runs commands in one transaction, blocking the calling thread.</summary>
+    /// <exception cref="ToolException">See <see cref="CheckAsync"/>.</exception>
+    public void Check(string commands)
+    {
+        lock (_turn)
+        {
+            if (Exchange(commands, NftFormat.Text) is { Succeeded: false } result)
+                throw new ToolException("nft", result);
+        }
+    }
+
     private ToolResult Exchange(string commands, NftFormat format)
     {
         Server server = _server ??= new Server(_tools.Start(_tools.NftServer[0], [.. _tools.NftServer.Skip(1)]));

@@ -47,7 +47,7 @@ internal sealed class Ip6Flows(RouterContext context, Ip6Rules rules, Func<Label
     public void Start()
     {
         _first = new FirstPackets();
-        _logged = new LoggedPackets(Ip6RuleScript.LogGroup, Sent, context.Log.Defect);
+        _logged = new LoggedPackets(Ip6RuleScript.LogGroup, packet => Sent(packet.Bytes), context.Log.Defect);
     }
 
     /// <summary>Has the kernel carry flows by a table.</summary>
