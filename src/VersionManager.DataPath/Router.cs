@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath.FlowCaching;
+using VersionManager.DataPath.Holding;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
@@ -35,6 +36,7 @@ public sealed class Router : IAsyncDisposable
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly UnversionedPackets _unversioned;
     private readonly TcpRelay _tcp;
+    private readonly ClientHold _hold;
     private readonly Ip6Flows? _ip6;
     private RouteTable _applied = RouteTable.Empty;
     private HashSet<HeldPort> _held = [];
@@ -60,6 +62,7 @@ public sealed class Router : IAsyncDisposable
                 new SharedRefresh<RuleChange>(_turn, also => RenderAsync(also, _context.Stopping.Token)).RunAsync
             );
         _tcp = new TcpRelay(_context);
+        _hold = new ClientHold(_context, new HoldRules(RuleOptions, options.Tools));
         if (options is { Ip6Address: { } ip6, Offload: true })
             _context.Ip6 = _ip6 = new Ip6Flows(
                 _context,
@@ -105,7 +108,7 @@ public sealed class Router : IAsyncDisposable
     public int DisconnectClients(Contracts.ReleaseKey key) => Fencing.ClientDisconnector.Run(_context, _offload?.Cache, key);
 
     /// <summary>Prepares to close the client connections of a version. Clients are not affected yet.</summary>
-    public Fencing.IClientDrain BeginDrain(Contracts.ReleaseKey key) => new Fencing.ClientDrain(_context, _offload?.Cache, key);
+    public Fencing.IClientDrain BeginDrain(Contracts.ReleaseKey key) => Fencing.ClientDrain.Begin(_context, _offload?.Cache, key);
 
     /// <summary>Which way new flows of each version to each host take, and why.</summary>
     public IReadOnlyList<PathInfo> Paths() => FlowPaths.Read(_context, _offload);
@@ -153,14 +156,20 @@ public sealed class Router : IAsyncDisposable
         await _turn.WaitAsync(cancellation);
         try
         {
-            // What the kernel counted so far is of the guests of before.
-            if (_offload is { IsUsed: true } offload)
-                await offload.Usage.ReadAsync(_context.Table, cancellation);
+            // These readings take milliseconds, which a pause cannot spare.
+            if (!table.HasSameGuestsAndPorts(_applied))
+            {
+                // What the kernel counted so far is of the guests of before.
+                if (_offload is { IsUsed: true } offload)
+                    await offload.Usage.ReadAsync(_context.Table, cancellation);
+                _held = RouteElements.FindHeld(table, _options.NodeAddress);
+            }
+            await _hold.PauseAsync(table, cancellation);
             Publish(table);
             _udp?.Follow();
-            _held = Held(table);
             await RenderAsync([], cancellation);
             _tcp.ServeOverIp6();
+            await _hold.ResumeAsync(table, cancellation);
         }
         finally
         {
@@ -185,14 +194,15 @@ public sealed class Router : IAsyncDisposable
         ];
         if (restored.Count > 0)
             await CountDropsAsync(cancellation);
-        if (!thorough)
-            return restored;
         await _turn.WaitAsync(cancellation);
         try
         {
+            restored = [.. restored, .. await _hold.RepairAsync(cancellation)];
+            if (!thorough)
+                return restored;
             // A program of the host may have had a port, and has ended since; or the other way around.
             _tcp.ServeOverIp6();
-            HashSet<HeldPort> held = Held(_context.Table);
+            HashSet<HeldPort> held = RouteElements.FindHeld(_context.Table, _options.NodeAddress);
             if (!held.SetEquals(_held))
             {
                 _held = held;
@@ -238,6 +248,7 @@ public sealed class Router : IAsyncDisposable
         await _context.Background.DisposeAsync();
         _offload?.Dispose();
         _ip6?.Dispose();
+        _hold.Dispose();
         await _sets.DisposeAsync();
         SavePeers();
         _log.Stopped();
@@ -248,6 +259,7 @@ public sealed class Router : IAsyncDisposable
     public async Task RemoveRulesAsync(CancellationToken cancellation)
     {
         FlowCache.Clean();
+        await _hold.RemoveRulesAsync(cancellation);
         await RemoveIp6RulesAsync(cancellation);
         await _rules.RemoveAsync(cancellation);
     }
@@ -308,7 +320,7 @@ public sealed class Router : IAsyncDisposable
         await _rules.ApplyAsync(elements, cancellation, also);
         EarlierDatagrams.ForgetEnding(_applied, table);
         // What is tracked for a guest that left would go to the next one with its private address.
-        foreach (RouteGuest left in _applied.Guests.Where(guest => !IsStill(guest, table)))
+        foreach (RouteGuest left in _applied.Guests.Where(guest => !table.StillHas(guest)))
         {
             Conntrack.Forget(left.PrivateAddress);
             _offload?.EndStreamsOf(left);
@@ -320,17 +332,6 @@ public sealed class Router : IAsyncDisposable
         if (_ip6 is not null)
             await _ip6.ApplyAsync(table, cancellation);
     }
-
-    private HashSet<HeldPort> Held(RouteTable table) =>
-        [
-            .. HostSockets
-                .FindHeld(table.Ports.Select(port => port.Port).ToHashSet())
-                .Where(held => !held.Address.Equals(_options.NodeAddress))
-                .Select(held => new HeldPort(Ipv4.ToUInt32(held.Address), held.Port)),
-        ];
-
-    private static bool IsStill(RouteGuest guest, RouteTable table) =>
-        table.GuestAt(guest.Address) is { } now && now.Application == guest.Application && now.Version == guest.Version;
 
     private void Publish(RouteTable table)
     {

@@ -5,6 +5,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath;
+using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
@@ -37,7 +38,8 @@ internal static class Program
         await using Router router = new(options);
         host.Say("up");
         // Lines: "start TABLE", "table TABLE", "decide Ready", "connect ADDRESS PURPOSE", "snapshot", "resources",
-        // "paths", "warnings", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit".
+        // "paths", "warnings", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit",
+        // "watch VERSION", "drain GRACE_MS CANCEL_AFTER_MS".
         while (await Console.In.ReadLineAsync() is { } line)
         {
             string[] words = line.Split(' ', 2);
@@ -108,6 +110,13 @@ internal static class Program
             case "disconnect":
                 router.DisconnectClients(new ReleaseKey("App", Version.Parse(rest)));
                 break;
+            case "watch":
+                host.Drain = router.BeginDrain(new ReleaseKey("App", Version.Parse(rest)));
+                await host.Drain.WaitUntilReadyAsync(default);
+                break;
+            case "drain":
+                await DrainAsync(host, [.. rest.Split(' ').Select(word => int.Parse(word, CultureInfo.InvariantCulture))]);
+                break;
             case "repair":
                 foreach (string restored in await router.RepairAsync(bool.Parse(rest), default))
                     host.Say("restored " + restored);
@@ -123,6 +132,13 @@ internal static class Program
         }
 
         return true;
+    }
+
+    private static async Task DrainAsync(Host host, int[] milliseconds)
+    {
+        using IClientDrain drain = host.Drain ?? throw new InvalidOperationException("'watch' must come first.");
+        using var cancellation = new CancellationTokenSource(milliseconds[1]);
+        await drain.CloseAsync(TimeSpan.FromMilliseconds(milliseconds[0]), cancellation.Token);
     }
 
     private static async Task ConnectAsync(Host host, Router router, string[] words)
@@ -169,6 +185,7 @@ internal static class Program
     }
 
     // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:after-ADDRESS] tcp/7000=App" in any order; "-" for none.
+    // "+App:..." holds its clients.
     private static RouteTable Parse(string text)
     {
         List<RouteApplication> applications = [];
@@ -176,7 +193,7 @@ internal static class Program
         List<RoutePort> ports = [];
         foreach (string word in text.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         {
-            string[] parts = word.Split(':', '@', '=');
+            string[] parts = word.TrimStart('+').Split(':', '@', '=');
             if (word.Contains('=', StringComparison.Ordinal))
                 ports.Add(new RoutePort(ManagedPort.Parse(parts[0]), parts[1]));
             else if (word.Contains('@', StringComparison.Ordinal))
@@ -202,6 +219,9 @@ internal static class Program
                         Optional(parts[2]),
                         parts.Length > 3 ? ulong.Parse(parts[3], CultureInfo.InvariantCulture) : 0
                     )
+                    {
+                        HoldsClients = word.StartsWith('+'),
+                    }
                 );
         }
 
@@ -222,6 +242,8 @@ internal static class Program
         private readonly Lock _turn = new();
 
         private string PortsFile => stateFile + ".ports";
+
+        public IClientDrain? Drain { get; set; }
 
         public void Say(string line)
         {

@@ -1,11 +1,6 @@
-using System.Net;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.FlowCaching;
-using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
-using VersionManager.Kernel.Netlink;
-using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Fencing;
 
@@ -14,85 +9,37 @@ namespace VersionManager.DataPath.Fencing;
 /// A client reaches a guest that is not the default only through an entry in connection tracking or in the flow cache. Deleting
 /// these entries leaves no rule to maintain, so the result outlasts a daemon restart and a firewall flush.
 /// </remarks>
-internal sealed class ClientDisconnector(RouterContext context, FlowCache? cache, RouteGuest guest)
+internal static class ClientDisconnector
 {
     private const int MaximalPasses = 5;
-    private static readonly IPAddress Predecessor = IPAddress.Parse(WellKnown.PredecessorAddress);
 
     /// <summary>Disconnects the clients of a version, and returns how many TCP connections were open. Blocks meanwhile.</summary>
     /// <exception cref="IOException">Clients still reach the version.</exception>
-    public static int Run(RouterContext context, FlowCache? cache, ReleaseKey key) =>
-        context.Table.GuestOf(ApplicationHash.Of(key.Application), VersionCode.Encode(key.Version)) is { } guest
-            ? new ClientDisconnector(context, cache, guest).Run()
-            : 0;
-
-    private int Run()
+    public static int Run(RouterContext context, FlowCache? cache, ReleaseKey key)
     {
-        if (InterfaceCalls.Index(context.Options.LinkOf(guest)) is not { } link)
+        if (GuestClients.Of(context, cache, key) is not { } clients)
             return 0;
         // Capture first: the node resets a guest that sends on a deleted connection, and its sequence numbers would be lost.
         using var sockets = new SegmentSockets();
-        sockets.Capture(link);
-        HashSet<ClientConnection> disconnected = [];
+        sockets.Capture(clients.Link);
+        return Run(clients, sockets).Count;
+    }
+
+    /// <summary>Disconnects clients through sockets that already capture, and returns the connections that were open.</summary>
+    /// <exception cref="IOException">Clients still reach the version.</exception>
+    public static HashSet<ConnectionKey> Run(GuestClients clients, SegmentSockets sockets)
+    {
+        HashSet<ConnectionKey> disconnected = [];
         for (int pass = 0; pass < MaximalPasses; pass++)
         {
-            ConntrackEntry[] tracked =
-            [
-                .. Addresses().SelectMany(own => ConntrackEntry.Of(own).Where(flow => IsClient(flow, own))),
-            ];
-            foreach (ConntrackEntry flow in tracked)
-                flow.Delete();
-            cache?.Forget();
-            ClientConnection[] open =
-            [
-                .. (cache?.RemoveConnections(link, IsClient) ?? []).Select(ConnectionOf),
-                .. tracked.Where(flow => flow.IsOpen).Select(ConnectionOf),
-            ];
-            if (tracked.Length == 0 && open.Length == 0)
-                return disconnected.Count;
+            ClientConnection[] open = clients.Remove();
+            if (open.Length == 0)
+                return disconnected;
             new ConnectionReset(sockets, open).Run();
-            disconnected.UnionWith(open);
+            disconnected.UnionWith(open.Select(connection => connection.Key));
         }
-        throw new IOException($"Clients still reach {guest.Application} {guest.Version} after their connections were reset.");
-    }
-
-    private IEnumerable<IPAddress> Addresses()
-    {
-        yield return guest.PrivateAddress;
-        if (guest.HasIp6 && context.Options.Ip6Address is { } host)
-            yield return Ip6PrivateAddress.Of(host, PrivateAddress.SlotOf(guest.PrivateAddress));
-    }
-
-    private bool IsClient(ConntrackEntry flow, IPAddress own)
-    {
-        // Peers connect to a version port, the gateway to the private address, and hooks to the predecessor address.
-        if (flow.Reply.From.Address.Equals(own))
-            return flow.Original.To.Port == flow.Reply.From.Port
-                && !flow.Original.To.Address.Equals(own)
-                && !flow.Original.To.Address.Equals(Predecessor);
-        // A UDP server that sent first while it was the default receives that host's datagrams as replies.
-        return flow.Protocol == TransportProtocol.Udp
-            && IsManaged(TransportProtocol.Udp, flow.Reply.To.Port)
-            && !flow.Reply.To.Address.Equals(own)
-            && flow.Original.To.Equals(flow.Reply.From);
-    }
-
-    // Between peers, one end's managed port is translated to a version port. A client's own port changes only on a collision.
-    private bool IsClient(CachedConnection connection) =>
-        connection.Local.Port == connection.GuestPort
-        && (connection.Remote.Port == connection.SeenPort || !IsManaged(TransportProtocol.Tcp, connection.SeenPort));
-
-    private bool IsManaged(TransportProtocol protocol, int port) =>
-        context.Table.OwnerOf(protocol, port)?.Name == guest.Application;
-
-    private static ClientConnection ConnectionOf(ConntrackEntry flow) =>
-        new(flow.Original.From, flow.Original.To, flow.Reply.To, flow.Reply.From);
-
-    private ClientConnection ConnectionOf(CachedConnection cached) =>
-        new(
-            cached.Remote,
-            cached.Local,
-            new IPEndPoint(cached.Remote.Address, cached.SeenPort),
-            new IPEndPoint(guest.PrivateAddress, cached.GuestPort)
+        throw new IOException(
+            $"Clients still reach {clients.Guest.Application} {clients.Guest.Version} after their connections were reset."
         );
+    }
 }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 
 namespace VersionManager.DataPath.Fencing;
 
@@ -15,9 +14,9 @@ internal sealed class ConnectionReset(SegmentSockets sockets, IEnumerable<Client
     private const int Rounds = 20;
     private static readonly TimeSpan RoundLength = TimeSpan.FromMilliseconds(100);
 
-    private readonly Dictionary<(IPEndPoint Client, int Port), ClientConnection> _open = connections
-        .DistinctBy(KeyOf)
-        .ToDictionary(KeyOf);
+    private readonly Dictionary<ConnectionKey, ClientConnection> _open = connections
+        .DistinctBy(connection => connection.Key)
+        .ToDictionary(connection => connection.Key);
 
     /// <summary>Blocks until the guest has closed every connection, or for about two seconds.</summary>
     public void Run()
@@ -28,14 +27,12 @@ internal sealed class ConnectionReset(SegmentSockets sockets, IEnumerable<Client
             {
                 // Each round tries another quarter of the sequence space, in case a probe fell inside the window.
                 foreach (ClientConnection connection in batch)
-                    sockets.Send(new TcpSegment(connection.TranslatedClient, connection.Guest, TcpSegment.Ack, round << 30));
+                    sockets.Send(connection.ToGuest(TcpSegment.Ack, round << 30));
                 AnswerCaptured(TimeSpan.Zero);
             }
             AnswerCaptured(RoundLength);
         }
     }
-
-    private static (IPEndPoint, int) KeyOf(ClientConnection connection) => (connection.TranslatedClient, connection.Guest.Port);
 
     private void AnswerCaptured(TimeSpan timeout)
     {
@@ -46,7 +43,7 @@ internal sealed class ConnectionReset(SegmentSockets sockets, IEnumerable<Client
             && sockets.TryReceive(timeout, out TcpSegment? segment)
         )
         {
-            if (segment is not null && _open.TryGetValue((segment.To, segment.From.Port), out ClientConnection? connection))
+            if (segment is not null && _open.TryGetValue(ConnectionKey.Of(segment), out ClientConnection? connection))
                 Answer(connection, segment);
         }
     }
@@ -55,9 +52,9 @@ internal sealed class ConnectionReset(SegmentSockets sockets, IEnumerable<Client
     {
         if ((fromGuest.Flags & TcpSegment.Ack) != 0)
         {
-            sockets.Send(
-                new TcpSegment(connection.TranslatedClient, connection.Guest, TcpSegment.Reset, fromGuest.Acknowledgment)
-            );
+            sockets.Send(connection.ToGuest(TcpSegment.Reset, fromGuest.Acknowledgment));
+            // Asks for confirmation now instead of in the next round.
+            sockets.Send(connection.ToGuest(TcpSegment.Ack, fromGuest.Acknowledgment));
             var toClient = new TcpSegment(connection.Server, connection.Client, TcpSegment.Reset, fromGuest.Sequence);
             sockets.Send(toClient);
             // The client may or may not have received this segment.
@@ -65,6 +62,6 @@ internal sealed class ConnectionReset(SegmentSockets sockets, IEnumerable<Client
                 sockets.Send(toClient with { Sequence = fromGuest.Sequence + fromGuest.Length });
         }
         if ((fromGuest.Flags & TcpSegment.Reset) != 0)
-            _open.Remove(KeyOf(connection));
+            _open.Remove(connection.Key);
     }
 }

@@ -4,6 +4,10 @@ namespace VersionManager.DataPath.Fencing;
 /// does not lengthen the pause.</summary>
 public interface IClientDrain : IDisposable
 {
+    /// <summary>Waits, for about a second at most, until the drain can tell pooled connections from short-lived ones. Call this
+    /// before clients are paused; otherwise every connection that is older than the drain counts as pooled.</summary>
+    Task WaitUntilReadyAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     /// <summary>Returns when no client can exchange data with the version, which must no longer be the default.</summary>
     /// <param name="grace">How long requests in flight may take to finish.</param>
     /// <param name="cancellation">Gives up; connections that are still open keep working.</param>

@@ -1,20 +1,23 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.DataPath.Sockets;
 using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Fencing;
 
-/// <summary>Captures the TCP segments on a guest's link, and sends segments that bypass connection tracking.</summary>
+/// <summary>Captures the TCP segments that a guest sends, and sends segments that bypass connection tracking.</summary>
 internal sealed class SegmentSockets : IDisposable
 {
     private const int CapturedBytes = 128,
         CaptureBuffer = 16 << 20,
-        ForceReceiveBuffer = 33;
+        ForceReceiveBuffer = 33,
+        LevelPacket = 263,
+        IgnoreOutgoing = 23;
 
     private readonly Socket _capture = new(AddressFamily.Packet, SocketType.Dgram, ProtocolType.Unspecified);
-    private readonly Dictionary<AddressFamily, Socket> _senders = [];
+    private readonly RawSockets _senders = new(PacketMarks.Proxy);
 
     /// <summary>Starts to capture on the interface with the given index.</summary>
     public void Capture(int link)
@@ -28,6 +31,7 @@ internal sealed class SegmentSockets : IDisposable
             // In a user namespace the host's limit applies.
             _capture.ReceiveBufferSize = CaptureBuffer;
         }
+        _capture.SetRawSocketOption(LevelPacket, IgnoreOutgoing, BitConverter.GetBytes(1));
         _capture.Bind(new LinkEndPoint(link));
     }
 
@@ -41,34 +45,13 @@ internal sealed class SegmentSockets : IDisposable
     }
 
     /// <summary>Sends a segment. Like any packet, it may be lost.</summary>
-    public void Send(TcpSegment segment)
-    {
-        AddressFamily family = segment.To.AddressFamily;
-        if (!_senders.TryGetValue(family, out Socket? sender))
-        {
-            _senders[family] = sender = new Socket(family, SocketType.Raw, ProtocolType.Raw) { Blocking = false };
-            sender.SetRawSocketOption(
-                SocketConstants.LevelSocket,
-                SocketConstants.Mark,
-                BitConverter.GetBytes(PacketMarks.Proxy)
-            );
-        }
-        try
-        {
-            sender.SendTo(segment.ToPacket(), new IPEndPoint(segment.To.Address, port: 0));
-        }
-        catch (SocketException)
-        {
-            // One unreachable client must not keep the others from being reset.
-        }
-    }
+    public void Send(TcpSegment segment) => _senders.TrySend(segment.ToPacket(), segment.To.Address);
 
     /// <inheritdoc/>
     public void Dispose()
     {
         _capture.Dispose();
-        foreach (Socket sender in _senders.Values)
-            sender.Dispose();
+        _senders.Dispose();
     }
 
     /// <summary>A <c>sockaddr_ll</c> (packet(7)) for every protocol on one interface.</summary>

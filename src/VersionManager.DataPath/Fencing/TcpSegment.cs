@@ -22,6 +22,9 @@ internal sealed record TcpSegment(IPEndPoint From, IPEndPoint To, byte Flags, ui
     /// <summary>How many sequence numbers a parsed segment occupies.</summary>
     public uint Length { get; private init; }
 
+    /// <summary>Whether a parsed segment starts with an HTTP/2 PING or WINDOW_UPDATE frame (RFC 9113).</summary>
+    public bool IsHttp2Control { get; private init; }
+
     /// <summary>Parses the start of an IP packet; null unless it has a whole TCP header.</summary>
     public static TcpSegment? Parse(ReadOnlySpan<byte> packet)
     {
@@ -45,6 +48,7 @@ internal sealed record TcpSegment(IPEndPoint From, IPEndPoint To, byte Flags, ui
         )
         {
             Length = (uint)(Math.Max(0, payload) + ((tcp[13] & (Syn | Fin)) == 0 ? 0 : 1)),
+            IsHttp2Control = tcp[Math.Min(tcp.Length, (tcp[12] >> 4) * 4)..] is [0, 0, 8, 6, ..] or [0, 0, 4, 8, ..],
         };
     }
 

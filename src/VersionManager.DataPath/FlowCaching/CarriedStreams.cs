@@ -89,6 +89,30 @@ internal sealed class CarriedStreams(BpfMap ways)
         return [.. found.Select(entry => entry.Connection).Distinct()];
     }
 
+    /// <summary>The open connections of the guest behind an interface.</summary>
+    public IReadOnlyCollection<CachedConnection> Open(int guestLink)
+    {
+        HashSet<CachedConnection> open = [];
+        ways.ForEach(
+            (key, way) =>
+            {
+                if (GuestOf(way) == guestLink && way[AnsweredAt] != 0 && way[EndsAt] < 2)
+                    open.Add(ConnectionOf(key, way));
+            }
+        );
+        return open;
+    }
+
+    /// <summary>The <c>struct flow_key</c> of the segments that a guest sends on a connection.</summary>
+    public static byte[] KeyOfResponses(int guestLink, CachedConnection connection) =>
+        [
+            .. BitConverter.GetBytes(guestLink),
+            .. connection.Local.Address.GetAddressBytes(),
+            .. connection.Remote.Address.GetAddressBytes(),
+            .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(connection.GuestPort << 16 | connection.SeenPort)),
+            .. BitConverter.GetBytes((int)Contracts.TransportProtocol.Tcp),
+        ];
+
     private static CachedConnection ConnectionOf(ReadOnlySpan<byte> key, ReadOnlySpan<byte> way)
     {
         var source = new IPAddress(key.Slice(KeySourceAt, sizeof(uint)));

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using System.Diagnostics;
 using System.Globalization;
 using System.Net.NetworkInformation;
 using VersionManager.Kernel.Bpf;
@@ -31,6 +32,7 @@ internal sealed class FlowCache : IDisposable
     private readonly BpfMap _usages;
     private readonly CarriedStreams _streams;
     private readonly Dictionary<int, (string Link, BpfAttachment[] Attachments)> _attached = [];
+    private readonly HashSet<(int GuestLink, CachedConnection Connection)> _draining = [];
     private readonly bool _byFilters;
     private int _generation;
     private bool _disposed;
@@ -126,6 +128,39 @@ internal sealed class FlowCache : IDisposable
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
             return _streams.Remove(guestLink, matches);
+        }
+    }
+
+    /// <inheritdoc cref="CarriedStreams.Open"/>
+    public IReadOnlyCollection<CachedConnection> OpenConnections(int guestLink)
+    {
+        lock (_gate)
+            return _disposed ? [] : _streams.Open(guestLink);
+    }
+
+    /// <summary>Drops the payload that a connection carries to a guest, for at most <paramref name="timeout"/>.</summary>
+    public void BlockPayload(int guestLink, CachedConnection connection, TimeSpan timeout)
+    {
+        // The same clock as the programs have.
+        long until = Stopwatch.GetTimestamp() + (long)timeout.TotalNanoseconds;
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_disposed, this);
+            _programs.Map("draining").Update(CarriedStreams.KeyOfResponses(guestLink, connection), BitConverter.GetBytes(until));
+            _draining.Add((guestLink, connection));
+            _programs.Set("draining_count", _draining.Count);
+        }
+    }
+
+    /// <summary>Undoes <see cref="BlockPayload"/>.</summary>
+    public void UnblockPayload(int guestLink, CachedConnection connection)
+    {
+        lock (_gate)
+        {
+            if (_disposed || !_draining.Remove((guestLink, connection)))
+                return;
+            _programs.Map("draining").Delete(CarriedStreams.KeyOfResponses(guestLink, connection));
+            _programs.Set("draining_count", _draining.Count);
         }
     }
 

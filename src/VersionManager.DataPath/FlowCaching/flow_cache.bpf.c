@@ -127,11 +127,11 @@ INLINE int arrive_segment(struct __sk_buff *skb, const struct flow_key *key, enu
     way->seen = now;
     if (!tcp->rst)
         way->received = __builtin_bswap32(tcp->ack_seq);
-    if (tcp->syn || tcp->fin || tcp->rst || way->ends) {
-        __u32 length = __builtin_bswap16(ip->tot_len) - sizeof(*ip) - tcp->doff * 4;
-        if (!follow(key, way, tcp, length))
-            return pass(skb);
-    }
+    __u32 length = __builtin_bswap16(ip->tot_len) - sizeof(*ip) - tcp->doff * 4;
+    if (length && is_draining(key, &path))
+        return DROP;
+    if ((tcp->syn || tcp->fin || tcp->rst || way->ends) && !follow(key, way, tcp, length))
+        return pass(skb);
     count(skb, &path);
     rewrite_ports(skb, key, path.ports);
     if (is_fresh || !note(skb, key, back, true))

@@ -13,6 +13,9 @@
 // TC_ACT_UNSPEC before.
 #define PASS (-1)
 
+// TCX_DROP and TC_ACT_SHOT.
+#define DROP 2
+
 static void *(*map_lookup)(void *map, const void *key) = (void *)BPF_FUNC_map_lookup_elem;
 static long (*map_update)(void *map, const void *key, const void *value, __u64 flags) = (void *)BPF_FUNC_map_update_elem;
 static long (*map_delete)(void *map, const void *key) = (void *)BPF_FUNC_map_delete_elem;
@@ -25,6 +28,7 @@ static long (*redirect_peer)(__u32 interface, __u64 flags) = (void *)BPF_FUNC_re
 static long (*redirect_neighbour)(__u32 interface, void *hop, int length, __u64 flags) = (void *)BPF_FUNC_redirect_neigh;
 static __u32 (*random_number)(void) = (void *)BPF_FUNC_get_prandom_u32;
 static __u64 (*ticks)(void) = (void *)BPF_FUNC_jiffies64;
+static __u64 (*nanoseconds)(void) = (void *)BPF_FUNC_ktime_get_ns;
 
 // A map, as BpfObject reads it.
 struct map {

@@ -15,8 +15,6 @@
 // How long an answer may take to a datagram that came without a version: 3 minutes, as in the rules.
 #define PLAIN_LIFETIME (180ULL * 1000 * 1000 * 1000)
 
-static __u64 (*nanoseconds)(void) = (void *)BPF_FUNC_ktime_get_ns;
-
 // Set by the daemon: the interface that leads to the other nodes.
 volatile __u32 uplink;
 

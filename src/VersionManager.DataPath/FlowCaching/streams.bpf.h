@@ -37,6 +37,27 @@ struct map streams SECTION("maps") = {
     .flags = BPF_F_NO_PREALLOC,
 };
 
+// Until when, by the monotonic clock, a client's payload is dropped. The key is that of the guest's responses.
+struct map draining SECTION("maps") = {
+    .type = BPF_MAP_TYPE_HASH,
+    .key_length = sizeof(struct flow_key),
+    .value_length = sizeof(__u64),
+    .capacity = MAXIMAL_WAYS / 2,
+    .flags = BPF_F_NO_PREALLOC,
+};
+
+// Set by the daemon: the number of entries in that map, so that other times cost no lookup.
+volatile __u32 draining_count;
+
+INLINE bool is_draining(const struct flow_key *key, const struct path *path)
+{
+    if (!draining_count)
+        return false;
+    struct flow_key answer = answer_to(key, path);
+    __u64 *until = map_lookup(&draining, &answer);
+    return until && nanoseconds() < *until;
+}
+
 INLINE void forget_stream(const struct flow_key *key, const struct path *path)
 {
     struct flow_key answer = answer_to(key, path);

@@ -40,6 +40,12 @@ public sealed class RouteTable
         _ports = ports.ToFrozenDictionary(p => Key(p.Port.Protocol, p.Port.Port), p => Named(p.Application));
         foreach (RouteGuest guest in guests)
             guest.ApplicationEntry = Named(guest.Application);
+        RoutePort[] holding = [.. ports.Where(port => Named(port.Application).HoldsClients)];
+        HoldingPorts = holding.Select(port => port.Port).ToHashSet();
+        PausedPorts = holding
+            .Where(port => !guests.Any(guest => guest.Application == port.Application && guest.IsDefault))
+            .Select(port => port.Port)
+            .ToHashSet();
     }
 
     /// <summary>The applications of which this node runs, or is about to run, a version, or knows a mark.</summary>
@@ -50,6 +56,28 @@ public sealed class RouteTable
 
     /// <summary>The managed ports.</summary>
     public IReadOnlyList<RoutePort> Ports { get; }
+
+    /// <summary>The ports of applications with <see cref="RouteApplication.HoldsClients"/>.</summary>
+    internal IReadOnlySet<ManagedPort> HoldingPorts { get; }
+
+    /// <summary>Those of them whose clients wait now, because no default version is ready.</summary>
+    internal IReadOnlySet<ManagedPort> PausedPorts { get; }
+
+    /// <summary>Whether another table has the same ports, and the same guests in the same state.</summary>
+    internal bool HasSameGuestsAndPorts(RouteTable other)
+    {
+        return Ports.SequenceEqual(other.Ports) && Guests.Select(StateOf).SequenceEqual(other.Guests.Select(StateOf));
+
+        static (string, Version, uint, bool) StateOf(RouteGuest guest) =>
+            (guest.Application, guest.Version, guest.Address, guest.Ready);
+    }
+
+    /// <summary>Whether a guest of an earlier table still has its address.</summary>
+    internal bool StillHas(RouteGuest guest) =>
+        GuestAt(guest.Address) is { } now && now.Application == guest.Application && now.Version == guest.Version;
+
+    /// <summary>The guest of a version, ready or not; null if there is none.</summary>
+    internal RouteGuest? GuestOf(ReleaseKey key) => GuestOf(ApplicationHash.Of(key.Application), VersionCode.Encode(key.Version));
 
     /// <summary>The guest with that private address, in host byte order; null where there is none.</summary>
     public RouteGuest? GuestAt(uint privateAddress) => _guestsByAddress.GetValueOrDefault(privateAddress);
@@ -135,6 +163,9 @@ public sealed record RouteGuest(
     public ulong VersionCode { get; } = Contracts.VersionCode.Encode(Version);
 
     internal RouteApplication ApplicationEntry { get; set; } = null!;
+
+    /// <summary>Whether the guest gets new clients.</summary>
+    internal bool IsDefault => Ready && Version == ApplicationEntry.Default;
 
     internal VersionCounters? Counters { get; set; }
 

@@ -61,4 +61,7 @@ internal sealed partial class RouterLog(ILogger logger)
         "This node knows {Count} others, and has room for no more: guests do not reach further ones"
     )]
     public partial void PeersFull(int count);
+
+    [LoggerMessage(2014, LogLevel.Warning, "After a pause, remote clients must retransmit. The kernel rejected BPF: {Reason}")]
+    public partial void NoReplay(string reason);
 }

@@ -12,13 +12,15 @@ namespace VersionManager.DataPath.Rules;
 /// <param name="Ports">Its managed ports.</param>
 /// <param name="IsReady">Whether it takes new flows.</param>
 /// <param name="IsDefault">Whether it gets the flows of clients.</param>
+/// <param name="HoldsClients">Whether its application's clients wait while there is no default version.</param>
 internal sealed record Ip6Guest(
     int Slot,
     IPAddress Address,
     int Label,
     IReadOnlyList<ManagedPort> Ports,
     bool IsReady,
-    bool IsDefault
+    bool IsDefault,
+    bool HoldsClients
 )
 {
     /// <summary>What packets to its managed ports match; see <see cref="RuleText.Match"/>.</summary>
@@ -47,7 +49,8 @@ internal sealed record Ip6Guest(
                 labelled.Key.Item2,
                 only.ports,
                 only.guest.Ready,
-                only.guest.Ready && only.guest.Version == only.guest.ApplicationEntry.Default
+                only.guest.IsDefault,
+                only.guest.ApplicationEntry.HoldsClients
             ),
         ];
 }

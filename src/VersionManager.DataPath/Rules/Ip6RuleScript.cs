@@ -54,12 +54,18 @@ internal static class Ip6RuleScript
     )
     {
         var labels = new Ip6LabelScript(host, guests, registered);
-        IEnumerable<Ip6Guest> defaults = guests.Where(guest => guest.IsDefault);
         string links = $"\"{options.GuestLinkPrefix}*\"";
         return $$"""
             table ip6 {{Table}} {}
             flush table ip6 {{Table}}
             table ip6 {{Table}} {
+              # The default versions, by port and by address. A cutover changes only these elements, which is fast.
+              map defaults {
+                type inet_proto . inet_service : ipv6_addr
+              }
+              set serving {
+                type ipv6_addr
+              }
               set {{Nodes}} {
                 type ipv6_addr
               }
@@ -147,12 +153,12 @@ internal static class Ip6RuleScript
                 fib daddr type != local accept
                 # A program of the host that has the port at one address keeps it there.
                 socket wildcard 0 accept
-                {{string.Join('\n', from guest in defaults from ports in guest.To() select $"{ports} dnat to {guest.Address}")}}
+                meta l4proto { tcp, udp } dnat to meta l4proto . th dport map @defaults
               }
               chain leave_tracked {
                 type nat hook postrouting priority {{GuardScript.SourceNatPriority}}
                 ip6 saddr != {{Ip6PrivateAddress.Range}} accept
-                {{string.Join('\n', guests.Where(guest => !guest.IsDefault).SelectMany(guest => Remap(guest, options, host)))}}
+                {{string.Join('\n', guests.SelectMany(guest => Remap(guest, options, host)))}}
                 oifname != "{{options.Uplink}}" masquerade
                 snat to {{host}}
               }
@@ -203,6 +209,25 @@ internal static class Ip6RuleScript
             """;
     }
 
+    /// <summary>The sets that name the default versions.</summary>
+    public static RuleSet[] Defaults(IReadOnlyList<Ip6Guest> guests)
+    {
+        HashSet<Ip6Default> ports =
+        [
+            .. from guest in guests where guest.IsDefault from port in guest.Ports select new Ip6Default(port, guest.Address),
+        ];
+        return
+        [
+            new RuleSet<Ip6Default>("defaults", ports),
+            new RuleSet<RuleAddress>("serving", ports.Select(port => new RuleAddress(port.Guest)).ToHashSet()),
+        ];
+    }
+
+    /// <summary>Replaces the elements of those sets.</summary>
+    public static string SetDefaults(IReadOnlyList<Ip6Guest> guests) =>
+        $"flush map ip6 {Table} defaults\nflush set ip6 {Table} serving\n"
+        + RuleSet.Change($"ip6 {Table}", Defaults([]), Defaults(guests));
+
     /// <summary>The guard, replacing an earlier one in the same transaction.</summary>
     public static string Guard(NodeRuleOptions options, IReadOnlyList<Ip6Guest> guests) =>
         $$"""
@@ -216,7 +241,7 @@ internal static class Ip6RuleScript
                 # To the host's own programs: the kernel may choose any port for what they open.
                 ct direction reply accept
                 socket wildcard 0 accept
-                {{string.Join('\n', from guest in guests where guest.IsDefault from ports in guest.To() select $"{ports} drop")}}
+                {{string.Join('\n', guests.SelectMany(DropClients))}}
               }
               {{UnversionedPackets.Declarations}}
               {{GuardScript.Untranslated(options, $"ip6 saddr {Ip6PrivateAddress.Range}")}}
@@ -240,11 +265,14 @@ internal static class Ip6RuleScript
     public static string Remove(string set, IPAddress address) =>
         Add(set, address) + $"delete element ip6 {Table} {set} {{ {address} }}\n";
 
+    private static IEnumerable<string> DropClients(Ip6Guest guest) =>
+        guest.IsDefault || guest.HoldsClients ? guest.To().Select(ports => $"{ports} drop") : [];
+
     // Only the default version keeps a managed source port. Another version's packet would draw that client's traffic to it.
     private static IEnumerable<string> Remap(Ip6Guest guest, NodeRuleOptions options, IPAddress host) =>
         from ports in guest.From()
         from translation in new[] { $"oifname != \"{options.Uplink}\" masquerade to ", $"snat to [{host}]" }
-        select $"ip6 saddr {guest.Address} {ports} {translation}:65000-65535";
+        select $"ip6 saddr {guest.Address} {ports} ip6 saddr != @serving {translation}:65000-65535";
 
     private static IEnumerable<string> Pass(Ip6Guest guest) =>
         guest

@@ -19,6 +19,7 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
     private IReadOnlyList<Ip6Guest> _guests = [];
     private IReadOnlyList<ManagedPort> _registered = [];
     private string _script = "",
+        _defaults = "",
         _listing = "";
 
     /// <summary>Has the rules know these guests. What the sets hold stays, also that of an earlier daemon.</summary>
@@ -38,8 +39,8 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
             {
                 (_guests, _registered) = (guests, registered);
                 _forwarding.Set();
-                string script = Full(options, host, _forwarding.HostRoutes, guests, registered);
-                if (script == _script)
+                string script = Script();
+                if (script == _script && await TrySetDefaultsAsync(cancellation))
                     return;
                 if (_script.Length == 0)
                 {
@@ -66,9 +67,9 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
                 if (_script.Length == 0)
                     return;
                 _forwarding.Set();
-                string script = Full(options, host, _forwarding.HostRoutes, _guests, _registered);
+                string script = Script();
                 ToolResult listed = await tools.Nft.RunAsync(Listing, NftFormat.WithoutElements, cancellation);
-                damaged = listed.Output != _listing;
+                damaged = listed.Output != _listing || !await HasDefaultsAsync(cancellation);
                 if (damaged || script != _script)
                     await PutUpAsync(script, nodes, cancellation);
                 await _policy.EnsureAsync(cancellation);
@@ -107,13 +108,32 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
         );
     }
 
+    private string Script() => Full(options, host, _forwarding.HostRoutes, _guests, _registered) + Guard(options, _guests);
+
+    // Fails if another program has just removed the table.
+    private async Task<bool> TrySetDefaultsAsync(CancellationToken cancellation)
+    {
+        string defaults = SetDefaults(_guests);
+        if (defaults != _defaults && !(await tools.Nft.RunAsync(defaults, cancellation: cancellation)).Succeeded)
+            return false;
+        _defaults = defaults;
+        return true;
+    }
+
+    private async Task<bool> HasDefaultsAsync(CancellationToken cancellation)
+    {
+        RuleSet map = Defaults(_guests)[0];
+        ToolResult listed = await tools.Nft.RunAsync($"list map ip6 {Table} {map.Name}", NftFormat.Json, cancellation);
+        return listed.Succeeded && ListedElements.Parse(listed.Output)[map.Name].SetEquals(map.Elements);
+    }
+
     private async Task PutUpAsync(string script, IEnumerable<IPAddress> nodes, CancellationToken cancellation)
     {
         await tools.Nft.CheckAsync(
-            script + string.Concat(nodes.Select(node => Add(Nodes, node))) + Guard(options, _guests),
+            script + string.Concat(nodes.Select(node => Add(Nodes, node))) + SetDefaults(_guests),
             cancellation: cancellation
         );
-        _script = script;
+        (_script, _defaults) = (script, SetDefaults(_guests));
         _listing = await tools.Nft.CheckAsync(Listing, NftFormat.WithoutElements, cancellation);
     }
 

@@ -26,6 +26,12 @@ internal sealed record NodeElements(
     /// <summary>The managed ports that programs of the host hold at other addresses than the node's.</summary>
     public IReadOnlySet<HeldPort> Held { get; init; } = FrozenSet<HeldPort>.Empty;
 
+    /// <summary>The ports of applications that hold their clients.</summary>
+    public IReadOnlySet<RulePort> Holding { get; init; } = FrozenSet<RulePort>.Empty;
+
+    /// <summary>The guests of those applications, except the default versions.</summary>
+    public IReadOnlySet<RuleAddress> Fenced { get; init; } = FrozenSet<RuleAddress>.Empty;
+
     /// <summary>What the kernel carries by itself.</summary>
     public OffloadElements Offload { get; init; } = OffloadElements.None;
 
@@ -35,6 +41,7 @@ internal sealed record NodeElements(
         Defaults
             .Select(served => new RulePort(served.Port))
             .Concat(Offload.Inward.Select(port => new RulePort(port.At)))
+            .Concat(Holding)
             .ToHashSet();
 
     /// <summary>The sets and maps whose elements only the daemon changes, in the order in which they are changed: the maps that
@@ -44,6 +51,7 @@ internal sealed record NodeElements(
             new RuleSet<HeldPort>("held", Held),
             new RuleSet<DefaultGuest>("defaults", Defaults),
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),
+            new RuleSet<RuleAddress>("fenced", Fenced),
             new RuleSet<GuestPort>("serving", Serving),
             new RuleSet<GuestPort>("managed", Managed),
             new RuleSet<RulePort>("registered", Registered),

@@ -49,6 +49,11 @@ internal static class NodeRuleScript
                 type inet_proto . inet_service
                 {{Initial(elements.Registered)}}
               }
+              # Guests that no new client may reach, even at an ephemeral port.
+              set fenced {
+                type ipv4_addr
+                {{Initial(elements.Fenced)}}
+              }
               # What programs of the host hold at one of its addresses.
               set held {
                 type ipv4_addr . inet_proto . inet_service
@@ -184,6 +189,7 @@ internal static class NodeRuleScript
                 ip saddr != @nodes tcp dport {{EphemeralPort.Range}} fib daddr type local goto to_ephemeral
               }
               chain to_ephemeral {
+                meta l4proto . th dport @registered accept
                 # A program of the host has the port.
                 socket transparent 0 accept
                 dnat ip to ip saddr map @clients
@@ -204,6 +210,7 @@ internal static class NodeRuleScript
               chain remember {
                 # Another node's kernel sends to version ports.
                 meta l4proto tcp ct original proto-dst >= {{WellKnown.FirstVersionPort}} return
+                ip daddr @fenced tcp dport {{EphemeralPort.Range}} ct original ip daddr != {{WellKnown.PredecessorAddress}} drop
                 # An update alone keeps the guest of before.
                 delete @clients { ip saddr : ip daddr }
                 update @clients { ip saddr : ip daddr }
@@ -278,8 +285,7 @@ internal static class NodeRuleScript
             """;
 
     /// <summary>The change from one set of elements to another, as one transaction; empty when there is none.</summary>
-    public static string Change(NodeElements from, NodeElements to) =>
-        string.Concat(from.Sets().Zip(to.Sets(), (before, after) => before.ChangeTo(after)));
+    public static string Change(NodeElements from, NodeElements to) => RuleSet.Change($"ip {Table}", from.Sets(), to.Sets());
 
     /// <summary>Adds to a set; what is there already stays.</summary>
     public static string Add(string set, string element) => $"add element ip {Table} {set} {{ {element} }}\n";

@@ -1,3 +1,4 @@
+using System.Net;
 using VersionManager.DataPath.Routes;
 using VersionManager.Kernel.Networking;
 
@@ -18,7 +19,7 @@ internal static class RouteElements
             foreach (RouteGuest guest in table.Guests.Where(g => g.Application == port.Application))
             {
                 managed.Add(new GuestPort(guest.Address, port.Port));
-                if (guest.Ready && guest.Version == guest.ApplicationEntry.Default)
+                if (guest.IsDefault)
                     defaults.Add(new DefaultGuest(port.Port, guest.Address));
             }
         }
@@ -27,6 +28,22 @@ internal static class RouteElements
         foreach (RouteGuest guest in table.Guests)
             if (guest.Predecessor is { } predecessor)
                 predecessors.Add(new GuestPredecessor(guest.Address, Ipv4.ToUInt32(predecessor)));
-        return new NodeElements(managed, registered, defaults, predecessors);
+        return new NodeElements(managed, registered, defaults, predecessors)
+        {
+            Holding = table.HoldingPorts.Select(port => new RulePort(port)).ToHashSet(),
+            Fenced = table
+                .Guests.Where(guest => guest.ApplicationEntry.HoldsClients && !guest.IsDefault)
+                .Select(guest => new RuleAddress(guest.PrivateAddress))
+                .ToHashSet(),
+        };
     }
+
+    /// <summary>The managed ports that programs of the host have bound at addresses other than the node's.</summary>
+    public static HashSet<HeldPort> FindHeld(RouteTable table, IPAddress node) =>
+        [
+            .. HostSockets
+                .FindHeld(table.Ports.Select(port => port.Port).ToHashSet())
+                .Where(held => !held.Address.Equals(node))
+                .Select(held => new HeldPort(Ipv4.ToUInt32(held.Address), held.Port)),
+        ];
 }

@@ -1,3 +1,4 @@
+using System.Net;
 using VersionManager.Contracts;
 using static VersionManager.DataPath.Rules.RuleText;
 
@@ -7,6 +8,18 @@ namespace VersionManager.DataPath.Rules;
 internal readonly record struct RulePort(ManagedPort Port) : IRuleElement
 {
     public string Text => Of(Port);
+}
+
+/// <summary>An address of either family.</summary>
+internal readonly record struct RuleAddress(IPAddress Address) : IRuleElement
+{
+    public string Text => Address.ToString();
+}
+
+/// <summary>The guest that gets the IPv6 clients of a managed port.</summary>
+internal readonly record struct Ip6Default(ManagedPort Port, IPAddress Guest) : IRuleElement
+{
+    public string Text => $"{Of(Port)} : {Guest}";
 }
 
 /// <summary>A managed port of one guest.</summary>

@@ -13,7 +13,12 @@ internal abstract class RuleSet(string name)
     /// <summary>The script of the change to what <paramref name="next"/> holds; empty where there is none. It deletes before it
     /// adds: an element of a map cannot change its value in place.</summary>
     /// <param name="next">The same set, with other elements.</param>
-    public abstract string ChangeTo(RuleSet next);
+    /// <param name="table">The table's family and name.</param>
+    public abstract string ChangeTo(RuleSet next, string table);
+
+    /// <summary>The script that changes several sets of a table; empty if nothing changes.</summary>
+    public static string Change(string table, IEnumerable<RuleSet> from, IEnumerable<RuleSet> to) =>
+        string.Concat(from.Zip(to, (before, after) => before.ChangeTo(after, table)));
 }
 
 /// <inheritdoc/>
@@ -28,17 +33,17 @@ internal sealed class RuleSet<T>(string name, IReadOnlySet<T> elements) : RuleSe
     public override IEnumerable<string> Elements => _elements.Select(element => element.Text);
 
     /// <inheritdoc/>
-    public override string ChangeTo(RuleSet next)
+    public override string ChangeTo(RuleSet next, string table)
     {
         IReadOnlySet<T> after = ((RuleSet<T>)next)._elements;
         return ReferenceEquals(_elements, after)
             ? ""
-            : Statement("delete", _elements.Except(after)) + Statement("add", after.Except(_elements));
+            : Statement("delete", table, _elements.Except(after)) + Statement("add", table, after.Except(_elements));
     }
 
-    private string Statement(string verb, IEnumerable<T> changed)
+    private string Statement(string verb, string table, IEnumerable<T> changed)
     {
         string list = string.Join(", ", changed.Select(element => element.Text));
-        return list.Length == 0 ? "" : $"{verb} element ip {NodeRuleScript.Table} {Name} {{ {list} }}\n";
+        return list.Length == 0 ? "" : $"{verb} element {table} {Name} {{ {list} }}\n";
     }
 }

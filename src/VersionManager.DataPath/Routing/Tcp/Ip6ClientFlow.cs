@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.DataPath.Sockets;
 using VersionManager.DataPath.Usage;
 
@@ -7,16 +8,16 @@ namespace VersionManager.DataPath.Routing.Tcp;
 /// kernel brings it to the default version.</summary>
 internal sealed class Ip6ClientFlow : TcpFlow
 {
-    private Ip6ClientFlow(TcpLoop loop)
-        : base(loop) { }
+    private readonly ManagedPort _port;
+
+    private Ip6ClientFlow(TcpLoop loop, int port)
+        : base(loop) => _port = new ManagedPort(TransportProtocol.Tcp, port);
 
     /// <summary>Begins a flow for a connection that was accepted.</summary>
     public static void Accept(TcpLoop loop, int descriptor, int port)
     {
-        Ip6ClientFlow flow = new(loop)
-        {
-            Deadline = loop.Events.Now + (long)loop.Context.Options.ConnectTimeout.TotalMilliseconds,
-        };
+        var flow = new Ip6ClientFlow(loop, port);
+        flow.RestartTimeout(loop.Events.Now);
         loop.Entered(flow);
         if (!flow.Peer.Open(loop.Events, descriptor))
         {
@@ -32,7 +33,9 @@ internal sealed class Ip6ClientFlow : TcpFlow
     /// <inheritdoc/>
     public override void Tick(long now)
     {
-        if (now >= Deadline)
+        if (Loop.Context.Table.PausedPorts.Contains(_port))
+            RestartTimeout(now);
+        else if (now >= Deadline)
             Fail();
     }
 
@@ -49,6 +52,8 @@ internal sealed class Ip6ClientFlow : TcpFlow
 
     /// <inheritdoc/>
     protected override void ReleaseOpening() { }
+
+    private void RestartTimeout(long now) => Deadline = now + (long)Loop.Context.Options.ConnectTimeout.TotalMilliseconds;
 
     private void Fail()
     {

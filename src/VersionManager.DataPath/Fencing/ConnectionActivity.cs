@@ -1,0 +1,79 @@
+namespace VersionManager.DataPath.Fencing;
+
+/// <summary>Infers from the segments that a guest sends whether a connection is between requests. A higher acknowledgment number
+/// means that a request arrived, and payload is taken for its response.</summary>
+/// <param name="opened">When the connection was opened; null if that was before the observation.</param>
+internal sealed class ConnectionActivity(TimeSpan? opened)
+{
+    /// <summary>An older connection counts as pooled, and an older request as a blocking read or a watch.</summary>
+    public static readonly TimeSpan LongLived = TimeSpan.FromSeconds(1);
+
+    private const int PooledResponses = 100,
+        LongResponse = 8192;
+
+    // How long a guest must be silent before its response counts as complete.
+    private static readonly TimeSpan ShortSilence = TimeSpan.FromMilliseconds(1),
+        LongSilence = TimeSpan.FromMilliseconds(25);
+
+    private TimeSpan _silence = ShortSilence;
+    private TimeSpan? _requested;
+    private TimeSpan _responded;
+    private bool _isUnanswered;
+    private int _responses;
+    private long _responseBytes;
+
+    /// <summary>The next sequence number that the guest expects; null until it has sent a segment.</summary>
+    public uint? Received { get; private set; }
+
+    /// <summary>The next sequence number that the guest sends.</summary>
+    public uint Sent { get; private set; }
+
+    /// <summary>When the guest last sent a segment.</summary>
+    public TimeSpan LastSeen { get; private set; }
+
+    /// <summary>Whether the guest has sent a FIN or a reset, so that no more responses follow.</summary>
+    public bool IsClosed { get; private set; }
+
+    /// <summary>Whether the client is likely to close the connection by itself soon.</summary>
+    public bool IsYoung(TimeSpan now) => now - opened < LongLived && _responses < PooledResponses;
+
+    /// <summary>Whether a response is worth waiting for.</summary>
+    /// <param name="paused">When the pause began.</param>
+    /// <param name="now">The current time.</param>
+    public bool IsBusy(TimeSpan paused, TimeSpan now) =>
+        paused - _requested < LongLived
+        && (_isUnanswered || now - _responded < (_responseBytes > LongResponse ? LongSilence : _silence));
+
+    /// <summary>Records a segment that the guest sent.</summary>
+    public void Observe(TcpSegment segment, TimeSpan now)
+    {
+        LastSeen = now;
+        IsClosed |= (segment.Flags & (TcpSegment.Fin | TcpSegment.Reset)) != 0;
+        if (IsClosed || (segment.Flags & TcpSegment.Ack) == 0)
+            return;
+        uint end = segment.Sequence + segment.Length;
+        if (Received is not { } received)
+        {
+            (Received, Sent) = (segment.Acknowledgment, end);
+            return;
+        }
+        if ((int)(segment.Acknowledgment - received) > 0)
+            (Received, _requested, _isUnanswered) = (segment.Acknowledgment, now, true);
+        if ((int)(end - Sent) > 0)
+        {
+            Sent = end;
+            ObservePayload(segment, now);
+        }
+    }
+
+    private void ObservePayload(TcpSegment segment, TimeSpan now)
+    {
+        if (_isUnanswered)
+            (_responses, _responseBytes) = (_responses + 1, 0);
+        // With pipelining, HTTP/2 or responses in several parts, the first payload after a request may not be the last.
+        if (segment.IsHttp2Control || (!_isUnanswered && _responses > 0))
+            _silence = LongSilence;
+        _responseBytes += segment.Length;
+        (_responded, _isUnanswered) = (now, false);
+    }
+}
