@@ -1,3 +1,4 @@
+# Carries no data: each version starts empty. To keep the data, use New-AppRelease -Recipe etcd (docs/recipes/etcd.md).
 @{
     Start      = 'start.sh'
     Port       = 'tcp/2379', 'tcp/2380'

@@ -1,3 +1,4 @@
+# Carries no data: each version starts without the queues, messages and users of the previous one.
 @{
     Start      = 'start.sh'
     # The last are those of rabbitmqctl, which the members answer directly.

@@ -1,3 +1,4 @@
+# Carries no data: each version starts without the znodes and sessions of the previous one.
 @{
     Start      = 'start.sh'
     Port       = 'tcp/2181', 'tcp/2888', 'tcp/3888'
