@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Net;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Wire;
 using VersionManager.DataPath;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routing;
@@ -95,8 +94,8 @@ internal static class ServeCommand
             Guests = new GuestHost(guests, settings),
             Settings = settings,
             Tools = tools,
-            MarkConnect = (peer, application, token) =>
-                peers.ConnectAsync(peer, MarkMessage.Purpose, application, version: null, token),
+            PeerConnect = (peer, purpose, application, token) =>
+                peers.ConnectAsync(peer, purpose, application, version: null, token),
             SyncConnect = (peer, purpose, release, token) =>
                 peers.ConnectAsync(peer, purpose, release.Application, release.Version, token),
             SyncShell = [Environment.ProcessPath!, "sync-shell"],

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Membership;
@@ -43,7 +44,9 @@ internal sealed record ControlContext(
     PublishedRoutes GatewayRoutes,
     NodeGateways Gateways,
     Compensations Compensations,
-    UpgradeTable Upgrades,
+    UpgradeReport Upgrades,
+    TrafficReport Traffic,
+    CutoverRunner Cutovers,
     UpgradeRunner UpgradeRunner,
     MigrationTable Migrations,
     MigrationRunner MigrationRunner,

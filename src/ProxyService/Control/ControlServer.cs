@@ -118,6 +118,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         PortEndpoints.Map(application, context);
         UpgradeEndpoints.Map(application, context);
         MigrationEndpoints.Map(application, context);
+        TrafficEndpoints.Map(application, context);
         GatewayEndpoints.Map(application, context);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));
         return application;

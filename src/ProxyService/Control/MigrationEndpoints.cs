@@ -41,7 +41,8 @@ internal static class MigrationEndpoints
             {
                 string application = (string)http.Request.RouteValues["application"]!;
                 Requests.CheckApplication(application);
-                await context.MigrationRunner.CancelAsync(application, http.RequestAborted);
+                if (!context.Cutovers.TryCancel(application))
+                    await context.MigrationRunner.CancelAsync(application, http.RequestAborted);
                 http.Response.StatusCode = StatusCodes.Status204NoContent;
             }
         );

@@ -49,10 +49,12 @@ internal static class UpgradeEndpoints
             "/v1/upgrades/{application}/{version}",
             async http =>
             {
-                await context.UpgradeRunner.CancelAsync(
-                    Requests.Key(http),
-                    "an operator ended it; Sync-AppVersion or Publish-AppVersion begins it again."
-                );
+                ReleaseKey key = Requests.Key(http);
+                if (!context.Cutovers.TryCancel(key.Application, key.Version))
+                    await context.UpgradeRunner.CancelAsync(
+                        key,
+                        "an operator ended it; Sync-AppVersion or Publish-AppVersion begins it again."
+                    );
                 http.Response.StatusCode = StatusCodes.Status204NoContent;
             }
         );

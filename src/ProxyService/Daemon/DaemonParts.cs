@@ -13,7 +13,6 @@ using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
-using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Daemon;
 
@@ -56,8 +55,8 @@ internal sealed record DaemonParts
     /// <summary>Connects to peers' daemons to fetch releases.</summary>
     public required SyncConnect SyncConnect { get; init; }
 
-    /// <summary>Connects to peers' daemons to exchange marks.</summary>
-    public required MarkConnect MarkConnect { get; init; }
+    /// <summary>Connects to a peer's daemon, given its address, a purpose and an application.</summary>
+    public required Func<IPAddress, string, string, CancellationToken, Task<PeerStream>> PeerConnect { get; init; }
 
     /// <summary>Makes the data path, given its observer, its waiter, its server of peers' streams and its store of
     /// peers.</summary>

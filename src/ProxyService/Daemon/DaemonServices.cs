@@ -5,6 +5,8 @@ using VersionManager.DataPath.Routing;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Agreements;
 using VersionManager.ProxyService.Control;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Membership;
@@ -39,6 +41,7 @@ internal static class DaemonServices
             .AddMigrations()
             .AddUpgrades()
             .AddRoutes()
+            .AddCutovers(parts.Network.Address)
             .AddReporting()
             .AddStopping()
             .AddMetrics(new DaemonFacts(DaemonFacts.OwnVersion, parts.Clock.GetUtcNow()))
@@ -105,7 +108,10 @@ internal static class DaemonServices
         services.AddSingleton(parts.Tools);
         services.AddSingleton(parts.Kernel);
         services.AddSingleton(parts.SyncConnect);
-        services.AddSingleton(parts.MarkConnect);
+        services.AddSingleton<MarkConnect>((peer, name, token) => parts.PeerConnect(peer, MarkMessage.Purpose, name, token));
+        services.AddSingleton<TrafficConnect>(
+            (peer, name, token) => parts.PeerConnect(peer, TrafficMessage.Purpose, name, token)
+        );
         services.AddSingleton(parts.Syncs);
         services.AddSingleton(parts.Upgrades);
         services.AddSingleton(parts.Migrations);
@@ -125,6 +131,7 @@ internal static class DaemonServices
                 [SyncServer.Purpose] = provider.GetRequiredService<SyncServer>(),
                 [SyncNotice.Purpose] = provider.GetRequiredService<SyncServer>(),
                 [MarkMessage.Purpose] = provider.GetRequiredService<MarkServer>(),
+                [TrafficMessage.Purpose] = provider.GetRequiredService<TrafficServer>(),
             }
         ));
         services.AddSingleton(provider =>
@@ -165,6 +172,7 @@ internal static class DaemonServices
         // After the socket at which gateways ask for their routes.
         services.AddHostedService<GatewayStartup>();
         services.AddHostedService<EventDispatcher>();
+        services.AddHostedService<TrafficService>();
         services.AddHostedService<Resumption>();
         // Begins migrations, so it stops before they are paused.
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<ReadAgreement>(provider, parts.Network.Address));

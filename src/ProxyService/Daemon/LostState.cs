@@ -4,6 +4,7 @@ using VersionManager.DataPath.Routing;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -48,10 +49,20 @@ internal sealed class LostState(
     /// has succeeded.</summary>
     private void RebuildVersions()
     {
+        // Only the lost record knew the direction of the last cutover.
+        foreach (
+            IGrouping<string, Release> served in releases
+                .All.Values.Where(release => release.HasServed)
+                .GroupBy(release => release.Key.Application)
+        )
+        {
+            if (served.Count() > 1 && served.Any(release => release.Manifest.Strategy is not null))
+                versions.Apply(served.Key, new TrafficEvent.RecordLost());
+        }
         foreach (GuestInfo guest in guests.All.OrderBy(guest => guest.Version))
         {
             var key = new ReleaseKey(guest.Application, guest.Version);
-            versions.TrySetRunning(key);
+            versions.TrySetRunning(key, releases.Find(key)?.Manifest);
             if (upgrades.Find(key) is { Info.State: UpgradeState.Succeeded })
                 versions.ReportCaughtUp(key);
             if (guest.State != GuestState.Running)

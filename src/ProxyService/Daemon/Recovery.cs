@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Daemon;
@@ -18,6 +19,8 @@ internal sealed class Recovery(
     {
         await recoverGuests(cancellationToken);
         lost.Rebuild();
+        foreach (string application in versions.View.Traffic.Keys)
+            versions.Apply(application, new TrafficEvent.DaemonStarted());
         var running = guests
             .All.Where(guest => guest.State == GuestState.Running)
             .Select(guest => new ReleaseKey(guest.Application, guest.Version))

@@ -101,4 +101,10 @@ internal static class EventIds
     public const int ReadsAgreed = 1800;
     public const int ReadsWaiting = 1801;
     public const int ReadsPostponed = 1802;
+
+    public const int CutoverPhase = 1850;
+    public const int CutoverCommitted = 1851;
+    public const int CutoverAborted = 1852;
+    public const int TrafficProblem = 1853;
+    public const int TrafficCrashed = 1854;
 }

@@ -40,6 +40,8 @@ internal sealed class MigrationOperation(
     {
         // After a failure it begins anew: the hook finds what it has copied before.
         UpdateRecord(record => record.Info.State == MigrationState.Waiting ? record.Restarted() : record);
+        if (parts.Versions.View.NeedsCutover(Key with { Version = Record.Info.From }))
+            throw new RefusalException(ProblemCode.CutoverRequired, $"Only a cutover may copy the state of {Record.Info.From}.");
         ReleaseHooks hooks = parts.Store.Require(Key).Manifest.Hooks;
         if (!parts.Versions.View.Running.Contains(Key))
             parts.Table.Report(Key, null, $"waiting until {Key.Version} runs");
@@ -129,7 +131,7 @@ internal sealed class MigrationOperation(
         int attempt = Status.Attempt;
         if (
             failure is null
-            || failure.Code is ProblemCode.HookMissing or ProblemCode.ReleaseNotFound
+            || failure.Code is ProblemCode.CutoverRequired or ProblemCode.HookMissing or ProblemCode.ReleaseNotFound
             || attempt >= parts.Options.Retry.MaximalAttempts
         )
             return null;

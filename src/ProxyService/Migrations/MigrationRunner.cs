@@ -42,6 +42,12 @@ internal sealed class MigrationRunner : IAsyncDisposable
                 $"{to} does not run on this node.",
                 "State is migrated into a running version: upgrade to it first."
             );
+        if (_parts.Versions.View.NeedsCutover(to) || _parts.Versions.View.NeedsCutover(to with { Version = from ?? to.Version }))
+            throw new RefusalException(
+                ProblemCode.CutoverRequired,
+                $"'{to.Application}' uses the cutover strategy, which copies state only while it moves clients.",
+                "Use Switch-AppVersion."
+            );
         if (_parts.Store.Require(to).Manifest.Hooks.Migrate is null)
             throw new RefusalException(
                 ProblemCode.HookMissing,
@@ -252,6 +258,8 @@ internal sealed class MigrationRunner : IAsyncDisposable
     {
         if (!_parts.Versions.View.StateOf(run.Operation.Key).ShallRun)
             run.Cancel($"{Cancelled(run)}: the version is being stopped.");
+        else if (_parts.Versions.View.NeedsCutover(run.Operation.Key))
+            run.Cancel($"{Cancelled(run)}: the application now uses the cutover strategy.");
     }
 
     private void Check(ReleaseKey to)

@@ -90,6 +90,13 @@ internal abstract class OperationTable<TRecord>
         }
     }
 
+    /// <summary>Ends long polls, because something that is shown with the operations has changed.</summary>
+    public void WakeWatchers()
+    {
+        lock (_lock)
+            _feed.Publish(_feed.Value);
+    }
+
     /// <summary>Waits until the operation of a version satisfies a condition; the condition gets null where there is
     /// none.</summary>
     public async Task<TRecord?> WaitAsync(ReleaseKey key, Func<TRecord?, bool> condition, CancellationToken cancellation) =>

@@ -9,6 +9,8 @@ internal static class ReportingServices
     public static IServiceCollection AddReporting(this IServiceCollection services) =>
         services
             .AddSingleton<VersionReport>()
+            .AddSingleton<TrafficReport>()
+            .AddSingleton<UpgradeReport>()
             .AddSingleton<UnsignedVersions>()
             .AddSingleton<UsageReport>()
             .AddSingleton<VersionDivergences>()

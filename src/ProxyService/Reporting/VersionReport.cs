@@ -43,7 +43,8 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
             since,
             reason,
             MigratingTo: life.PendingMigration?.Version,
-            IsCurrent: view.IsInSync(key)
+            IsCurrent: view.IsInSync(key),
+            Role: life.ShallRun || view.IsDefault(key) ? view.TrafficOf(key.Application).RoleOf(key.Version) : null
         );
     }
 

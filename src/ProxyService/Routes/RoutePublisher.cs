@@ -169,6 +169,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
                     VersionMark.Digest(view.Marks(name))
                 )
                 {
+                    HoldsClients = view.TrafficOf(name).IsExclusive,
                     Release = view.Announced(name) is { } maximal ? _releases.Find(new ReleaseKey(name, maximal))?.Digest : null,
                 }),
             ],
@@ -187,7 +188,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
             : null;
 
     private static Version? Default(VersionView view, string application) =>
-        view.TrafficOf(application).Active is { } version && view.Running.Contains(new ReleaseKey(application, version))
+        view.TrafficOf(application).Open is { } version && view.Running.Contains(new ReleaseKey(application, version))
             ? version
             : null;
 

@@ -1,6 +1,5 @@
 using VersionManager.DataPath;
 using VersionManager.ProxyService.Hosting;
-using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
@@ -18,20 +17,16 @@ internal static class RouteServices
             .AddSingleton<IPeerVersions, PeerVersions>()
             .AddSingleton<IRouterUsage>(provider => provider.GetRequiredService<IDataPath>())
             .AddSingleton<IRoutePublisher>(provider => provider.GetRequiredService<RoutePublisher>())
-            .AddSingleton(provider =>
-            {
-                IGuestHost guests = provider.GetRequiredService<IGuestHost>();
-                MigrationTable migrations = provider.GetRequiredService<MigrationTable>();
-                return new RoutePublisher(
-                    guests,
-                    provider.GetRequiredService<PortRegistry>(),
-                    provider.GetRequiredService<VersionTable>(),
-                    key => migrations.SourceOf(key) ?? guests.PredecessorOf(key),
-                    provider.GetRequiredService<ReleaseStore>(),
-                    // The data path holds streams until the routes have their version, so each needs the other.
-                    (table, cancellation) => provider.GetRequiredService<IDataPath>().ApplyAsync(table, cancellation),
-                    provider.GetRequiredService<TimeProvider>(),
-                    provider.GetRequiredService<ILogger<RoutePublisher>>()
-                );
-            });
+            .AddSingleton<PredecessorRoutes>()
+            .AddSingleton(provider => new RoutePublisher(
+                provider.GetRequiredService<IGuestHost>(),
+                provider.GetRequiredService<PortRegistry>(),
+                provider.GetRequiredService<VersionTable>(),
+                provider.GetRequiredService<PredecessorRoutes>().Of,
+                provider.GetRequiredService<ReleaseStore>(),
+                // The data path holds streams until the routes have their version, so each needs the other.
+                (table, cancellation) => provider.GetRequiredService<IDataPath>().ApplyAsync(table, cancellation),
+                provider.GetRequiredService<TimeProvider>(),
+                provider.GetRequiredService<ILogger<RoutePublisher>>()
+            ));
 }

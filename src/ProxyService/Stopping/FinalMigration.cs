@@ -30,6 +30,8 @@ internal sealed class FinalMigration(
                 other.Key.Application == key.Application
                 && other.Key.Version > key.Version
                 && other.Value.ShallRun
+                && !versions.View.NeedsCutover(key)
+                && !versions.View.NeedsCutover(other.Key)
                 && store.Find(other.Key)?.Manifest.Hooks.Migrate is not null
             )
             .Select(other => other.Key)

@@ -55,6 +55,7 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
     /// </summary>
     private async Task MigrateAsync(CancellationToken cancellation)
     {
+        await parts.Versions.WaitAsync(view => !AwaitsCutover(view), cancellation);
         if (Migration() is not { } migrate)
             return;
         await WaitForReadsAsync(migrate.Version, cancellation);
@@ -83,6 +84,12 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
         else
             parts.Versions.Apply(key, new VersionEvent.Migrated(parts.Clock.GetUtcNow() + parts.Options.MarkedDrain));
     }
+
+    /// <summary>Whether a peer retired the version before this node could cut over from it.</summary>
+    private bool AwaitsCutover(VersionView view) =>
+        view.TrafficOf(key.Application).Protects(key.Version)
+        && view.StateOf(key).IsMarked
+        && view.Wanted(key.Application) is not null;
 
     /// <summary>Waits until gateways read from the successor on every node: through one that still reads from this version,
     /// clients would miss what only the successor gets from now on. A node that is off is not waited for long.</summary>

@@ -77,6 +77,7 @@ internal sealed record StopParts(
             {
                 EndsApplication = endsApplication,
                 Migration = migration,
+                IsForced = request.Force,
             }
         );
         StopLog.Stopping(Log, key.ToString(), request.DrainSeconds);

@@ -31,7 +31,7 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
         VersionView view = parts.Versions.View;
         Check(key, request, mark, view);
         VersionState state = view.StateOf(key);
-        bool isLast = view.TakesClients(key) && !view.IsServedBesides(key);
+        bool isLast = view.TakesClients(key) && !view.IsServedBesides(key) && (view.IsDefault(key) || !view.NeedsCutover(key));
         if (isLast && view.Serves(key) && !request.Force)
         {
             throw new RefusalException(

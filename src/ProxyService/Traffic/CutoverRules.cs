@@ -13,6 +13,7 @@ internal static class CutoverRules
         happened switch
         {
             TrafficEvent.DaemonStarted => Recover(record),
+            TrafficEvent.LeftToOperator e => record with { AttemptsLeft = record.AttemptsLeft.SetItem(e.Version, 0) },
             TrafficEvent.Joined e when CanJoin(record, e.Cutover, versions) => Join(record, e),
             TrafficEvent.CleanedUp e when record.Last?.Cutover.Id == e.Id => record with
             {
@@ -32,7 +33,7 @@ internal static class CutoverRules
                 : record.Cluster,
             Standing = record.NeedsOperator ? Standing.Unconfirmed : record.Standing,
             Pending = null,
-            Last = new CutoverResult(cutover, Failure: null, NeedsCleanup: cutover.MovesClients),
+            Last = new CutoverResult(cutover, Failure: null, NeedsCleanup: true),
         };
 
     /// <summary>Applies an abort decision.</summary>
@@ -40,8 +41,10 @@ internal static class CutoverRules
         record with
         {
             Pending = null,
-            Last = new CutoverResult(pending.Cutover, reason, NeedsCleanup: pending.Cutover.MovesClients),
-            AttemptsLeft = reason == Cancelled ? record.AttemptsLeft.SetItem(pending.Cutover.To, 0) : record.AttemptsLeft,
+            Last = new CutoverResult(pending.Cutover, PrintableText.Of(reason), NeedsCleanup: true),
+            AttemptsLeft = reason.EndsWith(Cancelled, StringComparison.Ordinal)
+                ? record.AttemptsLeft.SetItem(pending.Cutover.To, 0)
+                : record.AttemptsLeft,
             // If all others are prepared and lose the coordinator, an operator may commit. So it must not reopen before they know.
             Standing =
                 pending is { IsCoordinator: true, IsInDoubt: true } && record.Standing == Standing.Confirmed
@@ -90,6 +93,7 @@ internal static class CutoverRules
         record.Pending is null
         && record.Last?.Cutover.Id != cutover.Id
         && record.Active == cutover.From
+        && (!cutover.IsAutomatic || record.AttemptsLeft.GetValueOrDefault(cutover.To, AutomaticAttempts) > 0)
         && (cutover.Generation is { } generation ? generation == record.Cluster.Generation + 1 : !record.IsClustered)
         && versions.Serving.Contains(cutover.To);
 

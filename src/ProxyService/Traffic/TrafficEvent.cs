@@ -60,6 +60,12 @@ internal abstract record TrafficEvent
     /// <summary>The node stops waiting for the coordinator, unless it has prepared.</summary>
     internal sealed record GaveUp(string Id, string Reason) : TrafficEvent;
 
+    /// <summary>An operator cancelled the automatic cutover to a version before it started.</summary>
+    internal sealed record LeftToOperator(Version Version) : TrafficEvent
+    {
+        public override bool MustBeSaved => true;
+    }
+
     /// <summary>The resume and cleanup hooks have succeeded.</summary>
     internal sealed record CleanedUp(string Id) : TrafficEvent;
 

@@ -69,6 +69,20 @@ internal sealed record TrafficRecord
     public bool Protects(Version version) =>
         IsExclusive && (version == Active || (Pending is { Stage: CutoverStage.Prepared } && version == Pending.Cutover.To));
 
+    /// <summary>Whether a version is newer than the active one, and has yet to get clients by a cutover.</summary>
+    public bool Awaits(Version version) => IsExclusive && Active is not null && version > Active && !Stale.Contains(version);
+
+    /// <summary>The version that a guest reaches at the predecessor address; null if no cutover needs one.</summary>
+    public Version? CounterpartOf(Version version)
+    {
+        Cutover? cutover = Pending?.Cutover ?? (Last is { NeedsCleanup: true } ? Last.Cutover : null);
+        if (cutover is { MovesClients: true } && version == cutover.Newer)
+            return cutover.Older;
+        if (cutover is { IsReverse: true } && version == cutover.Older)
+            return cutover.Newer;
+        return IsExclusive && Active is not null && version > Active ? Active : null;
+    }
+
     /// <summary>The role of a version.</summary>
     public TrafficRole RoleOf(Version version) =>
         version == Active ? TrafficRole.Active

@@ -34,21 +34,23 @@ internal sealed class MigrateStep(
 
     private async Task<string?> RunAsync(ReleaseKey key, UpgradeContext context, CancellationToken cancellation)
     {
+        if (versions.View.NeedsCutover(key))
+            return versions.View.Running.Contains(key) ? "clients move by cutover" : throw Ended(key);
         await peers.WaitAsync(key, context.Release!, cancellation);
         await newer.WaitAsync(key, cancellation);
         ReleaseManifest manifest = context.Release!.Manifest;
         if (manifest.Hooks.Migrate is null)
-            return Raise(key, "the release has no migrate hook");
+            return CaughtUp(key, "the release has no migrate hook");
         MigrationInfo? last = table.Find(key)?.Info;
         if (last is not null && versions.View.IsInSync(key) && !await sources.LacksWritesAsync(key, cancellation))
-            return Raise(key, "its state was migrated before");
+            return CaughtUp(key, "its state was migrated before");
         // The node does not try the migration again by itself: its reason told the operator what to do.
         if (last?.State is MigrationState.Failed or MigrationState.Cancelled)
             throw new RefusalException(ProblemCode.MigrationFailed, last.Reason ?? $"The migration to {key} has not succeeded.");
         bool isOver = last?.State == MigrationState.Succeeded;
         Version? from = last is null || isOver ? await sources.FindAsync(key, cancellation) : last.From;
         if (from is null)
-            return Raise(key, "there is no older version to migrate from");
+            return CaughtUp(key, "there is no older version to migrate from");
         // A migration that an operator has started is waited for like any other.
         if (last is null && manifest.Migration?.Start == MigrationStart.Manual)
             return $"its state is still to be migrated from {from}, with Start-StateMigration; messages without a header go to the older version until then";
@@ -58,10 +60,10 @@ internal sealed class MigrateStep(
                 ? migrations.RunAfterAsync(key, from, migrations.AfterAll(key), cancellation)
                 : migrations.RunAsync(key, from, cancellation)
         );
-        return Raise(key, $"migrated from {from}");
+        return CaughtUp(key, $"migrated from {from}");
     }
 
-    private string Raise(ReleaseKey key, string why) => versions.ReportCaughtUp(key) ? why : throw Ended(key);
+    private string CaughtUp(ReleaseKey key, string why) => versions.ReportCaughtUp(key) ? why : throw Ended(key);
 
     private static RefusalException Ended(ReleaseKey key) =>
         new(

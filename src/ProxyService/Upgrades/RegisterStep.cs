@@ -49,7 +49,7 @@ internal sealed class RegisterStep(
             );
         }
         bool known = versions.View.StateOf(context.Key).ShallRun;
-        if (!versions.TrySetRunning(context.Key))
+        if (!versions.TrySetRunning(context.Key, context.Release.Manifest))
         {
             throw new RefusalException(
                 ProblemCode.VersionObsolete,

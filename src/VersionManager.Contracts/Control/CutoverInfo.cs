@@ -51,13 +51,13 @@ public enum CutoverState
 /// <param name="Coordinator">The address of the member that decides.</param>
 /// <param name="Members">The addresses of the members that take part.</param>
 /// <param name="Started">When it started.</param>
-/// <param name="Reason">Why it was aborted; null otherwise.</param>
+/// <param name="Reason">Why it was aborted, or why a member's clients did not resume after the commit; null otherwise.</param>
 /// <param name="Progress">The progress that the running hook reports, 0 to 1.</param>
 /// <param name="Message">The message that the running hook reports.</param>
 /// <param name="LagBytes">The replication lag that the running hook reports.</param>
-/// <param name="PauseMilliseconds">How long clients waited at this node; null if unknown or not over.</param>
-/// <param name="HookMilliseconds">The part of the pause in which this node ran hooks.</param>
-/// <param name="DrainMilliseconds">The part of the pause in which this node drained and closed client connections.</param>
+/// <param name="PauseMilliseconds">How long clients waited at the slowest member; null if unknown or not over.</param>
+/// <param name="HookMilliseconds">The longest time that a member spent in hooks during the pause.</param>
+/// <param name="DrainMilliseconds">The longest time that a member spent closing client connections.</param>
 public record CutoverInfo(
     string Id,
     string Application,

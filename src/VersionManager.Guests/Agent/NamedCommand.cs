@@ -115,7 +115,11 @@ internal sealed class NamedCommand(AgentProcesses processes, GuestCommand comman
             lock (_turn)
             {
                 // A line may say one of the two only.
-                _latest = new CommandProgress(said.Progress ?? _latest?.Progress, said.Message ?? _latest?.Message);
+                _latest = new CommandProgress(
+                    said.Progress ?? _latest?.Progress,
+                    said.Message ?? _latest?.Message,
+                    said.LagBytes ?? _latest?.LagBytes
+                );
                 Monitor.PulseAll(_turn);
             }
         });

@@ -49,7 +49,9 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
         {
             // Other names in the object are ignored.
             CommandProgress? said = JsonSerializer.Deserialize(line, AgentJson.Default.CommandProgress);
-            return said is { Progress: null or (>= 0 and <= 1) } and not { Progress: null, Message: null } ? said : null;
+            return said is { Progress: null or (>= 0 and <= 1) } and not { Progress: null, Message: null, LagBytes: null }
+                ? said
+                : null;
         }
         catch (JsonException)
         {

@@ -33,15 +33,17 @@ internal sealed class FakePeers
     /// <summary>Makes syncs from a node fall silent after a number of bytes, as by a power cut.</summary>
     public void Silence(string address, long after) => _silent[IPAddress.Parse(address)] = after;
 
-    public Task<PeerStream> ConnectAsync(IPAddress from, IPAddress to, string application, CancellationToken cancellation)
+    public Task<PeerStream> ConnectAsync(
+        IPAddress from,
+        IPAddress to,
+        string purpose,
+        string application,
+        CancellationToken cancellation
+    )
     {
-        Asked.Enqueue((from, to, application));
-        return ConnectAsync(
-            new PeerRequest(from, MarkMessage.Purpose, application, Version: null),
-            to,
-            otherwise: null,
-            cancellation
-        );
+        if (purpose == MarkMessage.Purpose)
+            Asked.Enqueue((from, to, application));
+        return ConnectAsync(new PeerRequest(from, purpose, application, Version: null), to, otherwise: null, cancellation);
     }
 
     /// <summary>Opens a stream about a release; <paramref name="otherwise"/> answers at addresses without a node.</summary>

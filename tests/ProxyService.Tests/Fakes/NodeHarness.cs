@@ -72,8 +72,8 @@ internal sealed class NodeHarness : IAsyncDisposable
                     Isolations = [Isolation.Namespace],
                     Guests = guests,
                     Tools = new ToolRunner(),
-                    MarkConnect = (peer, application, cancellation) =>
-                        peers.ConnectAsync(address, peer, application, cancellation),
+                    PeerConnect = (peer, purpose, application, cancellation) =>
+                        peers.ConnectAsync(address, peer, purpose, application, cancellation),
                     SyncShell = [.. DaemonBinary.Command, "sync-shell"],
                     SyncConnect = (peer, purpose, release, cancellation) =>
                         peers.SyncAsync(address, peer, purpose, release, new PeerFolder(root), cancellation),

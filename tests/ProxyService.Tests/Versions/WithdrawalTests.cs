@@ -296,6 +296,7 @@ public sealed class WithdrawalTests
         await using PeerStream stream = await _peers.ConnectAsync(
             IPAddress.Parse("10.0.0.8"),
             node.Address,
+            MarkMessage.Purpose,
             "router",
             NodeHarness.Cancellation
         );

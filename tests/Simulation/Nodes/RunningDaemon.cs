@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
@@ -45,8 +44,8 @@ internal sealed class RunningDaemon
                     SyncShell = [],
                     SyncConnect = (to, purpose, release, cancellation) =>
                         world.Network.ConnectAsync(node, to, purpose, release.Application, release.Version, cancellation),
-                    MarkConnect = (to, application, cancellation) =>
-                        world.Network.ConnectAsync(node, to, MarkMessage.Purpose, application, version: null, cancellation),
+                    PeerConnect = (to, purpose, application, cancellation) =>
+                        world.Network.ConnectAsync(node, to, purpose, application, version: null, cancellation),
                     RecoverGuests = _ => Task.CompletedTask,
                     DataPath = (observer, _, _, store) =>
                         new SimulatedDataPath(node, world.Network, observer, store, world.Random),

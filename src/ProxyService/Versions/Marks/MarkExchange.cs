@@ -67,6 +67,14 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             return TurnOf(peer, application).Maximal;
     }
 
+    /// <summary>Whether a peer responds, and says that it runs no version of the application.</summary>
+    public async Task<bool> RunsNoVersionAsync(IPAddress peer, string application)
+    {
+        bool responded = await ExchangeAsync(peer, application);
+        lock (_lock)
+            return responded && TurnOf(peer, application).Maximal is null;
+    }
+
     /// <summary>Exchanges marks with several peers, a few at a time.</summary>
     public Task ExchangeAsync(IEnumerable<IPAddress> peers, string application, CancellationToken cancellation) =>
         Parallel.ForEachAsync(

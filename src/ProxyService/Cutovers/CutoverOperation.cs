@@ -1,0 +1,183 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.Storage;
+
+namespace VersionManager.ProxyService.Cutovers;
+
+/// <summary>Coordinates one cutover: runs each phase on all members before the next, decides, and tells them.</summary>
+/// <remarks>It is never resumed. A daemon that finds no commit in the traffic record aborts.</remarks>
+internal sealed class CutoverOperation(
+    string application,
+    Cutover cutover,
+    LocalMember local,
+    IReadOnlyList<ICutoverMember> remotes,
+    RecordExchange exchange,
+    MemberParts parts
+) : UnsavedOperation
+{
+    private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(1);
+    private static readonly RetryPolicy Polling = new(int.MaxValue)
+    {
+        FirstBackOff = TimeSpan.FromMilliseconds(50),
+        MaximalBackOff = TimeSpan.FromSeconds(1),
+    };
+
+    /// <inheritdoc/>
+    public override string ToString() => $"The cutover of {application} to {cutover.To}";
+
+    /// <inheritdoc/>
+    public override Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<OperationStep>>([
+            .. Enum.GetValues<CutoverPhase>()
+                .Where(IsNeeded)
+                .Select(phase => Step(phase.ToString(), token => RunAsync(phase, token))),
+        ]);
+
+    /// <inheritdoc/>
+    public override Retry? Next(RefusalException? failure) => null;
+
+    /// <inheritdoc/>
+    public override async Task UndoAsync(OperationStep? step, StepEnd end)
+    {
+        if (end != StepEnd.Paused)
+            return;
+        // Reopen now, or clients would wait for the next daemon.
+        local.GiveUp("The coordinator's daemon stopped.");
+        await CloseAsync();
+    }
+
+    /// <inheritdoc/>
+    public override Task<string?> EndAsync(OperationState end, string? reason)
+    {
+        if (reason is not null)
+            Abort(reason);
+        return Task.FromResult(reason);
+    }
+
+    /// <inheritdoc/>
+    public override async Task EndedAsync(OperationState end, CancellationToken cancellation)
+    {
+        try
+        {
+            // After a commit, polling would compete with the clients that are resuming.
+            if (end == OperationState.Succeeded)
+                await parts.Board.WaitUntilFinishedAsync(application, cancellation);
+            await Task.WhenAll(remotes.Select(remote => FollowAsync(remote.Address, cancellation)));
+        }
+        finally
+        {
+            await CloseAsync();
+            parts.Board.Update(
+                application,
+                status => status.Coordinating == cutover.Id ? status with { Coordinating = null } : status
+            );
+        }
+    }
+
+    private bool IsNeeded(CutoverPhase phase) =>
+        phase switch
+        {
+            CutoverPhase.PreCopy or CutoverPhase.Fence => cutover.MovesClients,
+            CutoverPhase.Pause => HasHook("pause"),
+            CutoverPhase.FinalCopy => HasHook(cutover.CopyHook),
+            CutoverPhase.Verify => HasHook("verify"),
+            _ => true,
+        };
+
+    private bool HasHook(string hook) => cutover.CopiesData && parts.Hooks.Has(new ReleaseKey(application, cutover.Newer), hook);
+
+    private async Task RunAsync(CutoverPhase phase, CancellationToken cancellation)
+    {
+        if (phase == CutoverPhase.Commit)
+        {
+            await CommitAsync(cancellation);
+            return;
+        }
+        // The coordinator prepares before anyone else, so that after a crash it knows that others may be in doubt.
+        if (phase == CutoverPhase.Prepare)
+            await local.RunAsync(phase, cancellation);
+        IReadOnlyList<ICutoverMember> members = phase == CutoverPhase.Prepare ? remotes : [.. remotes, local];
+        await parts.Versions.RunWhileAsync(
+            local.IsPending,
+            token => Task.WhenAll(members.Select(member => RunOnAsync(member, phase, token))),
+            cancellation
+        );
+        if (!local.IsPending(parts.Versions.View))
+            throw new RefusalException(ProblemCode.CutoverAborted, "It was aborted.");
+        // All members now refuse to confirm an excluded one. Any that is up learns of its exclusion here, and closes.
+        if (phase == CutoverPhase.Check)
+            await exchange.AskAsync(application, cutover.Excluded, cancellation);
+    }
+
+    private async Task RunOnAsync(ICutoverMember member, CutoverPhase phase, CancellationToken cancellation)
+    {
+        try
+        {
+            await member.RunAsync(phase, cancellation);
+        }
+        catch (Exception error) when (!cancellation.IsCancellationRequested)
+        {
+            // This cancels the phase on the other members too.
+            Abort($"{member.Address}: {(RefusalException.Of(error) ?? error).Message}");
+        }
+    }
+
+    private async Task CommitAsync(CancellationToken cancellation)
+    {
+        while (!await TryDecideAsync(cancellation))
+            await Task.Delay(CommitTimeout, parts.Clock, cancellation);
+        // A member that misses this asks for the decision.
+        using var deadline = new Deadline(CommitTimeout, parts.Clock, cancellation);
+        await Task.WhenAll(remotes.Select(remote => remote.RunAsync(CutoverPhase.Commit, deadline.Token)))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task<bool> TryDecideAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await local.RunAsync(CutoverPhase.Commit, cancellation);
+            return true;
+        }
+        catch (IOException error) when (!DiskErrors.IsDiskFull(error))
+        {
+            // The commit may be on the disk in spite of the error, so aborting is no longer safe.
+            CutoverLog.Problem(parts.Log, application, $"The commit cannot be saved: {error.Message}");
+            return false;
+        }
+    }
+
+    /// <summary>Tells a member the decision, and waits until it has resumed its clients or is unreachable.</summary>
+    private async Task FollowAsync(string address, CancellationToken cancellation)
+    {
+        for (int attempt = 1; (await exchange.AskAsync(application, address, cancellation)).Traffic is { } peer; attempt++)
+        {
+            CutoverProgress? progress = parts.Board.Of(application).Peers.GetValueOrDefault(address);
+            if (
+                peer.Last?.Cutover.Id != cutover.Id
+                || peer.Pending is not null
+                || !peer.Last.NeedsCleanup
+                || (progress?.Id == cutover.Id && progress.IsFinished)
+            )
+                return;
+            await Task.Delay(Polling.BackOff(attempt), parts.Clock, cancellation);
+        }
+        var unknown = new CutoverProgress(
+            cutover.Id,
+            Problem: "It is unreachable. Its clients wait until it learns the decision."
+        );
+        parts.Board.Update(application, status => status with { Peers = status.Peers.SetItem(address, unknown) });
+    }
+
+    private void Abort(string reason) => parts.Versions.Apply(application, new TrafficEvent.Aborted(cutover.Id, reason));
+
+    private async Task CloseAsync()
+    {
+        foreach (ICutoverMember member in remotes.Append(local))
+            await member.DisposeAsync();
+    }
+}

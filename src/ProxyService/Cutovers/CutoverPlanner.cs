@@ -1,0 +1,215 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Cutovers;
+
+/// <summary>A cutover that may start.</summary>
+/// <param name="Cutover">What is proposed to the members.</param>
+/// <param name="IsNeeded">False if it would change nothing.</param>
+/// <param name="Notes">Warnings for the operator.</param>
+/// <param name="IsTakeover">Whether it is a prepared cutover that this node commits in place of its coordinator.</param>
+internal sealed record CutoverPlan(Cutover Cutover, bool IsNeeded, IReadOnlyList<string> Notes, bool IsTakeover = false);
+
+/// <summary>Turns a switch request into a plan, or says why there can be none.</summary>
+internal sealed class CutoverPlanner(
+    OwnAddress self,
+    VersionTable versions,
+    ReleaseStore store,
+    MemberSurvey survey,
+    RecordExchange exchange,
+    TimeProvider clock,
+    Random random
+)
+{
+    /// <exception cref="RefusalException">The request is invalid, a member is not ready, or data would be lost.</exception>
+    public async Task<CutoverPlan> PlanAsync(string application, SwitchRequest request, CancellationToken cancellation)
+    {
+        var target = new ReleaseKey(application, request.Version);
+        Validate(target, request);
+        bool isClustered = versions.View.TrafficOf(application).IsClustered;
+        IReadOnlyList<PeerResponse> responses = isClustered
+            ? await survey.RunAsync(application, [.. request.Members ?? [], .. request.Include ?? []], cancellation)
+            : [new(self.Value, exchange.Own(application))];
+        TrafficRecord record = versions.View.TrafficOf(application);
+        var selection = MemberSelection.Of(self.Value, isClustered ? record.Cluster : Cluster.Unknown, responses, request);
+        if (record.Pending is { } pending)
+            return PlanTakeover(pending, request, responses, selection);
+        RequireReady(target, record, request, selection);
+
+        bool moves = record.Active != target.Version;
+        ReleaseManifest? newer = store
+            .Find(record.Active > target.Version ? target with { Version = record.Active } : target)
+            ?.Manifest;
+        string? loss = moves ? FindDataLoss(target, record.Active, request, selection) : null;
+        if (loss is not null && !request.AcceptDataLoss)
+            throw new RefusalException(
+                ProblemCode.DataLossNotAccepted,
+                loss,
+                $"With -AcceptDataLoss, clients get {target} with the data that it has now."
+            );
+        var cutover = new Cutover(
+            random.GetHexString(16, lowercase: true),
+            record.Active,
+            target.Version,
+            self.Value,
+            Cluster.Sort(selection.Members.Keys),
+            selection.Excluded,
+            isClustered ? record.Cluster.Generation + 1 : null,
+            CopiesData: moves && loss is null,
+            IsAutomatic: false,
+            request.MaxPauseMilliseconds
+                ?? newer?.Migration?.MaxPauseMilliseconds
+                ?? ReleaseMigration.DefaultMaxPauseMilliseconds,
+            clock.GetUtcNow()
+        );
+        bool changesMembers =
+            isClustered
+            && (
+                !selection.Excluded.SequenceEqual(record.Cluster.Excluded)
+                || selection.Find(member => !member.IsReliable) is not null
+            );
+        return new CutoverPlan(cutover, moves || changesMembers, [.. Notes(target, record, request, loss)]);
+    }
+
+    /// <summary>Why no hook can copy between two versions; null if one can, or there is no state to copy.</summary>
+    public string? FindMissingHook(ReleaseKey source, ReleaseKey target)
+    {
+        ReleaseManifest? from = store.Find(source)?.Manifest;
+        if (source.Version > target.Version)
+            return from?.Hooks.Reverse is null ? $"{source} has no reverse hook to copy its writes back." : null;
+        return store.Find(target)?.Manifest.Hooks.Migrate is null && from is not { State.Count: 0 }
+            ? $"{target} has no migrate hook to copy the state of {source.Version}."
+            : null;
+    }
+
+    private void Validate(ReleaseKey target, SwitchRequest request)
+    {
+        if (store.Find(target) is not { } release)
+            throw new RefusalException(ProblemCode.VersionNotFound, $"{target} is not on this node.", "Publish it first.");
+        if (!versions.View.StateOf(target).ShallRun)
+            throw NotRunning(target, self.Value);
+        if (release.Manifest.Strategy is null && !versions.View.NeedsCutover(target))
+            throw Invalid(
+                $"'{target.Application}' does not use the cutover strategy.",
+                "Use Start-StateMigration, or make a release with New-AppRelease -Strategy Cutover."
+            );
+        if (request.MaxPauseMilliseconds is < 1 or > ReleaseMigration.LongestPauseMilliseconds)
+            throw Invalid(
+                $"The pause limit is {request.MaxPauseMilliseconds} ms.",
+                "Choose one between a millisecond and an hour."
+            );
+        if (
+            request is { Exclude.Count: > 0 } or { Include.Count: > 0 }
+            && !versions.View.TrafficOf(target.Application).IsClustered
+        )
+            throw Invalid(
+                $"'{target.Application}' is not clustered, so it has no members to exclude or include.",
+                "Each node switches by itself. Choose them with -Node."
+            );
+    }
+
+    private static void RequireReady(ReleaseKey target, TrafficRecord record, SwitchRequest request, MemberSelection selection)
+    {
+        if (request.Include is { Count: > 0 } && record.Active != target.Version)
+            throw Invalid(
+                "A member cannot be included while the version changes.",
+                $"Include it with version {record.Active} first."
+            );
+        if (selection.Find(member => member.Pending is not null) is { } busy)
+            throw new RefusalException(
+                ProblemCode.CutoverInProgress,
+                $"Another cutover is running on {busy}.",
+                "Get-AppTraffic shows it."
+            );
+        if (
+            selection.Find(member => !member.Running.Contains(target.Version) || !member.Wanted.Contains(target.Version)) is
+            { } behind
+        )
+            throw NotRunning(target, behind);
+        if (selection.Find(member => member.Active != record.Active) is { } different)
+            throw new RefusalException(
+                ProblemCode.CutoverBlocked,
+                $"{record.Active} is not the active version on {different}.",
+                "All members must start from the same version. Get-AppTraffic shows theirs."
+            );
+    }
+
+    private string? FindDataLoss(ReleaseKey target, Version? active, SwitchRequest request, MemberSelection selection)
+    {
+        if (active is null)
+            return "The node does not know which version has the latest data.";
+        ReleaseKey source = target with { Version = active };
+        if (request.SkipMigration)
+            return $"The writes of {source} are not copied.";
+        return selection.Find(member => !member.Running.Contains(active)) is { } down
+            ? $"{source} is not running on {down}, so its writes cannot be copied."
+            : FindMissingHook(source, target);
+    }
+
+    private static IEnumerable<string> Notes(ReleaseKey target, TrafficRecord record, SwitchRequest request, string? loss)
+    {
+        if (loss is not null)
+            yield return loss;
+        if (loss is not null && record.AttemptsLeft.ContainsKey(target.Version))
+            yield return $"An aborted cutover may have left {target} with only part of its data.";
+        if (request.Include is { Count: > 0 } included)
+            yield return $"Nothing is copied to {string.Join(", ", included)}: the application must bring it up to date itself.";
+    }
+
+    // A coordinator that aborts stays closed until another member knows. So if all others are in doubt, committing is safe.
+    private static CutoverPlan PlanTakeover(
+        PendingCutover pending,
+        SwitchRequest request,
+        IReadOnlyList<PeerResponse> responses,
+        MemberSelection selection
+    )
+    {
+        Cutover cutover = pending.Cutover;
+        string[] missing =
+        [
+            .. cutover.Members.Where(member =>
+                !responses.Any(response => response.Address == member && response.Traffic is { IsMember: true, IsReliable: true })
+            ),
+        ];
+        bool allInDoubt = cutover
+            .Members.Except(missing)
+            .All(member =>
+                selection.Members.GetValueOrDefault(member)?.Pending is { IsInDoubt: true } theirs
+                && theirs.Cutover.Id == cutover.Id
+            );
+        if (
+            !allInDoubt
+            || !missing.Contains(cutover.Coordinator)
+            || missing.Except(selection.Excluded).Any()
+            || request.Version != cutover.To
+        )
+            throw new RefusalException(
+                ProblemCode.CutoverInProgress,
+                $"The cutover to {cutover.To} is not decided yet.",
+                "Get-AppTraffic shows what it waits for."
+            );
+        if (missing.Length > 1 && !request.AcceptDataLoss)
+            throw new RefusalException(
+                ProblemCode.DataLossNotAccepted,
+                $"One of {string.Join(", ", missing)} may have aborted and accepted more writes.",
+                "Bring them back, or use -AcceptDataLoss."
+            );
+        return new CutoverPlan(
+            cutover,
+            IsNeeded: true,
+            [$"This commits the cutover that {cutover.Coordinator} left undecided."],
+            IsTakeover: true
+        );
+    }
+
+    private static RefusalException NotRunning(ReleaseKey target, string where) =>
+        new(ProblemCode.CutoverBlocked, $"{target} is not running on {where}.", "Get-AppUpgrade shows how far it is.");
+
+    private static RefusalException Invalid(string title, string detail) => new(ProblemCode.InvalidRequest, title, detail);
+}

@@ -1,0 +1,117 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Cutovers;
+
+/// <summary>Plans, starts and cancels the cutovers that this node coordinates.</summary>
+internal sealed class CutoverRunner(CutoverPlanner planner, RecordExchange exchange, TrafficConnect connect, MemberParts parts)
+    : IAsyncDisposable
+{
+    private readonly OperationRunner<string, CutoverOperation> _runner = new(parts.Clock, parts.Log);
+
+    /// <summary>Plans a cutover and runs its checks on every member, without changing anything.</summary>
+    /// <exception cref="RefusalException">It could not start, or a check failed.</exception>
+    public async Task<SwitchPlan> DryRunAsync(string application, SwitchRequest request, CancellationToken cancellation)
+    {
+        CutoverPlan plan = await planner.PlanAsync(application, request, cancellation);
+        Cutover cutover = plan.Cutover;
+        string?[] notes = plan.IsTakeover
+            ? []
+            : await Task.WhenAll(cutover.Members.Select(member => CheckAsync(application, member, cutover, cancellation)));
+        return new SwitchPlan(
+            cutover.From,
+            cutover.To,
+            plan.IsNeeded,
+            cutover.Members,
+            cutover.Excluded,
+            LosesData: cutover is { MovesClients: true, CopiesData: false },
+            cutover.MaxPauseMilliseconds,
+            [.. plan.Notes, .. notes.OfType<string>().Distinct().Select(PrintableText.Of)]
+        );
+    }
+
+    /// <summary>Starts an operator's cutover, and returns false if none is needed.</summary>
+    /// <exception cref="RefusalException">It cannot start; nothing has changed.</exception>
+    public async Task<bool> SwitchAsync(string application, SwitchRequest request, CancellationToken cancellation)
+    {
+        CutoverPlan plan = await planner.PlanAsync(application, request, cancellation);
+        if (plan.IsTakeover)
+        {
+            parts.Versions.Apply(application, new TrafficEvent.CommitDecided(plan.Cutover.Id));
+            await exchange.AskAsync(application, plan.Cutover.Members.Except(request.Exclude ?? []), cancellation);
+        }
+        else if (plan.IsNeeded)
+            await StartAsync(application, plan.Cutover, cancellation);
+        return plan.IsNeeded;
+    }
+
+    /// <summary>Starts a planned cutover.</summary>
+    public async Task StartAsync(string application, Cutover cutover, CancellationToken cancellation)
+    {
+        var local = new LocalMember(application, cutover, parts);
+        await local.JoinAsync(cancellation);
+        parts.Board.Update(application, status => status with { Coordinating = cutover.Id, Blocker = null });
+        ICutoverMember[] remotes =
+        [
+            .. cutover
+                .Members.Except([local.Address])
+                .Select(address => new RemoteMember(address, application, cutover, connect)),
+        ];
+        _runner.Start(cutover.Id, new CutoverOperation(application, cutover, local, remotes, exchange, parts));
+    }
+
+    /// <summary>Aborts the running cutover, or keeps an automatic one from starting. Any member can do so.</summary>
+    /// <param name="application">The application.</param>
+    /// <param name="target">The version that it must be a cutover to; null for any.</param>
+    /// <returns>False if there is none.</returns>
+    /// <exception cref="RefusalException">This node has prepared.</exception>
+    public bool TryCancel(string application, Version? target = null)
+    {
+        VersionView view = parts.Versions.View;
+        TrafficRecord record = view.TrafficOf(application);
+        if (record.Pending?.Cutover is { } cutover && cutover.To == (target ?? cutover.To))
+        {
+            return
+                parts.Versions.Apply(application, new TrafficEvent.GaveUp(cutover.Id, CutoverRules.Cancelled))
+                    is { Pending: null, Last.Failure: not null }
+                ? true
+                : throw new RefusalException(
+                    ProblemCode.CutoverInProgress,
+                    $"It is too late to cancel the cutover to {cutover.To}.",
+                    "Wait for its decision, then switch back."
+                );
+        }
+        if (target is null || !record.Awaits(target) || !view.Serves(new ReleaseKey(application, target)))
+            return false;
+        parts.Versions.Apply(application, new TrafficEvent.LeftToOperator(target));
+        return true;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    private async Task<string?> CheckAsync(string application, string member, Cutover cutover, CancellationToken cancellation)
+    {
+        using var deadline = new Deadline(CutoverHooks.Timeout + TimeSpan.FromMinutes(1), parts.Clock, cancellation);
+        try
+        {
+            if (member == parts.Self.Value)
+                return await parts.Checks.RunAsync(application, cutover, deadline.Token);
+            await using var connection = new TrafficConnection(member, application, connect);
+            return (await connection.SendAsync(new TrafficMessage(Cutover: cutover), deadline.Token)).Note;
+        }
+        catch (RefusalException error)
+        {
+            throw new RefusalException(error.Code, PrintableText.Of($"{member}: {error.Message}"), inner: error);
+        }
+        catch (OperationCanceledException) when (deadline.HasExpired)
+        {
+            throw new RefusalException(ProblemCode.DeadlineExceeded, $"{member} did not finish its checks.");
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.State;
+using VersionManager.ProxyService.Traffic;
+
+namespace VersionManager.ProxyService.Cutovers.Local;
+
+/// <summary>Checks, without changing anything, that this member can copy its data.</summary>
+internal sealed class CutoverChecks(DataFolder folder, CutoverHooks hooks, PredecessorRoutes predecessors, IRoutePublisher routes)
+{
+    private static readonly EnumerationOptions WithoutLinks = new()
+    {
+        RecurseSubdirectories = true,
+        AttributesToSkip = FileAttributes.ReparsePoint,
+    };
+
+    /// <summary>Returns the check hook's note, if any.</summary>
+    /// <exception cref="RefusalException">The copy would not fit on the disk, or the hook failed.</exception>
+    public async Task<string?> RunAsync(string application, Cutover cutover, CancellationToken cancellation)
+    {
+        if (cutover is not { CopiesData: true, From: { } from })
+            return null;
+        long needed = SizeOf(application, from) - SizeOf(application, cutover.To);
+        if (needed > 0 && folder.Room is var free && needed > free)
+            throw new RefusalException(
+                ProblemCode.DiskFull,
+                $"Copying the state of {application} {from} needs about {(needed >> 20) + 1} MB, and {folder.Root} has {Math.Max(0, free) >> 20} MB available.",
+                "Free some space and switch again."
+            );
+        var newer = new ReleaseKey(application, cutover.Newer);
+        predecessors.SetForCheck(newer, cutover.Older!);
+        await routes.FlushAsync(cancellation);
+        return await hooks.CheckAsync(newer, cutover, cancellation);
+    }
+
+    private long SizeOf(string application, Version version)
+    {
+        var state = new DirectoryInfo(Path.Combine(folder.Guests, application, version.ToString(), "state"));
+        return state.Exists ? state.EnumerateFiles("*", WithoutLinks).Sum(file => file.Exists ? file.Length : 0) : 0;
+    }
+}

@@ -1,0 +1,95 @@
+using VersionManager.Contracts.Wire;
+using VersionManager.DataPath.Peers;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Cutovers.Peers;
+
+/// <summary>Exchanges traffic records with peers. Both sides apply what they learn.</summary>
+internal sealed class RecordExchange(
+    OwnAddress self,
+    VersionTable versions,
+    UpgradeTable upgrades,
+    StatusBoard board,
+    TrafficConnect connect,
+    TimeProvider clock
+)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>This node's record, as peers see it.</summary>
+    public PeerTraffic Own(string application)
+    {
+        VersionView view = versions.View;
+        TrafficRecord record = view.TrafficOf(application);
+        return new PeerTraffic(
+            record.Active,
+            record.IsClustered,
+            record.Standing,
+            record.Cluster,
+            record.Pending,
+            record.Last,
+            view.FactsOf(application).Wanted,
+            [.. view.Running.Where(key => key.Application == application).Select(key => key.Version)],
+            upgrades.All.Any(upgrade => upgrade.Key.Application == application && upgrade.IsOpen)
+        );
+    }
+
+    /// <summary>The message with this node's record and progress.</summary>
+    public TrafficMessage Message(string application) => new(Traffic: Own(application), Progress: board.Of(application).Local);
+
+    /// <summary>Applies a peer's record, and notes its progress.</summary>
+    public TrafficRecord Hear(
+        string application,
+        string address,
+        PeerTraffic peer,
+        CutoverProgress? progress,
+        PendingCutover? asked = null
+    )
+    {
+        TrafficRecord record = versions.Apply(application, new TrafficEvent.PeerHeard(self.Value, address, peer, asked));
+        if (progress is not null && record.Cluster.Members.Contains(address))
+            board.Update(application, status => status with { Peers = status.Peers.SetItem(address, progress) });
+        return record;
+    }
+
+    /// <summary>Exchanges records with one peer.</summary>
+    public async Task<PeerResponse> AskAsync(string application, string address, CancellationToken cancellation)
+    {
+        using var deadline = new Deadline(Timeout, clock, cancellation);
+        await using var connection = new TrafficConnection(address, application, connect);
+        TrafficMessage request = Message(application);
+        try
+        {
+            TrafficMessage response = await connection.SendAsync(request, deadline.Token);
+            if (response.Traffic is { } peer)
+                Hear(application, address, peer, response.Progress, request.Traffic!.Pending);
+            return new PeerResponse(address, response.Traffic);
+        }
+        catch (RefusalException error)
+        {
+            return new PeerResponse(
+                address,
+                null,
+                IsTooOld: error.InnerException is PeerConnectException { Status: StreamStatus.Malformed }
+            );
+        }
+        catch (OperationCanceledException) when (deadline.HasExpired)
+        {
+            return new PeerResponse(address, null);
+        }
+    }
+
+    /// <summary>Exchanges records with several nodes at once, leaving out this one.</summary>
+    public Task<PeerResponse[]> AskAsync(string application, IEnumerable<string> addresses, CancellationToken cancellation) =>
+        Task.WhenAll(addresses.Except([self.Value]).Select(address => AskAsync(application, address, cancellation)));
+}
+
+/// <summary>The result of asking a peer for its record.</summary>
+/// <param name="Address">The peer.</param>
+/// <param name="Traffic">Its record; null if it sent none.</param>
+/// <param name="IsTooOld">Whether its daemon does not know cutovers.</param>
+internal sealed record PeerResponse(string Address, PeerTraffic? Traffic, bool IsTooOld = false);

@@ -1,0 +1,39 @@
+using System.Net;
+using System.Net.Sockets;
+using VersionManager.Contracts.Control;
+using VersionManager.DataPath.Peers;
+
+namespace VersionManager.ProxyService.Cutovers.Peers;
+
+/// <summary>Opens a connection with the purpose <see cref="TrafficMessage.Purpose"/> to a peer's daemon.</summary>
+/// <exception cref="PeerConnectException">The peer is unreachable, or refuses.</exception>
+internal delegate Task<PeerStream> TrafficConnect(IPAddress peer, string application, CancellationToken cancellation);
+
+/// <summary>Sends requests to one peer, one at a time. It connects on the first.</summary>
+internal sealed class TrafficConnection(string address, string application, TrafficConnect connect) : IAsyncDisposable
+{
+    private PeerStream? _stream;
+
+    /// <exception cref="RefusalException">The request failed on the peer, or the connection did.</exception>
+    public async Task<TrafficMessage> SendAsync(TrafficMessage request, CancellationToken cancellation)
+    {
+        try
+        {
+            _stream ??= await connect(IPAddress.Parse(address), application, cancellation);
+            await request.WriteAsync(_stream, cancellation);
+            TrafficMessage response =
+                await TrafficMessage.ReadAsync(_stream, cancellation)
+                ?? throw new IOException("Its daemon closed the connection.");
+            return response.Problem is { } problem
+                ? throw new RefusalException(problem.Code, problem.Title, problem.Detail)
+                : response;
+        }
+        catch (Exception error) when (error is IOException or SocketException)
+        {
+            throw new RefusalException(ProblemCode.PeerUnreachable, error.Message, inner: error);
+        }
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _stream?.DisposeAsync() ?? ValueTask.CompletedTask;
+}

@@ -1,0 +1,129 @@
+using System.Net;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Wire;
+using VersionManager.DataPath.Peers;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Traffic;
+
+namespace VersionManager.ProxyService.Cutovers.Peers;
+
+/// <summary>Serves peers' <c>traffic</c> connections: record exchanges, dry runs, and the phases of their cutovers.</summary>
+internal sealed class TrafficServer(RecordExchange exchange, MemberParts parts) : IPeerStreamHandler
+{
+    private const int MaximalConnectionsOfAPeer = 64;
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private readonly Dictionary<IPAddress, int> _connections = [];
+
+    /// <inheritdoc/>
+    public PeerAnswer Check(PeerRequest request)
+    {
+        if (request.Application is not { } application || ReleaseRules.Application(application) is not null)
+            return StreamStatus.Malformed;
+        lock (_connections)
+            return _connections.GetValueOrDefault(request.Peer) < MaximalConnectionsOfAPeer
+                ? StreamStatus.Accepted
+                : StreamStatus.Overloaded;
+    }
+
+    /// <inheritdoc/>
+    public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
+    {
+        Count(request.Peer, +1);
+        try
+        {
+            await ServeAsync(stream, request.Peer.ToString(), request.Application!, cancellation);
+        }
+        finally
+        {
+            Count(request.Peer, -1);
+        }
+    }
+
+    private async Task ServeAsync(PeerStream stream, string peer, string application, CancellationToken cancellation)
+    {
+        TrafficMessage? request = null;
+        await Deadline.TryWaitAsync(
+            async token => request = await TrafficMessage.ReadAsync(stream, token),
+            RequestTimeout,
+            parts.Clock,
+            cancellation
+        );
+        if (request?.Traffic is { } traffic)
+        {
+            // The coordinator takes the response as proof that an excluded member has no clients.
+            if (exchange.Hear(application, peer, traffic, request.Progress).Standing == Standing.Suspended)
+                await parts.Roles.WaitForInactiveAsync(application, cancellation);
+            await exchange.Message(application).WriteAsync(stream, cancellation);
+        }
+        else if (
+            request?.Cutover is { Generation: not null } cutover
+            && cutover.Coordinator == peer
+            && cutover.Members.Contains(parts.Self.Value)
+            && parts.Versions.View.TrafficOf(application).IsClustered
+        )
+        {
+            if (request.Phase is null)
+                await (
+                    await RespondAsync(async () => await parts.Checks.RunAsync(application, cutover, cancellation))
+                ).WriteAsync(stream, cancellation);
+            else
+                await TakePartAsync(stream, application, cutover, cancellation);
+        }
+    }
+
+    private async Task TakePartAsync(PeerStream stream, string application, Cutover cutover, CancellationToken cancellation)
+    {
+        await using var member = new LocalMember(application, cutover, parts);
+        CutoverPhase? next = CutoverPhase.Check;
+        while (next is { } phase)
+        {
+            TrafficMessage response = await RespondAsync(async () =>
+            {
+                await member.RunAsync(phase, cancellation);
+                return null;
+            });
+            if (response.Problem is { } problem)
+                member.GiveUp($"{member.Address}: {problem.Title} {problem.Detail}".TrimEnd());
+            await response.WriteAsync(stream, cancellation);
+            next = null;
+            await parts.Versions.RunWhileAsync(
+                member.IsPending,
+                async token => next = (await TrafficMessage.ReadAsync(stream, token))?.Phase,
+                cancellation
+            );
+        }
+        // If this member aborted between two phases, the coordinator reads this as the response to its next request.
+        if (parts.Versions.View.TrafficOf(application).Last is { Failure: { } failure } last && last.Cutover.Id == cutover.Id)
+            await new TrafficMessage(Problem: new RefusalException(ProblemCode.CutoverAborted, failure).ToProblem()).WriteAsync(
+                stream,
+                cancellation
+            );
+    }
+
+    private static async Task<TrafficMessage> RespondAsync(Func<Task<string?>> run)
+    {
+        try
+        {
+            return new TrafficMessage(Note: await run());
+        }
+        catch (Exception error) when (error is not OperationCanceledException)
+        {
+            return new TrafficMessage(
+                Problem: (
+                    RefusalException.Of(error) ?? new RefusalException(ProblemCode.InternalError, error.Message)
+                ).ToProblem()
+            );
+        }
+    }
+
+    private void Count(IPAddress peer, int change)
+    {
+        lock (_connections)
+        {
+            if ((_connections[peer] = _connections.GetValueOrDefault(peer) + change) == 0)
+                _connections.Remove(peer);
+        }
+    }
+}

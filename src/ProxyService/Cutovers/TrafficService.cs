@@ -1,0 +1,85 @@
+using VersionManager.Hosting;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Cutovers;
+
+/// <summary>Starts the background work that each traffic record calls for.</summary>
+internal sealed class TrafficService(
+    VersionTable versions,
+    ReleaseStore store,
+    VersionRoles roles,
+    TrafficWatch watch,
+    CutoverCleanup cleanup,
+    CutoverRunner runner,
+    MemberSurvey survey,
+    TimeProvider clock,
+    ILogger<TrafficService> log
+) : IHostedService, IAsyncDisposable
+{
+    private static readonly TimeSpan StartupTimeout = TimeSpan.FromSeconds(2);
+    private readonly BackgroundTasks _tasks = new();
+    private readonly HashSet<string> _watched = [];
+    private readonly Dictionary<string, CutoverResult> _cleaning = [];
+
+    /// <inheritdoc/>
+    public async Task StartAsync(CancellationToken cancellationToken)
+    {
+        versions.Changed += Reconcile;
+        Reconcile();
+        // A member that was down during its cluster's first cutover has no record of it. It asks before its guests start.
+        VersionView view = versions.View;
+        IEnumerable<string> unaware = view
+            .States.Keys.Where(key =>
+                view.StateOf(key).ShallRun && !view.NeedsCutover(key) && store.Find(key)?.Manifest.Clustered == true
+            )
+            .Select(key => key.Application)
+            .Distinct();
+        await Deadline.TryWaitAsync(
+            token => Task.WhenAll(unaware.Select(application => survey.RunAsync(application, [], token))),
+            StartupTimeout,
+            clock,
+            cancellationToken
+        );
+    }
+
+    /// <inheritdoc/>
+    public async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await runner.DisposeAsync();
+        versions.Changed -= Reconcile;
+        await DisposeAsync();
+        await roles.DisposeAsync();
+    }
+
+    /// <inheritdoc/>
+    public ValueTask DisposeAsync() => _tasks.DisposeAsync();
+
+    private void Reconcile()
+    {
+        roles.Reconcile();
+        lock (_watched)
+        {
+            foreach ((string application, TrafficRecord record) in versions.View.Traffic)
+            {
+                if (record.IsExclusive && _watched.Add(application))
+                    Run(application, token => watch.RunAsync(application, token));
+                if (
+                    record is { Pending: null, Last: { NeedsCleanup: true } result }
+                    && _cleaning.GetValueOrDefault(application) != result
+                )
+                {
+                    _cleaning[application] = result;
+                    Run(application, token => cleanup.RunAsync(application, result, token));
+                }
+            }
+        }
+    }
+
+    private void Run(string application, Func<CancellationToken, Task> work) =>
+        _tasks.Run(work, error => CutoverLog.Crashed(log, application, error));
+}

@@ -1,0 +1,172 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+using VersionManager.Storage;
+
+namespace VersionManager.ProxyService.Reporting;
+
+/// <summary>Describes traffic records and cutovers for the control API.</summary>
+internal sealed class TrafficReport
+{
+    private readonly OwnAddress _self;
+    private readonly VersionTable _versions;
+    private readonly StatusBoard _board;
+    private readonly AutomaticCutover _automatic;
+    private readonly ChangeFeed<bool> _changes;
+
+    public TrafficReport(
+        OwnAddress self,
+        VersionTable versions,
+        StatusBoard board,
+        AutomaticCutover automatic,
+        TimeProvider clock
+    )
+    {
+        (_self, _versions, _board, _automatic) = (self, versions, board, automatic);
+        _changes = new ChangeFeed<bool>(true, clock);
+        versions.Changed += Publish;
+        board.Changed += Publish;
+    }
+
+    /// <summary>Returns when something has changed since the sequence <paramref name="after"/>, or the wait is over.</summary>
+    public async Task<TrafficList> WatchAsync(string? application, long after, TimeSpan wait, CancellationToken cancellation)
+    {
+        (_, long sequence) = await _changes.WaitAsync(after, wait, cancellation);
+        return new TrafficList(
+            sequence,
+            [
+                .. _versions
+                    .View.Traffic.Where(record =>
+                        record.Key == (application ?? record.Key) && (record.Value.Active is not null || record.Value.IsExclusive)
+                    )
+                    .Select(record => record.Key)
+                    .Order(StringComparer.Ordinal)
+                    .Select(Of),
+            ]
+        );
+    }
+
+    public TrafficInfo Of(string application)
+    {
+        VersionView view = _versions.View;
+        TrafficRecord record = view.TrafficOf(application);
+        TrafficStatus status = _board.Of(application);
+        bool isOpen = record.Open is { } open && view.Running.Contains(new ReleaseKey(application, open));
+        string? reason =
+            WhyPaused(application, view)
+            ?? status.Failures.Values.Order(StringComparer.Ordinal).FirstOrDefault()
+            ?? (view.Maximal(application) is { } newest ? WhyWaiting(new ReleaseKey(application, newest)) : null);
+        return new TrafficInfo(
+            application,
+            record.Active,
+            record.Generation,
+            record.IsExclusive,
+            record.IsClustered,
+            IsPaused: !isOpen,
+            record.IsClustered ? record.Cluster.Members : [],
+            record.Cluster.Excluded,
+            Printable(reason),
+            CutoverOf(application, record, status)
+        );
+    }
+
+    /// <summary>Why the cutover to a running version has not started; null if it is not waiting.</summary>
+    public string? WhyWaiting(ReleaseKey key)
+    {
+        TrafficRecord record = _versions.View.TrafficOf(key.Application);
+        if (record.Pending is not null || !record.Awaits(key.Version))
+            return null;
+        return _automatic.FindObstacle(key, record) is { } obstacle
+            ? $"{key} waits for the operator. {obstacle} Run: Switch-AppVersion {key.Application} {key.Version}"
+            : _board.Of(key.Application).Blocker;
+    }
+
+    private string? WhyPaused(string application, VersionView view) =>
+        view.TrafficOf(application) switch
+        {
+            { Pending: { IsInDoubt: true, IsCoordinator: false, Cutover: var cutover } } =>
+                $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node is down and stays down, "
+                    + $"run: Switch-AppVersion {application} {cutover.To} -Exclude {cutover.Coordinator}",
+            { Standing: Standing.Excluded, Active: var active } =>
+                $"This member is excluded and accepts no clients. When {active} has the cluster's data here, "
+                    + $"run: Switch-AppVersion {application} {active} -Include {_self.Value}",
+            { Standing: Standing.Lost } => "The traffic record was damaged. Find the version with the latest data, "
+                + $"then run: Switch-AppVersion {application} VERSION -AcceptDataLoss",
+            { Standing: Standing.Suspended } => "A running cutover excludes this member, so it accepts no clients.",
+            { Standing: Standing.Unconfirmed } => "Clients wait until a majority of the members confirms the active version. "
+                + "Start the missing members, or remove them with Switch-AppVersion -Exclude.",
+            { IsExclusive: true, Active: { } active } when !view.Running.Contains(new ReleaseKey(application, active)) =>
+                $"{active} has the data and is not running. Clients wait for it; Get-VmLog shows why it is down.",
+            _ => null,
+        };
+
+    private CutoverInfo? CutoverOf(string application, TrafficRecord record, TrafficStatus status)
+    {
+        if ((record.Pending?.Cutover ?? record.Last?.Cutover) is not { } cutover)
+            return null;
+        CutoverProgress? local = status.Local?.Id == cutover.Id ? status.Local : null;
+        KeyValuePair<string, CutoverProgress>[] members =
+        [
+            .. (local is null ? status.Peers : status.Peers.SetItem(_self.Value, local))
+                .Where(member => member.Value.Id == cutover.Id)
+                .OrderBy(member => member.Key, StringComparer.Ordinal),
+        ];
+        bool isRunning =
+            record.Pending is not null
+            || status.Coordinating == cutover.Id
+            || (record.Last!.NeedsCleanup && local is not { IsFinished: true });
+        string? failure = record.Pending is null ? record.Last!.Failure : null;
+        CutoverState state =
+            isRunning ? CutoverState.Running
+            : failure is null ? CutoverState.Committed
+            : CutoverState.Aborted;
+        CutoverPhase phase =
+            record.Pending is { IsInDoubt: true } ? CutoverPhase.Prepare
+            : record.Pending is null && failure is null ? CutoverPhase.Commit
+            : local?.Phase ?? CutoverPhase.Check;
+        CommandProgress? hook = isRunning
+            ? members
+                .Where(member => member.Value.Phase == phase)
+                .Select(member => member.Value.Hook)
+                .OfType<CommandProgress>()
+                .MaxBy(said => said.LagBytes ?? 0)
+            : null;
+        CutoverProgress[] measured = [.. members.Select(member => member.Value).Where(member => member.Pause is not null)];
+        string? problem = members
+            .Where(member => member.Value.Problem is not null)
+            .Select(member => $"{member.Key}: {member.Value.Problem}")
+            .FirstOrDefault();
+        return new CutoverInfo(
+            cutover.Id,
+            application,
+            cutover.From,
+            cutover.To,
+            state,
+            phase,
+            cutover.Coordinator,
+            cutover.Members,
+            cutover.Started,
+            Printable(failure ?? problem),
+            hook?.Progress,
+            Printable(hook?.Message),
+            hook?.LagBytes,
+            Longest(member => member.Pause),
+            Longest(member => member.HookTime),
+            Longest(member => member.DrainTime)
+        );
+
+        double? Longest(Func<CutoverProgress, TimeSpan?> time) => measured.Max(time)?.TotalMilliseconds;
+    }
+
+    private static string? Printable(string? text) => text is null ? null : PrintableText.Of(text);
+
+    private void Publish()
+    {
+        lock (_changes)
+            _changes.Publish(true);
+    }
+}

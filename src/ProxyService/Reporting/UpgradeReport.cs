@@ -1,0 +1,118 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Reporting;
+
+/// <summary>Describes upgrades for the control API. An upgrade only starts a version, so this adds whether clients reach it.</summary>
+internal sealed class UpgradeReport
+{
+    private readonly UpgradeTable _upgrades;
+    private readonly VersionTable _versions;
+    private readonly ReleaseStore _store;
+    private readonly TrafficReport _traffic;
+    private readonly AutomaticCutover _automatic;
+
+    public UpgradeReport(
+        UpgradeTable upgrades,
+        VersionTable versions,
+        ReleaseStore store,
+        TrafficReport traffic,
+        AutomaticCutover automatic,
+        StatusBoard board
+    )
+    {
+        (_upgrades, _versions, _store, _traffic, _automatic) = (upgrades, versions, store, traffic, automatic);
+        versions.Changed += upgrades.WakeWatchers;
+        board.Changed += upgrades.WakeWatchers;
+    }
+
+    /// <inheritdoc cref="UpgradeTable.WatchAsync(string, Version, long, TimeSpan, CancellationToken)"/>
+    public async Task<UpgradeList> WatchAsync(
+        string? application,
+        Version? version,
+        long after,
+        TimeSpan wait,
+        CancellationToken cancellation
+    )
+    {
+        UpgradeList list = await _upgrades.WatchAsync(application, version, after, wait, cancellation);
+        return list with { Items = [.. list.Items.Select(Describe)] };
+    }
+
+    private UpgradeInfo Describe(UpgradeInfo upgrade)
+    {
+        var key = new ReleaseKey(upgrade.Application, upgrade.Version);
+        VersionView view = _versions.View;
+        TrafficRecord record = view.TrafficOf(key.Application);
+        if (upgrade.State != UpgradeState.Succeeded || !view.StateOf(key).ShallRun)
+            return upgrade;
+        if (!record.IsExclusive)
+            return upgrade with
+            {
+                AwaitsOperator =
+                    key.Version > record.Active && _store.Find(key)?.Manifest.Migration?.Start == MigrationStart.Manual,
+            };
+        TrafficInfo traffic = _traffic.Of(key.Application);
+        CutoverInfo? cutover = traffic.Cutover?.To == key.Version ? traffic.Cutover : null;
+        if (cutover is { State: CutoverState.Running })
+            return With(upgrade, UpgradeState.Running, traffic.Reason, $"cutover: {cutover.Phase} {cutover.Message}".TrimEnd());
+        if (record.Awaits(key.Version))
+            return DescribeStandby(upgrade, record, cutover);
+        return traffic.IsPaused && record.Pending is null && key.Version == (record.Active ?? key.Version)
+            ? With(
+                upgrade,
+                traffic.Reason is null ? UpgradeState.Running : UpgradeState.Waiting,
+                traffic.Reason,
+                "activating"
+            ) with
+            {
+                AwaitsOperator = record.NeedsOperator,
+            }
+            : upgrade;
+    }
+
+    private UpgradeInfo DescribeStandby(UpgradeInfo upgrade, TrafficRecord record, CutoverInfo? last)
+    {
+        var key = new ReleaseKey(upgrade.Application, upgrade.Version);
+        bool awaitsOperator = record.NeedsOperator || _automatic.FindObstacle(key, record) is not null;
+        string? failure =
+            last is { State: CutoverState.Aborted } && record.AttemptsLeft.ContainsKey(key.Version)
+                ? $"The cutover was aborted, and {record.Active} is still active. {last.Reason}"
+                : null;
+        if (failure is not null && awaitsOperator && record.Last?.Cutover.IsAutomatic == true)
+        {
+            UpgradeState end = failure.EndsWith(CutoverRules.Cancelled, StringComparison.Ordinal)
+                ? UpgradeState.Cancelled
+                : UpgradeState.Failed;
+            return With(upgrade, end, $"{failure} Switch-AppVersion tries again.", "cutover aborted") with
+            {
+                Finished = upgrade.Finished,
+            };
+        }
+        return With(upgrade, UpgradeState.Waiting, _traffic.WhyWaiting(key) ?? failure, "waiting for the cutover") with
+        {
+            AwaitsOperator = awaitsOperator,
+        };
+    }
+
+    private static UpgradeInfo With(UpgradeInfo upgrade, UpgradeState state, string? reason, string detail) =>
+        upgrade with
+        {
+            State = state,
+            Reason = reason,
+            Finished = null,
+            Steps =
+            [
+                .. upgrade.Steps.Select(step =>
+                    step.Step == UpgradeStep.Migrate ? step with { State = state, Detail = detail } : step
+                ),
+            ],
+        };
+}

@@ -1,0 +1,10 @@
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>Makes text from hooks and peers safe to store, log and show on a terminal.</summary>
+internal static class PrintableText
+{
+    private const int MaximalLength = 2000;
+
+    public static string Of(string text) =>
+        string.Concat(text.EnumerateRunes().Where(rune => !System.Text.Rune.IsControl(rune)).Take(MaximalLength));
+}
