@@ -26,7 +26,7 @@ TARGET_FACTS=$(server_sql target -f "$recipe/sql/describe-target.sql")
 export TARGET_FACTS
 databases=$(list_databases source)
 findings=$(
-    server_sql source -v free_bytes="$(($(stat --file-system --format='%a * %S' "$state")))" -f "$recipe/sql/check-server.sql"
+    server_sql source -v free_bytes="$(free_bytes)" -f "$recipe/sql/check-server.sql"
     for_each_database "$databases" check_database
 )
 problems=$(summarize problem)

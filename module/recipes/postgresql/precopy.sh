@@ -38,18 +38,24 @@ replicate_database() {
         -f "$recipe/sql/subscribe.sql"
 }
 
-report_lag() {
-    local lag
-    lag=$(server_sql source -c "SELECT coalesce(sum(pg_current_wal_lsn() - coalesce(write_lsn, confirmed_flush_lsn)), 0)
+# Reports the lag. Slots retain WAL, so this fails if replication stays disconnected or falls too far behind.
+watch_slots() {
+    local slots lag connected
+    slots=$(server_sql source -c "SELECT coalesce(max(pg_current_wal_lsn() - coalesce(write_lsn, confirmed_flush_lsn)), 0),
+            bool_and(active)
         FROM pg_replication_slots LEFT JOIN pg_stat_replication ON pid = active_pid WHERE slot_name ~ '^vmproxy_cutover_'")
+    IFS='|' read -r lag connected <<<"$slots"
     progress 0.9 'Catching up' "$lag"
+    if [[ $connected == t ]]; then last_connected=$SECONDS; fi
+    ((SECONDS - last_connected < 60)) || fail "Replication has been disconnected for a minute. The target's log has the cause."
+    ((lag < $(free_bytes))) || fail "The lag of $lag bytes exceeds the free disk space. Switch when there are fewer writes."
 }
 
 # Sends markers until one arrives promptly.
 catch_up() {
     local marker arrived=f
     until [[ $arrived == t ]]; do
-        report_lag
+        watch_slots
         marker=$(sql source "$1" -c 'CALL vmproxy_cutover.assert_replicable()' -c 'SELECT vmproxy_cutover.send_marker()')
         arrived=$(sql target "$1" -c "SELECT vmproxy_cutover.await_marker($marker, '50 ms')")
         if [[ $arrived == f ]]; then sql target "$1" -c "SELECT vmproxy_cutover.await_marker($marker, '1 s')" >/dev/null; fi
@@ -80,6 +86,7 @@ connect target
 # This also forces a checkpoint, which makes the restored data durable.
 server_sql target -c 'DROP DATABASE vmproxy_cutover WITH (FORCE)'
 
+last_connected=$SECONDS
 for_each_database "$streamed" catch_up
 server_sql source "${survey[@]}"
 assert_unchanged

@@ -13,14 +13,14 @@ SQL
     target_major=$(server_sql target -c "SELECT current_setting('server_version_num')::int / 10000")
 }
 
-# Rewrites the newer pg_dump's syntax for the target. Table data passes unchanged.
+# Rewrites the newer pg_dump's syntax for the target. Table data passes unchanged, also if a quoted name spans lines.
 adapt_dump() {
     local major
     local -a scripts=()
     for major in 18 17 16; do
         if ((target_major < major)); then scripts+=(-f "$recipe/downgrade/from-$major.sed"); fi
     done
-    sed -E -e '/^COPY .* FROM stdin;$/,/^\\\.$/b' "${scripts[@]}"
+    sed -E -e '/(^COPY |").* FROM stdin;$/,/^\\\.$/b' "${scripts[@]}"
 }
 
 copy_roles_and_settings() {

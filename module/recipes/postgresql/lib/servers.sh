@@ -67,6 +67,9 @@ connect() {
         "listen_addresses and pg_hba.conf."
 }
 
+# The state folders of both versions are on this file system.
+free_bytes() { echo $(($(stat --file-system --format='%a * %S' "$state"))); }
+
 # list_databases SIDE [CONDITION] prints lines of "OID/NAME".
 list_databases() {
     server_sql "$1" -c "SELECT oid || '/' || datname FROM pg_database

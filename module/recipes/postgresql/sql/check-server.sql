@@ -1,7 +1,7 @@
 -- Prints "problem|TEXT" and "note|TEXT" lines about the source server.
 \getenv target TARGET_FACTS
 SELECT t ->> 'major' AS major, t ->> 'standby' AS standby, t ->> 'bytes' AS bytes, t ->> 'bootstrap_user' AS bootstrap_user,
-    t -> 'settings' AS settings
+    t -> 'settings' AS settings, t ->> 'scram_only' AS scram_only
 FROM CAST(:'target' AS jsonb) t \gset target_
 SELECT count(*) FILTER (WHERE NOT datistemplate) AS streams, count(*) AS databases, sum(pg_database_size(oid)) AS bytes
 FROM pg_database WHERE datname <> 'template0' \gset
@@ -15,6 +15,8 @@ SELECT 'problem', message FROM (VALUES
     (:target_standby, 'the target is a standby'),
     (:streams = 0, 'the source has only template databases'),
     (current_setting('fsync')::bool AND :'target_settings'::jsonb ->> 'fsync' = 'off', 'the target has fsync = off'),
+    (:'target_settings'::jsonb ->> 'ssl' = 'off' AND EXISTS (SELECT FROM pg_stat_ssl WHERE ssl AND pid <> pg_backend_pid()),
+        'clients use TLS, but the target has ssl = off'),
     (pg_get_userbyid(10) <> :'target_bootstrap_user',
         format('the target must be initialized with the superuser %I (POSTGRES_USER)', pg_get_userbyid(10))),
     (:bytes::numeric - :target_bytes > :free_bytes,
@@ -33,7 +35,7 @@ SELECT 'problem', format('set %s to at least %s on the target', name, needed) FR
 SELECT 'problem', format('database %s %s', to_json(datname), message) FROM pg_database, LATERAL (VALUES
     (NOT datallowconn OR datconnlimit = -2, 'does not allow connections'),
     (datname ~ '[\r\n]', 'has a line break in its name'),
-    (datname = 'vmproxy_cutover', 'has a name that the recipe uses'),
+    (datname = 'vmproxy_cutover', 'exists, so the source holds an unfinished copy'),
     (datlocprovider = 'b' AND :target_major < 17, 'uses the builtin locale provider, which the target lacks')
 ) checks (failed, message) WHERE failed AND datname <> 'template0';
 
@@ -56,6 +58,14 @@ SELECT 'problem', format('the membership of %s in %s has INHERIT or SET options,
 FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) options
 WHERE :target_major < 16 AND NOT admin_option
     AND ((options ->> 'inherit_option')::bool <> rolinherit OR NOT (options ->> 'set_option')::bool);
+
+SELECT 'problem', format('role %I has no SCRAM password and would be locked out (set one, or give the target a pg_hba.conf)',
+    rolname)
+FROM pg_authid
+WHERE :target_scram_only AND rolcanlogin AND coalesce(rolpassword, '') !~ '^SCRAM' AND EXISTS (
+    SELECT FROM pg_hba_file_rules
+    WHERE type ~ 'host' AND address !~ '^(127\.|::1$|169\.254\.77\.)' AND user_name && ARRAY['all', rolname::text]
+        AND auth_method NOT IN ('scram-sha-256', 'reject') AND (auth_method <> 'md5' OR rolpassword IS NOT NULL));
 
 -- Server-wide text settings hold paths, commands and libraries, which may be wrong for another server.
 SELECT kind, format(message, f.name)

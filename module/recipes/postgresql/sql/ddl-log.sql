@@ -34,10 +34,11 @@ CREATE EVENT TRIGGER vmproxy_cutover_drop ON sql_drop EXECUTE FUNCTION vmproxy_c
 ALTER EVENT TRIGGER vmproxy_cutover_ddl ENABLE ALWAYS;
 ALTER EVENT TRIGGER vmproxy_cutover_drop ENABLE ALWAYS;
 
--- REASSIGN OWNED and commands on event triggers fire no event trigger.
+-- REASSIGN OWNED and commands on event triggers fire no event trigger. Nor does an index build that is already running.
 CREATE FUNCTION vmproxy_cutover.catalog_checksum() RETURNS text LANGUAGE sql AS $$
     SELECT concat(
         (SELECT sum(hashtextextended(e::text, 0)) FROM pg_event_trigger e), '/',
+        (SELECT sum(indexrelid::bigint) FROM pg_index WHERE NOT indisvalid), '/',
         (SELECT sum(hashtextextended((classid, objid, refobjid)::text, 0)) FROM pg_shdepend
         WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
             AND classid <> 'pg_largeobject'::regclass
@@ -53,7 +54,7 @@ DECLARE
         SELECT concat_ws(' ', command, object) FROM vmproxy_cutover.ddl_log WHERE command <> 'REFRESH MATERIALIZED VIEW' LIMIT 1);
 BEGIN
     IF change IS NULL AND vmproxy_cutover.catalog_checksum() <> (SELECT catalog_checksum FROM vmproxy_cutover.baseline) THEN
-        change := 'object owners or event triggers';
+        change := 'object owners, event triggers or unfinished indexes';
     END IF;
     IF change IS NOT NULL THEN
         RAISE 'Changed during the copy: % in database %. Switch again.', change, current_database();

@@ -4,5 +4,7 @@ SELECT json_build_object(
     'standby', pg_is_in_recovery(),
     'bytes', (SELECT sum(pg_database_size(oid)) FROM pg_database),
     'bootstrap_user', pg_get_userbyid(10),
+    'scram_only', (SELECT bool_and(auth_method IN ('scram-sha-256', 'reject')) IS TRUE
+        FROM pg_hba_file_rules WHERE type ~ 'host'),
     'extensions', (SELECT json_agg(name) FROM pg_available_extensions),
     'settings', (SELECT json_object_agg(lower(name), setting) FROM pg_settings));

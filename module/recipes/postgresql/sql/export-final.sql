@@ -6,7 +6,9 @@ INSERT INTO vmproxy_cutover.markers VALUES (0) ON CONFLICT DO NOTHING;
 CALL vmproxy_cutover.assert_replicable();
 SELECT 'SELECT vmproxy_cutover.await_marker(0, NULL); BEGIN; ALTER SUBSCRIPTION vmproxy_cutover DISABLE;';
 
-SELECT vmproxy_cutover.export_sequence(relation) FROM vmproxy_cutover.user_relations WHERE relkind = 'S';
+SELECT format('SELECT setval(r, v, c) FROM unnest(%L::regclass[], %L::bigint[], %L::boolean[]) s (r, v, c);',
+    array_agg(relation), array_agg(value), array_agg(called))
+FROM vmproxy_cutover.user_relations, vmproxy_cutover.sequence_state(relation) WHERE relkind = 'S';
 
 SELECT format('SELECT %L', format('DELETE FROM ONLY %1$s; COPY %1$s %2$s FROM stdin;', relation, columns)),
     format('COPY %s %s TO stdout', relation, columns),
@@ -26,7 +28,7 @@ FROM pg_largeobject_metadata
 WHERE age(xmin) <= age(:'oldest_transaction'::xid)
     OR oid IN (SELECT loid FROM pg_largeobject WHERE age(xmin) <= age(:'oldest_transaction'::xid));
 
-SELECT format('REFRESH MATERIALIZED VIEW %s WITH %s;', object,
+SELECT format('REFRESH MATERIALIZED VIEW %s WITH %s;', object::regclass,
     (SELECT CASE WHEN relispopulated THEN 'DATA' ELSE 'NO DATA' END FROM pg_class WHERE oid = object::regclass))
 FROM vmproxy_cutover.ddl_log GROUP BY object ORDER BY max(logged);
 

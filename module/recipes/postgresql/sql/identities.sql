@@ -1,6 +1,6 @@
 -- UPDATE and DELETE fail on a published table that has no replica identity. Such a table gets REPLICA IDENTITY FULL until the
 -- cleanup. A dump writes a regclass as a name, so this list is valid on the target too.
-CREATE TABLE vmproxy_cutover.identities (relation regclass PRIMARY KEY, original text NOT NULL);
+CREATE TABLE vmproxy_cutover.identities (relation regclass PRIMARY KEY, original text CHECK (original IN ('DEFAULT', 'NOTHING')));
 
 CREATE VIEW vmproxy_cutover.published AS
 SELECT prrelid::regclass AS relation

@@ -18,10 +18,14 @@ BEGIN
     END IF;
 END $$;
 
-CREATE FUNCTION vmproxy_cutover.export_sequence(relation regclass, OUT command text) LANGUAGE plpgsql AS $$
+-- pg_sequence_last_value is much faster than a query, but returns null until the sequence's first use.
+CREATE FUNCTION vmproxy_cutover.sequence_state(relation regclass, OUT value bigint, OUT called boolean) LANGUAGE plpgsql AS $$
 BEGIN
-    EXECUTE format('SELECT format($1, $2, last_value, is_called) FROM %s', relation)
-    INTO command USING 'SELECT setval(%L, %L, %L);', relation;
+    value := pg_sequence_last_value(relation);
+    called := true;
+    IF value IS NULL THEN
+        EXECUTE format('SELECT last_value, is_called FROM %s', relation) INTO value, called;
+    END IF;
 END $$;
 
 -- Replaces the contents and keeps the privileges and comment. A new object gets its owner's default privileges.
