@@ -2,6 +2,8 @@
 # Requests to etcd. Most use its JSON gateway: etcdctl is slow to start, and logs in again for each command.
 # shellcheck disable=SC2154 # common.sh sets the options.
 
+login_error='user name is empty'
+
 # exchange HOST PORT [SECONDS]: sends the input and prints the response, until the server closes the connection.
 # The peer port can take five seconds to close, so its response, a JSON array on one line, also ends the exchange.
 exchange() {
@@ -22,14 +24,18 @@ http() {
 rpc() { http POST "$1" "$client_port" "/v3beta/$2" "${3:-"{}"}"; }
 
 # fields NAME: prints each value of a string or number field in the JSON input; for an array, its first element.
-fields() { tr '{},' '\n' | sed -En "s/^\"$1\":\\[?\"?([^]\"]+).*/\\1/p"; }
+fields() { tr '{},' '\n' | sed -En "s/^ *\"$1\":\\[?\"?([^]\"]+).*/\\1/p"; }
 
-# status_field HOST NAME
-status_field() { rpc "$1" maintenance/status | fields "$2"; }
+# status_field HOST NAME: fails if the field is missing.
+status_field() { rpc "$1" maintenance/status | fields "$2" | awk '1; END { exit !NR }'; }
 
 # Succeeds once the member has a quorum and has applied all earlier proposals. Listing alarms goes through the Raft log, but
-# changes no data and needs no login.
-barrier() { rpc "$1" maintenance/alarm >/dev/null; }
+# changes no data and normally needs no login. If it does, a linearizable read waits for the quorum before it is denied.
+barrier() {
+    local response
+    response=$(rpc "$1" maintenance/alarm) ||
+        [[ $response == *"$login_error"* && $(rpc "$1" kv/range '{"key":"AA=="}') == *"$login_error"* ]]
+}
 
 # The peer port responds even without a quorum.
 is_running() { http GET "$1" "$peer_port" /members >/dev/null; }
@@ -43,7 +49,7 @@ fingerprint() {
     echo "revision $revision, leases ${leases:0:16}"
 }
 
-has_auth() { [[ $(rpc "$1" kv/range '{"key":"AA==","serializable":true}') == *'user name is empty'* ]]; }
+has_auth() { [[ $(rpc "$1" kv/range '{"key":"AA==","serializable":true}') == *"$login_error"* ]]; }
 
 # ctl HOST ARGUMENT...: runs etcdctl as etcd's root user. Inherited ETCDCTL_ variables would conflict with the flags.
 ctl() (

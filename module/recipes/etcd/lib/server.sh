@@ -69,6 +69,7 @@ start_etcd() {
             "${flags[@]}" "${user_flags[@]}"
     ) &
     etcd_pid=$!
+    ln -sfn "$etcd_pid" "$state/control/pid"
 }
 
 # stop_etcd SIGNAL

@@ -3,7 +3,7 @@
 # shellcheck disable=SC2154 # common.sh sets the options.
 
 require_supported_version() {
-    [[ $1 == 3.[34].* ]] || fail "The etcd recipe supports etcd 3.3 and 3.4, not etcd $1."
+    [[ $1 == 3.[345].* ]] || fail "The etcd recipe supports etcd 3.3 to 3.5, not etcd $1."
 }
 
 # require_supported_members HOST: also compares etcd's members with those of the cutover.
