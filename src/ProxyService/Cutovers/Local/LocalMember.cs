@@ -116,6 +116,7 @@ internal sealed class LocalMember(string application, Cutover cutover, MemberPar
         if (_source is not { } source)
             return;
         _drain ??= parts.Path().BeginDrain(source);
+        await _drain.WaitUntilReadyAsync(cancellation);
     }
 
     private async Task FenceAsync(CancellationToken cancellation)
