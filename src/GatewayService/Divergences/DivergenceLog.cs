@@ -46,6 +46,13 @@ internal sealed partial class DivergenceLog : IAsyncDisposable
             return new DivergenceList(_open.Count + _dropped, [.. _open.Values.OrderByDescending(divergence => divergence.At)]);
     }
 
+    /// <summary>The open divergences of writes to <paramref name="target"/>.</summary>
+    public IReadOnlyList<DivergenceInfo> At(string target)
+    {
+        lock (_gate)
+            return [.. _open.Values.Where(divergence => divergence.Target == target)];
+    }
+
     /// <summary>Makes a divergence, with a new id, of a write that was sent to no version yet. The log does not record
     /// it.</summary>
     /// <param name="method">The write's method.</param>

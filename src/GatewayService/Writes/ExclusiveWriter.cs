@@ -61,7 +61,7 @@ internal sealed class ExclusiveWriter(
     private bool RetriesDivergence(Write write) =>
         write is { Begun: false, Key: { } key }
         && write.Results.Values.All(result => result is { Response: null, Outcome: not WriteOutcome.Unknown })
-        && divergences.List().Items.Any(divergence => divergence.Key == key.Key);
+        && divergences.At(write.Request.Target).Any(divergence => divergence.Key == key.Key);
 
     private static WriteResult? ResultAtOpenVersion(Write write, RouteSnapshot current) =>
         current.Active is [var open]

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
@@ -51,6 +52,9 @@ internal sealed class WriteForwarder(
     {
         // Two concurrent writes must have the same order at every version.
         using IDisposable? turn = request.IsOrdered ? await _paths.EnterAsync(request.Path, request.Aborted) : null;
+        await ForgetOverwrittenAsync(request);
+        // An earlier write to the path may have changed the record while this one waited.
+        key = key is null ? null : keys.Find(key.Key) ?? key;
         using var write = new Write(request, key, divergences.Draft(request.Method, request.Target, key?.Key))
         {
             EndTurn = () =>
@@ -60,5 +64,19 @@ internal sealed class WriteForwarder(
             },
         };
         await fanOut.RunAsync(write);
+    }
+
+    /// <summary>
+    /// Makes the retry of a diverged PUT or DELETE go to all versions again. This request may overwrite it at some of them, even
+    /// if it fails.
+    /// </summary>
+    private async Task ForgetOverwrittenAsync(ClientRequest request)
+    {
+        foreach (DivergenceInfo earlier in divergences.At(request.Target))
+        {
+            bool isRepeatable = HttpMethods.IsPut(earlier.Method) || HttpMethods.IsDelete(earlier.Method);
+            if (isRepeatable && earlier.Key is { } key && key != request.Key && keys.Find(key) is { Done.Count: > 0 } record)
+                await keys.PutAsync(record with { Done = [] });
+        }
     }
 }

@@ -14,4 +14,15 @@ public class ModelTests(ITestOutputHelper output)
         await node.CheckAllAsync();
         output.WriteLine($"{script.Length} steps, {node.Counts.Acknowledged} writes acknowledged, {node.Counts.Refused} not");
     }
+
+    [Fact]
+    public Task Retry_AfterAnotherFailedWriteToThePath_ReachesEveryVersion() =>
+        AnyScript_NothingAcknowledgedIsLost([
+            new(Deed.FailNext, 0, 0),
+            new(Deed.Start, 0, 0),
+            new(Deed.Put, 0, 0),
+            new(Deed.FailNext, 0, 0),
+            new(Deed.Put, 0, 0),
+            new(Deed.Retry, 0, 0),
+        ]);
 }
