@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Releases;
+
 namespace VersionManager.GatewayService.Routes;
 
 /// <summary>The limits of held requests.</summary>
@@ -10,7 +12,7 @@ internal sealed record HoldOptions
     public int Limit { get; init; } = 1000;
 
     /// <summary>Replaces <see cref="Longest"/> while clients are paused.</summary>
-    public TimeSpan PausedTimeout { get; init; } = TimeSpan.FromMinutes(10);
+    public TimeSpan PausedTimeout { get; init; } = TimeSpan.FromMilliseconds(ReleaseMigration.LongestPauseMilliseconds);
 
     /// <summary>Replaces <see cref="Limit"/> while clients are paused.</summary>
     public int PausedLimit { get; init; } = 10_000;
