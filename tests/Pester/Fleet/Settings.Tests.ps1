@@ -1,0 +1,79 @@
+# Settings and secrets on real hosts, with an application and hooks that print them carelessly.
+
+BeforeAll {
+    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+    Import-TestedModule
+    $nodes = (Get-TestFleet).Nodes[0, 1]
+    $token = [guid]::NewGuid().ToString('N')
+    $password = "$token é `$(id) 'x'"
+    $secret = [Net.NetworkCredential]::new('', $password).SecurePassword
+    Set-AppSetting vault PASSWORD -Secret $secret -Node $nodes
+    Set-AppSetting vault ZONE west -Node $nodes[0]
+
+    $files = @{
+        'run.sh'  = "#!/bin/sh`necho `"started in `$ZONE with `$PASSWORD`"`n$(Get-EchoCommand tcp/7231)`n"
+        'stop.sh' = "#!/bin/sh`nprintenv ZONE >/srv/vault/stopped`nexit 1`n"
+        'fail.sh' = "#!/bin/sh`necho `"wrong password `$PASSWORD`"`nexit 1`n"
+    }
+    $with = @{
+        Start = 'run.sh'; StopHook = 'stop.sh'; Port = 'tcp/7231'; User = 'nobody'; State = '/srv/vault'
+        Environment = @{ ZONE = 'default' }
+    }
+    Publish-TestVersion (New-TestRelease vault 1.0 -Files $files -With $with) -Application vault -Version 1.0 -Node $nodes
+
+    function Get-StartLine([string] $Node) { (Get-VmLog vault 1.0 -Node $Node).Text | Where-Object { $_ -like 'started*' } }
+}
+
+Describe 'Settings on hosts' -Tag Integration {
+    It 'override the release on their own node, and secrets are redacted from the log' {
+        Get-StartLine $nodes[0] | Should -Be 'started in west with ***'
+        Get-StartLine $nodes[1] | Should -Be 'started in default with ***'
+    }
+
+    It 'reach commands unchanged, up to the largest size' {
+        Set-AppSetting vault LARGE ('é' * 16KB) -Node $nodes[0]
+        $script = 'test "$(cat)" = "$PASSWORD" && printenv PASSWORD LARGE'
+
+        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command sh, -c, $script -InputLine $password | Should -Be '***', ('é' * 16KB)
+    }
+
+    It 'reach the stop hook at once and the application at its next start' {
+        Set-AppSetting vault ZONE east -Node $nodes[0]
+
+        Remove-VmGuest vault 1.0 -Node $nodes[0] -Force
+        $null = New-VmGuest vault 1.0 -Node $nodes[0]
+
+        Invoke-VmGuest vault 1.0 -Node $nodes[0] cat /srv/vault/stopped | Should -Be east
+        (Get-StartLine $nodes[0])[-1] | Should -Be 'started in east with ***'
+    }
+
+    It 'give way to the release when they are removed' {
+        Get-AppSetting vault ZONE, LARGE -Node $nodes | Remove-AppSetting -Force
+
+        Invoke-VmGuest vault 1.0 -Node $nodes[0] printenv ZONE | Should -Be default
+        Assert-OneError NotFound Remove-AppSetting { Remove-AppSetting vault ZONE -Node $nodes[0] -Force }
+    }
+
+    It 'are redacted from the reason when <Failing> fails' -ForEach @(
+        @{ Version = '2.0'; Failing = 'Start' }, @{ Version = '3.0'; Failing = 'MigrateHook' }
+    ) {
+        $broken = $with.Clone()
+        $broken[$Failing] = 'fail.sh'
+        $null = Publish-AppVersion (New-TestRelease vault $Version -Files $files -With $broken) -Node $nodes[0]
+
+        $null = Wait-Until -Because 'the failure is reported' -Is { "$_".Contains('wrong password ***') } {
+            (Get-AppUpgrade vault $Version -Node $nodes[0]).Reason, (Get-StateMigration vault -Node $nodes[0]).Reason
+        }
+        $null = Stop-AppUpgrade vault $Version -Node $nodes[0] -Confirm:$false -ErrorAction Ignore
+    }
+
+    It 'leave secrets only in the settings files and the private logs of guests' {
+        $files = Invoke-TestNode 0 "grep -rls -D skip $token /var/lib/vmproxy /run/vmproxy /var/log/vmproxy*" -AllowFailure
+
+        $files -split "`n" | Should -Contain /var/lib/vmproxy/state/settings.json
+        $files -split "`n" -notmatch '^/var/lib/vmproxy/(state/settings|guests/vault/[\d.]+/log$)' | Should -BeNullOrEmpty
+        Invoke-TestNode 0 'ps -eww -o args' | Should -Not -Match $token
+        Get-AppSetting -Node $nodes | ConvertTo-Json | Should -Not -Match $token
+        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command ls, -A, /var/lib/vmproxy | Should -BeNullOrEmpty
+    }
+}
