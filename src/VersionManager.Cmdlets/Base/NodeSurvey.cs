@@ -31,6 +31,26 @@ internal sealed class NodeSurvey(int throttle, CancellationToken cancellation)
         );
     }
 
+    /// <summary>Sends each node a request that has no result, and writes the errors.</summary>
+    /// <returns>The nodes that failed.</returns>
+    public async Task<IReadOnlyList<NodeReference>> TellAsync(
+        IEnumerable<NodeReference> nodes,
+        Func<VmNode, CancellationToken, Task> tell,
+        PipelineOutput output
+    )
+    {
+        SurveyResult<bool> result = await AskAsync(nodes, SendAsync).ConfigureAwait(false);
+        foreach ((NodeReference node, Exception error) in result.Failures)
+            output.WriteError(error, node.Name);
+        return [.. result.Failures.Select(failure => failure.Node)];
+
+        async Task<bool> SendAsync(VmNode node, CancellationToken timeout)
+        {
+            await tell(node, timeout).ConfigureAwait(false);
+            return true;
+        }
+    }
+
     private async Task<T> AskAsync<T>(NodeReference node, Func<VmNode, CancellationToken, Task<T>> ask)
     {
         using CancellationTokenSource late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -33,7 +34,7 @@ public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
             async (target, output, cancellation) =>
             {
                 output.Progress(target.Name, "Ending the hook");
-                await target.Client.CancelMigrationAsync(application, cancellation).ConfigureAwait(false);
+                await CancelAsync(target, application, cancellation).ConfigureAwait(false);
                 if (
                     await MigrationText.FindAsync(target, application, null, cancellation).ConfigureAwait(false)
                     is StateMigration migration
@@ -41,5 +42,23 @@ public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
                     output.Write(migration);
             }
         );
+    }
+
+    private static async Task CancelAsync(VmNode node, string application, CancellationToken cancellation)
+    {
+        try
+        {
+            await node.Client.CancelMigrationAsync(application, cancellation).ConfigureAwait(false);
+        }
+        catch (ProblemException error) when (error.Code == ProblemCode.NotFound)
+        {
+            // The request to one member aborts a cluster's cutover, perhaps before the others get theirs.
+            NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
+            TrafficInfo? traffic = capabilities.Has(Capability.Cutover)
+                ? await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false)
+                : null;
+            if (traffic is not { IsClustered: true, Cutover: { Reason: not null } cutover } || traffic.Active == cutover.To)
+                throw;
+        }
     }
 }

@@ -38,6 +38,15 @@ internal sealed class CutoverPlanner(CutoverOptions options, PipelineOutput outp
     {
         foreach ((NodeReference node, Exception error) in survey.Failures)
             Fail(node, error);
+        // A typing error must not switch the node that was meant. A node that is down may be missing from Get-VmNode.
+        if (survey.UnmatchedExclusions.FirstOrDefault(name => NodeRegistry.Shared.AddressOf(name) is null) is { } unknown)
+        {
+            throw new NodeException(
+                NodeErrorKind.MemberNotFound,
+                unknown,
+                $"Nothing was changed: -Exclude names '{unknown}', which is not among the given nodes."
+            );
+        }
         if (options.Include is [var included, ..])
         {
             throw new NodeException(

@@ -49,6 +49,10 @@ internal sealed record NodeTraffic(
     /// <summary>The state of a version; null if the node does not know it.</summary>
     public AppVersionState? StateOf(Version version) => Versions.FirstOrDefault(known => known.Version == version)?.State;
 
+    /// <summary>Whether a cutover to a version is running and not yet committed.</summary>
+    public bool IsSwitchingTo(Version version) =>
+        Traffic?.Cutover is { State: CutoverState.Running } cutover && cutover.To == version && !HoldsData(version);
+
     /// <summary>Whether a version has the clients' data, and can lose its clients only by cutover.</summary>
     public bool HoldsData(Version version) => Traffic is { IsExclusive: true } && Traffic.Active == version;
 }

@@ -31,11 +31,14 @@ internal sealed record TrafficSurvey(
     public IReadOnlyList<string> Addresses =>
         [.. Nodes.Select(node => node.Address).Concat(Failures.Select(f => f.Node.KnownAddress).OfType<string>()).Distinct()];
 
+    /// <summary>The names in <c>-Exclude</c> that match none of the given nodes.</summary>
+    public IReadOnlyList<string> UnmatchedExclusions { get; private init; } = [];
+
     /// <summary>Queries nodes, except those that <paramref name="exclude"/> gives by name or address.</summary>
     /// <exception cref="NodeException">All nodes are excluded.</exception>
     public static async Task<TrafficSurvey> AskAsync(
         NodeSurvey survey,
-        IEnumerable<NodeReference> nodes,
+        IReadOnlyList<NodeReference> nodes,
         string application,
         IReadOnlyList<NodeReference> exclude
     )
@@ -48,8 +51,10 @@ internal sealed record TrafficSurvey(
             )
             .ConfigureAwait(false);
         NodeTraffic[] views = [.. result.Responses.Select(r => r.Value).Where(node => !skipped.Contains(node.Address))];
+        IEnumerable<string?> given = nodes.SelectMany(node => new[] { node.Name, node.KnownAddress });
+        string[] unmatched = [.. skipped.Except(given, skipped.Comparer).OfType<string>()];
         return views.Length + result.Failures.Count > 0
-            ? new TrafficSurvey(application, views, result.Failures)
+            ? new TrafficSurvey(application, views, result.Failures) { UnmatchedExclusions = unmatched }
             : throw new NodeException(
                 NodeErrorKind.CutoverBlocked,
                 string.Join(", ", skipped),

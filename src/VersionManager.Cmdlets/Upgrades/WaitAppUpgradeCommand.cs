@@ -70,7 +70,7 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
     {
         string version = $"{upgrade.Application} {upgrade.Version}";
         string command = upgrade.AwaitsCutover ? "Switch-AppVersion" : "Start-StateMigration";
-        return $"{upgrade.Node}: {version} is waiting for the operator. Run: {command} {version} -Node {upgrade.Node}";
+        return $"{upgrade.Node}: " + (upgrade.Reason ?? $"{version} waits for the operator. Run: {command} {version}");
     }
 
     private static async Task<bool> RunsAsync(VmNode node, string application, Version version, CancellationToken cancellation) =>

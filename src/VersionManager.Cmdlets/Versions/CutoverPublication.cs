@@ -33,16 +33,9 @@ internal sealed class CutoverPublication(ReleaseManifest release, NodeSurvey sur
         if (release is not { Strategy: ReleaseStrategy.Cutover, Clustered: true })
             return [];
         string[] members = [.. nodes.Select(node => node.KnownAddress).OfType<string>().Distinct()];
-        SurveyResult<VmNode> result = await survey.AskAsync(nodes, TellAsync).ConfigureAwait(false);
-        foreach ((NodeReference node, Exception error) in result.Failures)
-            output.WriteError(error, node.Name);
-        return [.. result.Failures.Select(failure => failure.Node)];
-
-        async Task<VmNode> TellAsync(VmNode node, CancellationToken cancellation)
-        {
-            await node.Client.AddMembersAsync(release.Application, members, cancellation).ConfigureAwait(false);
-            return node;
-        }
+        return await survey
+            .TellAsync(nodes, (node, timeout) => node.Client.AddMembersAsync(release.Application, members, timeout), output)
+            .ConfigureAwait(false);
     }
 
     private async Task<NodeInfo> RequireSupportAsync(VmNode node, CancellationToken cancellation)

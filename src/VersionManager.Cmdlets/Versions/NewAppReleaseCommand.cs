@@ -88,8 +88,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// A recipe that supplies the start command, ports, state folders and cutover hooks of a program: postgresql, redis or etcd.
     /// Its scripts are copied to the subfolder 'recipe'. Other parameters override its defaults, and -Environment adds to them.
     /// </summary>
-    [Parameter(Mandatory = true, ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
-    [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
+    [Parameter(Mandatory = true, ParameterSetName = OfRecipe)]
+    [Parameter(ParameterSetName = OfImage)]
     [ArgumentCompleter(typeof(RecipeCompleter))]
     [ValidateNotNullOrEmpty]
     public string? Recipe { get; set; }

@@ -20,6 +20,9 @@ internal sealed record RollbackPlan(
     /// <summary>The cutovers that must all succeed before the version is withdrawn.</summary>
     public IReadOnlyList<PlannedCutover> Cutovers { get; init; } = [];
 
+    /// <summary>The nodes that are still switching to the version. Their cutovers are cancelled first.</summary>
+    public IReadOnlyList<NodeReference> Switching { get; init; } = [];
+
     /// <summary>Makes the plan.</summary>
     /// <param name="application">The application.</param>
     /// <param name="named">The version to leave; null for the newest that runs, is upgrading or failed on any node.</param>
@@ -92,10 +95,11 @@ internal sealed record RollbackPlan(
         string fate = obsolete
             ? "mark it obsolete on every node, for good"
             : "withdraw it from every node, until it is published anew";
+        string[] cancel = Switching.Count == 0 ? [] : [$"Cancel the cutover to {From} on {Names(Switching)}."];
         string stop = Cutovers.Count == 0 ? $"Stop {Application} {From} at once" : $"Then stop {Application} {From}";
         return string.Join(
             Environment.NewLine,
-            [.. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
+            [.. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
         );
     }
 

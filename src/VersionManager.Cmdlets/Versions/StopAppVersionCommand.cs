@@ -11,7 +11,7 @@ namespace VersionManager.Cmdlets;
 /// hook. If that migration fails, the version keeps running.
 /// </summary>
 /// <remarks>One confirmation covers the whole fleet. With -NotObsolete, each node is confirmed separately. With the cutover
-/// strategy nothing is copied, and the active version can be stopped only as the last one, with -Force.</remarks>
+/// strategy nothing is copied, and the active version needs -Force. It can be made obsolete only as the last one.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0</code>
 /// <para>Ends a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>

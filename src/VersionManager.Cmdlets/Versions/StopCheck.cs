@@ -75,7 +75,8 @@ internal sealed class StopCheck(Version version, StopVersionRequest request, Pip
         bool isLast = !survey
             .Nodes.SelectMany(node => node.Versions)
             .Any(other => other.Version != version && other.State is AppVersionState.Running or AppVersionState.Upgrading);
-        if (names.Length == 0 || (isLast && request.Force))
+        bool isTemporary = request is { Obsolete: false, RemoveState: false };
+        if (names.Length == 0 || (request.Force && (isLast || isTemporary)))
             return null;
         string advice = isLast
             ? "No other version is running. To stop the application, use -Force."

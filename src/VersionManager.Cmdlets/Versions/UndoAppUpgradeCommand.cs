@@ -124,7 +124,11 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
         var planner = new CutoverPlanner(Options, output, ThrottleLimit, Cancellation);
         IReadOnlyList<PlannedCutover> cutovers = await planner.PlanAsync(survey, plan.CutoverTarget).ConfigureAwait(false);
         if (!planner.HasFailures)
-            return plan with { Cutovers = cutovers };
+            return plan with
+            {
+                Cutovers = cutovers,
+                Switching = [.. survey.Nodes.Where(node => node.IsSwitchingTo(plan.From)).Select(node => node.Node)],
+            };
         output.WriteWarning(
             $"Nothing was changed: every node must be able to switch back before {application} {plan.From} is withdrawn."
                 + (survey.Failures.Count > 0 ? " Leave out nodes that are down with -Exclude." : "")
@@ -164,12 +168,23 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     {
         string retry = $"Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish; Get-AppTraffic shows each node.";
         _advice = $"Cutovers that have started continue, but the version is not withdrawn. {retry}";
-        IReadOnlyDictionary<PlannedCutover, AppCutover?> switched = RunCutovers(plan.Cutovers);
+        IReadOnlyDictionary<PlannedCutover, AppCutover?>? switched = TryCancelCutovers(plan) ? RunCutovers(plan.Cutovers) : null;
         _advice = null;
-        if (switched.Count == plan.Cutovers.Count)
+        if (switched?.Count == plan.Cutovers.Count)
             Withdraw(plan, switched);
         else
             WriteWarning($"{plan.Application} {plan.From} was not withdrawn, because not every node switched back. {retry}");
+    }
+
+    private bool TryCancelCutovers(RollbackPlan plan)
+    {
+        var survey = new NodeSurvey(ThrottleLimit, Cancellation);
+        IReadOnlyList<NodeReference>? failed = null;
+        Run(async output => failed = await survey.TellAsync(plan.Switching, CancelAsync, output).ConfigureAwait(false));
+        return failed is [];
+
+        Task CancelAsync(VmNode node, CancellationToken timeout) =>
+            node.Client.CancelUpgradeAsync(plan.Application, plan.From, timeout);
     }
 
     private void Withdraw(RollbackPlan plan, IReadOnlyDictionary<PlannedCutover, AppCutover?> switched)

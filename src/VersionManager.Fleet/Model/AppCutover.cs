@@ -3,12 +3,12 @@ using VersionManager.Contracts.Control;
 namespace VersionManager.Fleet;
 
 /// <summary>A committed cutover. Its times are null if the daemon restarted before it could measure them.</summary>
-/// <param name="Node">The name of the node that measured the times, normally the coordinator.</param>
+/// <param name="Node">The node that reported it. A coordinator reports the longest times of all members.</param>
 /// <param name="Application">The application's name.</param>
 /// <param name="From">The version that had the clients; null if none did.</param>
 /// <param name="To">The version that has them now.</param>
 /// <param name="Members">The addresses of the nodes that switched together.</param>
-/// <param name="Pause">How long clients waited; from the coordinator, the longest time of any member.</param>
+/// <param name="Pause">How long clients waited.</param>
 /// <param name="HookTime">The part of the pause spent in hooks.</param>
 /// <param name="DrainTime">The part of the pause spent draining and closing client connections.</param>
 /// <param name="Id">The cutover's id, as in the nodes' logs.</param>

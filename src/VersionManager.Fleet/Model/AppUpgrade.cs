@@ -27,7 +27,7 @@ public sealed record AppUpgrade : UpgradeInfo
     public bool IsOver => State is UpgradeState.Succeeded or UpgradeState.Failed or UpgradeState.Cancelled;
 
     /// <summary>Whether the version runs, and its cutover waits for the operator or for another member.</summary>
-    internal bool AwaitsCutover => State == UpgradeState.Waiting && NextAttempt is null;
+    internal bool AwaitsCutover => State == UpgradeState.Waiting && NextAttempt is null && Step >= UpgradeStep.Register;
 
     /// <summary>Whether nothing more happens without an operator.</summary>
     internal bool IsSettled => IsOver || AwaitsOperator;
