@@ -1,7 +1,7 @@
 namespace FakeNode;
 
 /// <summary>An answer of the fake daemon.</summary>
-/// <param name="Status">The HTTP status.</param>
+/// <param name="Status">The HTTP status; 0 closes the connection without a response.</param>
 /// <param name="Body">The body as JSON; null for none.</param>
 /// <param name="After">The task after which the answer is sent; null for at once.</param>
 /// <param name="Effect">The effect of the request, before the answer; null for none.</param>

@@ -93,6 +93,7 @@ public sealed class CannedApi : IAsyncDisposable
         On("GET /v1/versions", "[]");
         On("GET /v1/usage", "[]");
         On("GET /v1/upgrades", """{"sequence":1,"items":[]}""");
+        On("GET /v1/traffic", """{"sequence":1,"items":[]}""");
         On("GET /v1/migrations", """{"sequence":1,"items":[]}""");
     }
 
@@ -111,6 +112,11 @@ public sealed class CannedApi : IAsyncDisposable
         if (answer.After is not null)
             await answer.After.WaitAsync(http.RequestAborted);
         answer.Effect?.Invoke();
+        if (answer.Status == 0)
+        {
+            http.Abort();
+            return;
+        }
         http.Response.StatusCode = answer.Status;
         if (answer.Body is null)
             return;

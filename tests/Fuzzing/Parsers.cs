@@ -5,6 +5,7 @@ using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Routing.Offload;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Images;
+using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fuzzing;
@@ -22,6 +23,7 @@ public static class Parsers
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,
             ["offload-message"] = ReadOffloadMessage,
+            ["pause-limit"] = ReadPauseLimit,
             ["release"] = ReadRelease,
             ["ssh-config"] = ReadSshConfig,
             ["stream-header"] = ReadStreamHeader,
@@ -81,6 +83,12 @@ public static class Parsers
         {
             // The end, or no message.
         }
+    }
+
+    private static void ReadPauseLimit(byte[] input)
+    {
+        if (PauseLimit.Parse(Encoding.UTF8.GetString(input)) is long limit)
+            Check(PauseLimit.Parse(PauseLimit.Format(limit)) == limit, "A pause limit is read as it was written.");
     }
 
     private static void ReadRelease(byte[] input)

@@ -6,12 +6,13 @@ BeforeAll {
 }
 
 Describe 'A built checkout' -Tag Unit {
-    It 'imports ./VersionManager.psd1 with working cmdlets, views and help' {
+    It 'imports ./VersionManager.psd1 with working cmdlets, views, help and recipes' {
         $key = Join-Path $TestDrive 'fleet.pem'
         $found = & $pwsh -NoProfile -WorkingDirectory $root -Args $key -Command {
             $ErrorActionPreference = 'Stop'
             $module = Import-Module ./VersionManager.psd1 -PassThru
             $null = New-VmFleetKey $args[0]
+            $null = New-AppRelease (Join-Path (Split-Path $args[0]) cache) cache 1.0 -Recipe redis
             @{
                 Cmdlets = @($module.ExportedCmdlets.Keys | Sort-Object)
                 Views   = @(Get-FormatData VersionManager.*).Count
@@ -21,6 +22,7 @@ Describe 'A built checkout' -Tag Unit {
         $found.Cmdlets | Should -Be ((Import-PowerShellDataFile "$root/VersionManager.psd1").CmdletsToExport | Sort-Object)
         $found.Views | Should -BeGreaterThan 0
         $found.Example | Should -Match 'Install-VmNode'
+        "$TestDrive/cache/recipe/start.sh" | Should -Exist
         $key | Should -FileContentMatch 'PRIVATE KEY'
     }
 

@@ -40,7 +40,9 @@ Describe 'The data loss warning' -Tag Unit {
         $synced = @(Get-Warning Sync-AppVersion @{ Application = 'web'; Version = '2.0'; Source = $nodes[0].name })
 
         $published.Count, $synced.Count | Should -Be $Count, $Count
-        foreach ($warning in $published + $synced) { $warning | Should -BeLike "web 2.0 will take clients from 1.0.*$Case*" }
+        foreach ($warning in $published + $synced) {
+            $warning | Should -BeLike "web 2.0 will take clients from 1.0.*$Case*-Strategy Cutover or -Recipe*"
+        }
     }
 
     It 'is not given if no clients move' {

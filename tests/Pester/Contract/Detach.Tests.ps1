@@ -23,6 +23,7 @@ BeforeDiscovery {
             Name = 'Stop-AppVersion'; With = $version + @{ Force = $true }; Held = 'POST /v1/versions/web/2.0/stop'
             Advice = 'Get-AppVersion'
         }
+        @{ Name = 'Switch-AppVersion'; With = $version; Held = 'POST /v1/traffic/web/switch'; Advice = 'web 2.0 again' }
         @{ Name = 'Sync-AppVersion'; With = $version; Held = 'POST /v1/upgrades'; Advice = 'Get-AppUpgrade' }
         @{ Name = 'Publish-AppVersion'; With = @{ Path = 'release' }; Held = 'POST /v1/releases'; Advice = 'Publish-AppVersion' }
         @{
@@ -51,6 +52,7 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
     It 'detaches and says how to come back' {
         Reset-FakeNode $node
         Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{}, @{ version = '2.0' })
+        if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $node }
         Set-FakeAnswer $node $Held (New-HeldAnswer)
         $with = $With + @{ Node = $node.name }
         foreach ($key in 'Path', 'DaemonPath' | Where-Object { $with.ContainsKey($_) }) { $with[$key] = $paths[$with[$key]] }

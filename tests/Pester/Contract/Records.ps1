@@ -11,6 +11,7 @@ $records = @{
     OpenFlows = 123; InFlight = 12; Requests = 1234567; Progress = 0.42; Message = 'copying 12 of 34 chunks'; Phase = 'Migrate'
     Step = 'Install'; Milliseconds = 1234.5; Port = 'tcp/7000'; Protocol = 'Tcp'; Number = 7000; IsDefault = $true
     Path = '/srv/build/sourcerouter/2.10.3'; Action = 'Installed'; DaemonVersion = '0.1.0'; Supervisor = 'systemd'
+    Role = 'Standby'; Active = '2.10.3'; Pause = '0:0:1.234'; HookTime = '0:0:1.1'; DrainTime = '0:0:0.1'
     Check = 'linux.uml'; Text = 'listening at 0.0.0.0:7000'
     Detail = 'not found: install it with apt-get install user-mode-linux, or run Install-VmNode with -InstallDependencies'
     Sha256 = 'e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855'
@@ -19,7 +20,9 @@ $records = @{
 
 # Makes an object of a record type; values that are not given are those of $records, or null.
 function New-Record([type] $Type, [hashtable] $Values = @{}) {
-    $usual = @{ VmPort = @{ Source = 'Operator' }; UpgradeInfo = @{ Source = '192.168.200.101' } }[$Type.Name] ?? @{}
+    $usual = @{
+        VmPort = @{ Source = 'Operator' }; UpgradeInfo = @{ Source = '192.168.200.101' }; CutoverInfo = @{ Phase = 'FinalCopy' }
+    }[$Type.Name] ?? @{}
     # The module's own records are made from the contract's, by non-public constructors. The copy constructor is left out.
     $constructor = $Type.GetConstructors('Instance, Public, NonPublic') |
         Where-Object { $_.GetParameters()[0].ParameterType -ne $Type } | Sort-Object { $_.GetParameters().Count } -Bottom 1

@@ -28,6 +28,7 @@ AfterAll { Stop-FakeNode $nodes }
 Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
     It 'says the plan for every node and does nothing' {
         if ($Name -eq 'Publish-AppVersion') { $null = New-AppRelease $folder sourcerouter 2.0 run -Force -ErrorAction Stop }
+        if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $nodes -Application sourcerouter }
         $arguments = @{ WhatIf = $true }
         $needed = $Command.ParameterSets[0].Parameters | Where-Object { $_.IsMandatory -or $_.Name -eq 'DaemonPath' }
         foreach ($parameter in $needed.Name) {

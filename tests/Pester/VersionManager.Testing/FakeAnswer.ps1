@@ -13,7 +13,9 @@ function Set-FakeAnswer {
     $answers = @($Answer | ForEach-Object { $_ -is [hashtable] ? $_.Clone() : @{ status = 200; body = $_ } })
     if ($Then) {
         $effect = @{}
-        foreach ($key in $Then.Keys) { $effect[$key] = @($Then[$key] | ForEach-Object { @{ status = 200; body = $_ } }) }
+        foreach ($key in $Then.Keys) {
+            $effect[$key] = @($Then[$key] | ForEach-Object { $_ -is [hashtable] ? $_ : @{ status = 200; body = $_ } })
+        }
         $answers[0].then = $effect
     }
     foreach ($each in $Node) {
@@ -33,6 +35,9 @@ function New-HeldAnswer {
     @{ status = 200; body = $Body; held = $true }
 }
 
+# Closes the connection without a response, as a daemon that exits does.
+function New-DroppedAnswer { @{ status = 0 } }
+
 # Sends the held answers.
 function Submit-HeldAnswer {
     param([Parameter(Mandatory)] $Node)
@@ -45,7 +50,7 @@ function Get-FakeRequest {
     param([Parameter(Mandatory)] $Node, [string] $Like = '*', [switch] $Changing)
     foreach ($each in $Node) {
         Send-FakeFleet @{ do = 'requests'; node = $each.name } | ForEach-Object { $_ } |
-            Where-Object { $_.line -like $Like -and (-not $Changing -or $_.line -notlike 'GET *') }
+            Where-Object { $_.line -like $Like -and (-not $Changing -or $_.line -notmatch '^GET |/plan$') }
     }
 }
 

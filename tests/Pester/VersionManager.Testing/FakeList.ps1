@@ -23,6 +23,10 @@ $script:fakeItems = @{
         application = 'web'; version = '2.0'; state = 'Succeeded'; step = 'Register'; source = '192.0.2.9'; attempt = 1
         started = $script:started; bytesCopied = 5; bytesReceived = 7
     }
+    traffic    = @{
+        application = 'web'; active = '1.0'; generation = 0; isExclusive = $true; isClustered = $false; isPaused = $false
+        members = @(); excluded = @()
+    }
     migrations = @{
         application = 'web'; from = '1.0'; to = '2.0'; state = 'Succeeded'; phase = 'Verify'; attempt = 1; progress = 0.5
         message = 'copying'; started = $script:started
@@ -33,10 +37,11 @@ $script:fakeItems = @{
 # from the defaults. An upgrade is at the named step, with earlier steps done. Without items the list is empty.
 function New-FakeList {
     param(
-        [Parameter(Mandatory, Position = 0)] [ValidateSet('guests', 'ports', 'versions', 'usage', 'upgrades', 'migrations')]
+        [Parameter(Mandatory, Position = 0)]
+        [ValidateSet('guests', 'ports', 'versions', 'usage', 'upgrades', 'migrations', 'traffic')]
         [string] $Resource,
         [Parameter(Position = 1)] [hashtable[]] $Item = @(),
-        # For upgrades and migrations: grows with each change.
+        # For upgrades, migrations and traffic: grows with each change.
         [int] $Sequence = 1
     )
     $items = @(
@@ -47,7 +52,7 @@ function New-FakeList {
             $whole
         }
     )
-    $list = $Resource -in 'upgrades', 'migrations' ? @{ sequence = $Sequence; items = $items } : $items
+    $list = $Resource -in 'upgrades', 'migrations', 'traffic' ? @{ sequence = $Sequence; items = $items } : $items
     ConvertTo-Json -InputObject $list -Depth 5 -Compress
 }
 
