@@ -52,11 +52,12 @@ function Set-FakeCutover {
     }
 }
 
+# The JSON of a node with a current daemon. By default, a fake node has one of version 0.1.0.
 function New-FakeNodeInfo {
-    param([string] $Address)
+    param([string] $Address = '192.0.2.7')
     ConvertTo-Json @{
         id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = '0.2.0'; started = $script:started
         residentBytes = 20MB; isolations = @('Namespace')
-        capabilities = 'batch-upload', 'client-fence', 'cutover', 'release-clustered', 'signatures', 'withdraw'
+        capabilities = 'batch-upload', 'client-fence', 'cutover', 'release-clustered', 'settings', 'signatures', 'withdraw'
     }
 }

@@ -24,6 +24,7 @@
         'New-FakeCutover'
         'New-FakeDaemonFile'
         'New-FakeList'
+        'New-FakeNodeInfo'
         'New-FakeProblem'
         'New-HeldAnswer'
         'New-TestImage'
