@@ -6,9 +6,15 @@
     versions, end them and go back, each at any node, while daemons are killed, power is cut and the network falls apart. At every
     moment no node may run a version after its end, forget that one is obsolete, or leave the application's clients without one.
     In the end every node must run the last version and know all marks. Prints what did not hold, and fails if anything did not.
+
+    With -Scenario cutover, operators switch between two versions while faults strike in every stage. At most one version may
+    accept clients, and it must have every acknowledged write.
+
     Needs the output of 'dotnet build tests/Simulation'.
 .EXAMPLE
     ./build.sh simulate -Count 500
+.EXAMPLE
+    ./build.sh simulate -Scenario cutover -Count 1000
 .EXAMPLE
     ./build.sh simulate -Seed 19 -Count 1 -Log 2> nodes.log
 #>
@@ -22,9 +28,9 @@ param(
     [ValidateRange(1, 1000000)]
     [int] $Count = 100,
 
-    # The size of each fleet.
+    # The size of each fleet. The default is 12 for a storm, and 2 to 5 for cutovers.
     [ValidateRange(2, 1000)]
-    [int] $Nodes = 12,
+    [int] $Nodes,
 
     # How often an operator does something, or something fails.
     [ValidateRange(1, 100000)]
@@ -38,14 +44,19 @@ param(
     [switch] $Log,
 
     # The program that simulates.
-    [string] $Program = (Join-Path $PSScriptRoot '../tests/Simulation/bin/Release/net10.0/Simulation')
+    [string] $Program = (Join-Path $PSScriptRoot '../tests/Simulation/bin/Release/net10.0/Simulation'),
+
+    # What is simulated.
+    [ValidateSet('storm', 'cutover')]
+    [string] $Scenario = 'storm'
 )
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 
-$arguments = @('--seed', $Seed, '--count', $Count, '--nodes', $Nodes, '--actions', $Actions, '--loss', $Loss)
+$arguments = @('--seed', $Seed, '--count', $Count, '--actions', $Actions, '--loss', $Loss)
+if ($Nodes) { $arguments += '--nodes', $Nodes }
 if ($Log) { $arguments += '--log' }
-& $Program storm @arguments
+& $Program $Scenario.ToLowerInvariant() @arguments
 if ($LASTEXITCODE -ne 0) { throw 'Not everything held. -Seed repeats a simulation, and -Log shows what the nodes did.' }

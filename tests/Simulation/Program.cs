@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using VersionManager.Simulation;
+using VersionManager.Simulation.Cutovers;
 using VersionManager.Simulation.Nodes;
 using VersionManager.Simulation.Time;
 
@@ -47,33 +48,77 @@ Command storm = new("storm", "Lets operators and faults loose on small fleets, a
     log,
 };
 storm.SetAction(
+    (arguments, cancellation) =>
+        SimulateSeedsAsync(
+            arguments,
+            _ => arguments.GetValue(few),
+            fleet => new Storm(fleet).RunAsync(arguments.GetValue(actions)),
+            cancellation
+        )
+);
+
+Option<int?> members = new("--nodes") { Description = "The number of nodes; 2 to 5, by seed, if not given." };
+Command cutover = new("cutover", "Switches versions under faults, and prints lost writes and what was covered.")
+{
+    members,
+    seed,
+    count,
+    actions,
+    loss,
+    log,
+};
+cutover.SetAction(
     async (arguments, cancellation) =>
     {
-        int bad = 0;
-        for (int next = arguments.GetValue(seed); next < arguments.GetValue(seed) + arguments.GetValue(count); next++)
-        {
-            bad += await SimulateAsync(
-                arguments,
-                next,
-                arguments.GetValue(few),
-                async fleet =>
-                {
-                    IReadOnlyList<string> broken = await new Storm(fleet).RunAsync(arguments.GetValue(actions));
-                    foreach (string line in broken)
-                        Console.WriteLine($"seed {next}: {line}");
-                    return broken.Count;
-                },
-                cancellation
-            );
-        }
-        Console.WriteLine($"{arguments.GetValue(count)} simulated, {bad} broken");
-        return bad == 0 ? 0 : 1;
+        SortedDictionary<string, int> coverage = new(StringComparer.Ordinal);
+        int status = await SimulateSeedsAsync(
+            arguments,
+            next => arguments.GetValue(members) ?? 2 + (next % 4),
+            fleet => new CutoverStorm(fleet, coverage).RunAsync(arguments.GetValue(actions)),
+            cancellation
+        );
+        foreach ((string what, int times) in coverage)
+            Console.WriteLine($"{times, 8} {what}");
+        return status;
     }
 );
 
-return await new RootCommand("Simulates fleets: the daemons are real; time, network and guests are not.") { spread, storm }
+return await new RootCommand("Simulates fleets: the daemons are real; time, network and guests are not.")
+{
+    spread,
+    storm,
+    cutover,
+}
     .Parse(args)
     .InvokeAsync();
+
+async Task<int> SimulateSeedsAsync(
+    ParseResult arguments,
+    Func<int, int> nodes,
+    Func<Fleet, Task<IReadOnlyList<string>>> run,
+    CancellationToken cancellation
+)
+{
+    int bad = 0;
+    foreach (int next in Enumerable.Range(arguments.GetValue(seed), arguments.GetValue(count)))
+    {
+        bad += await SimulateAsync(
+            arguments,
+            next,
+            nodes(next),
+            async fleet =>
+            {
+                IReadOnlyList<string> broken = await run(fleet);
+                foreach (string line in broken)
+                    Console.WriteLine($"seed {next}: {line}");
+                return broken.Count;
+            },
+            cancellation
+        );
+    }
+    Console.WriteLine($"{arguments.GetValue(count)} simulated, {bad} broken");
+    return bad == 0 ? 0 : 1;
+}
 
 // Returns 0 where everything held.
 async Task<int> SimulateAsync(

@@ -6,6 +6,7 @@ using VersionManager.DataPath.Peers;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService;
+using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
@@ -90,6 +91,7 @@ internal sealed class RunningDaemon
         ).StartAsync(default);
         await StartAsync<Carrying>();
         await StartAsync<EventDispatcher>();
+        await StartAsync<TrafficService>();
         await StartAsync<Resumption>();
         await StartAsync<GuestReconciler>();
     }
@@ -124,6 +126,7 @@ internal sealed class RunningDaemon
     private Task StartAsync<T>()
         where T : IHostedService => ActivatorUtilities.CreateInstance<T>(_services).StartAsync(default);
 
-    private T Get<T>()
+    /// <summary>A part of the daemon.</summary>
+    public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 }

@@ -53,6 +53,7 @@ internal sealed class SimulatedDataPath : IDataPath
     {
         bool says = !Said(table).SequenceEqual(Said(_table));
         _table = table;
+        _node.Store.Route(table.Applications is [var application] ? application.Default : null);
         if (says)
             Beat();
         return Task.CompletedTask;
@@ -98,10 +99,15 @@ internal sealed class SimulatedDataPath : IDataPath
     public IReadOnlyList<ClientFlows> Clients() => [];
 
     /// <inheritdoc/>
-    public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation) => Task.FromResult(0);
+    public async Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        await _node.Clock.WaitAsync(TimeSpan.FromMilliseconds(2), cancellation);
+        _node.Store.Disconnect(key.Version);
+        return 0;
+    }
 
     /// <inheritdoc/>
-    public IClientDrain BeginDrain(ReleaseKey key) => new EmptyDrain();
+    public IClientDrain BeginDrain(ReleaseKey key) => new Drain(this, key);
 
     /// <inheritdoc/>
     public bool Forget(IPAddress host) => false;
@@ -129,9 +135,10 @@ internal sealed class SimulatedDataPath : IDataPath
             _network.Send(_node, peer, () => peer.Daemon!.Path.Hear(_node, table));
     }
 
-    private sealed class EmptyDrain : IClientDrain
+    private sealed class Drain(SimulatedDataPath path, ReleaseKey key) : IClientDrain
     {
-        public Task<int> CloseAsync(TimeSpan grace, CancellationToken cancellation) => Task.FromResult(0);
+        public Task<int> CloseAsync(TimeSpan grace, CancellationToken cancellation) =>
+            path.DisconnectClientsAsync(key, cancellation);
 
         public void Dispose() { }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
+using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Releases;
 using VersionManager.Simulation.Time;
 
@@ -70,6 +71,10 @@ internal sealed class SimulatedNetwork(Conditions conditions, Timeline timeline,
                 Others = answer.Others,
             };
         }
+        if (purpose == TrafficMessage.Purpose)
+            return node.Daemon == daemon
+                ? OpenTraffic(from, node, request)
+                : throw new PeerConnectException($"{to} reset the connection.");
         var connection = new Connection();
         from.Connections.Add(connection);
         node.Connections.Add(connection);
@@ -138,8 +143,21 @@ internal sealed class SimulatedNetwork(Conditions conditions, Timeline timeline,
         }
     }
 
+    private PeerStream OpenTraffic(SimulatedNode from, SimulatedNode to, PeerRequest request)
+    {
+        (PeerStream near, PeerStream far) = DelayedConnection.Open(from, to, this);
+        _ = ServeAsync();
+        return near;
+
+        async Task ServeAsync()
+        {
+            await using (far)
+                await to.Daemon!.Streams.HandleAsync(far, request, CancellationToken.None);
+        }
+    }
+
     // TCP sends a lost packet again after a second, and then after twice the time.
-    private TimeSpan Delay()
+    public TimeSpan Delay()
     {
         TimeSpan delay = conditions.Latency * (1 + (2 * random.NextDouble()));
         for (TimeSpan again = Retransmission; random.NextDouble() < conditions.Loss; again *= 2)

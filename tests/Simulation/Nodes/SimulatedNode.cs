@@ -1,5 +1,6 @@
 using System.Net;
 using VersionManager.Contracts.Control;
+using VersionManager.Guests.Model;
 using VersionManager.ProxyService;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.Simulation.Time;
@@ -31,7 +32,16 @@ internal sealed class SimulatedNode
         Guests = WithSteps(new FakeGuestHost());
     }
 
+    /// <summary>Raised when the daemon is killed.</summary>
+    public event Action? Killed;
+
     public IPAddress Address { get; }
+
+    /// <summary>The application's data and clients.</summary>
+    public SimulatedStore Store { get; } = new();
+
+    /// <summary>What the application's hooks do.</summary>
+    public Func<GuestCommand, CancellationToken, Task> Hook { get; set; } = (_, _) => Task.CompletedTask;
 
     /// <summary>The clock of the present daemon.</summary>
     public NodeClock Clock { get; private set; }
@@ -75,6 +85,8 @@ internal sealed class SimulatedNode
     {
         Clock.End();
         Daemon = null;
+        Killed?.Invoke();
+        Killed = null;
         Guests = WithSteps(Guests.Survivors());
         foreach (Connection connection in Connections)
             connection.Reset();
@@ -86,12 +98,14 @@ internal sealed class SimulatedNode
     {
         Kill();
         IsOn = false;
+        Store.CutPower();
         Guests = WithSteps(new FakeGuestHost());
     }
 
     private FakeGuestHost WithSteps(FakeGuestHost guests)
     {
         guests.Logs = _folder;
+        guests.During = (command, cancellation) => Hook(command, cancellation);
         guests.Before = async (step, _, cancellation) =>
         {
             if (!Steps.TryGetValue(step, out TimeSpan time))
