@@ -19,12 +19,6 @@ internal sealed class MigrationSources(VersionTable versions, ReleaseStore store
     public async Task<Version?> FindAsync(ReleaseKey to, CancellationToken cancellation)
     {
         VersionView view = versions.View;
-        // A cutover has filled it, and what older versions hold is outdated.
-        if (
-            view.TrafficOf(to.Application) is { IsExclusive: false, Generation: > 0, Last: { Failure: null } last }
-            && last.Cutover.To == to.Version
-        )
-            return null;
         Version[] running =
         [
             .. view

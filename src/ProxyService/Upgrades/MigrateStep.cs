@@ -36,13 +36,15 @@ internal sealed class MigrateStep(
     {
         if (versions.View.NeedsCutover(key))
             return versions.View.Running.Contains(key) ? "clients move by cutover" : throw Ended(key);
-        await peers.WaitAsync(key, context.Release!, cancellation);
+        if (!context.IsRestart)
+            await peers.WaitAsync(key, context.Release!, cancellation);
         await newer.WaitAsync(key, cancellation);
         ReleaseManifest manifest = context.Release!.Manifest;
         if (manifest.Hooks.Migrate is null)
             return CaughtUp(key, "the release has no migrate hook");
         MigrationInfo? last = table.Find(key)?.Info;
-        if (last is not null && versions.View.IsInSync(key) && !await sources.LacksWritesAsync(key, cancellation))
+        bool wasFilled = last is not null || versions.View.TrafficOf(key.Application).Generation > 0;
+        if (wasFilled && versions.View.IsInSync(key) && !await sources.LacksWritesAsync(key, cancellation))
             return CaughtUp(key, "its state was migrated before");
         // The node does not try the migration again by itself: its reason told the operator what to do.
         if (last?.State is MigrationState.Failed or MigrationState.Cancelled)

@@ -13,6 +13,9 @@ internal sealed class UpgradeContext(UpgradeRecord record, SourceCandidates sour
 
     public ReleaseKey Key { get; } = record.Key;
 
+    /// <summary>Whether the version ran before, and its guest is only being started again.</summary>
+    public bool IsRestart { get; } = record.Info.IsRestart;
+
     /// <summary>The attempt, 1 for the first.</summary>
     public int Attempt { get; } = record.Info.Attempt;
 

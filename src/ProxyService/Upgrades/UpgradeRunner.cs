@@ -119,13 +119,14 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             // An upgrade that is about to succeed has looked at the guest for the last time: it must look once more.
             if (_runner.IsPaused || _runner.Find(key)?.TryAskAgain() == true)
                 return;
-            UpgradeRecord? last = parts.Table.Find(key);
-            // Where the clock was put back, nobody knows how long the guest has run.
-            bool proven = last?.Info.Finished is not { } finished || Now < finished || Now - finished >= parts.Options.Proven;
-            int attempt = proven ? 1 : last!.Info.Attempt + 1;
-            UpgradeRecord record = UpgradeRecord.New(key, source: null, attempt, last?.Isolation, Now);
-            record = record.With(record.Status with { Reason = reason, Failure = ProblemCode.GuestFailed });
-            Start(record, proven ? TimeSpan.Zero : parts.Options.Retry.BackOff(attempt), parts.Table.Set);
+            (UpgradeRecord record, TimeSpan delay) = RestartPolicy.AfterExit(
+                key,
+                parts.Table.Find(key),
+                reason,
+                parts.Options,
+                Now
+            );
+            Start(record, delay, parts.Table.Set);
         }
     }
 
@@ -174,15 +175,10 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
                 UpgradeLog.Resumed(parts.Log, record.Key.ToString());
                 Run(record);
             }
-            foreach (
-                (ReleaseKey key, _) in view.States.Where(version =>
-                    version.Value.ShallRun && !view.Running.Contains(version.Key) && _runner.Find(version.Key) is null
-                )
-            )
+            foreach (UpgradeRecord restart in RestartPolicy.AtStartup(view, parts.Table, Now))
             {
-                UpgradeRecord? last = parts.Table.Find(key);
-                if (last is not { IsStopped: true })
-                    Start(UpgradeRecord.New(key, source: null, 1, last?.Isolation, Now), TimeSpan.Zero, parts.Table.Set);
+                if (_runner.Find(restart.Key) is null)
+                    Start(restart, TimeSpan.Zero, parts.Table.Set);
             }
         }
         foreach ((string peer, ReleaseKey key) in early)
