@@ -7,6 +7,7 @@ using VersionManager.Fleet;
 using VersionManager.Fleet.Images;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Ssh;
+using VersionManager.ProxyService.Cutovers.Peers;
 
 namespace VersionManager.Fuzzing;
 
@@ -28,7 +29,17 @@ public static class Parsers
             ["ssh-config"] = ReadSshConfig,
             ["stream-header"] = ReadStreamHeader,
             ["tcp-segment"] = ReadTcpSegment,
+            ["traffic-message"] = ReadTrafficMessage,
         };
+
+    private static void ReadTrafficMessage(byte[] input)
+    {
+        if (TrafficMessage.Parse(input)?.ToJson() is { } written)
+            Check(
+                written.AsSpan().SequenceEqual(TrafficMessage.Parse(written)?.ToJson()),
+                "A message is read as it was written."
+            );
+    }
 
     private static void ReadTcpSegment(byte[] input)
     {

@@ -26,7 +26,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
         )
             ? view.DefaultWithout(from)
             : null;
-        if (to is null && view.Serves(from))
+        if (to is null && view.Serves(from) && !(view.NeedsCutover(from) && view.FactsOf(from.Application).Wanted.Count > 1))
         {
             throw new RefusalException(
                 ProblemCode.NoOlderVersion,

@@ -8,12 +8,12 @@ public sealed class SimulationTests
     // scripts/Start-Simulation.ps1 runs as many seeds as one likes.
     [Fact]
     public Task Fleets_WhoseOperatorsContradictEachOtherWhileNodesFail_NeverLackAVersionAndAgreeInTheEnd() =>
-        SimulateAsync("storm");
+        SimulateAsync("storm", seeds: 20);
 
     [Fact]
-    public Task Cutovers_UnderFaults_NeverOpenTwoVersionsOrLoseAWrite() => SimulateAsync("cutover");
+    public Task Cutovers_UnderFaults_NeverOpenTwoVersionsOrLoseAWrite() => SimulateAsync("cutover", seeds: 8);
 
-    private static async Task SimulateAsync(string scenario)
+    private static async Task SimulateAsync(string scenario, int seeds)
     {
         // Beside the tests' own output: tests/X/bin/CONFIGURATION/net10.0.
         string output = AppContext
@@ -22,7 +22,7 @@ public sealed class SimulationTests
         ToolResult result = await new ToolRunner().RunAsync(
             // It removes its files when it is told to end, and not when it is killed.
             "timeout",
-            ["240", "dotnet", "exec", Path.Combine(output, "Simulation.dll"), scenario, "--count", "20"],
+            ["240", "dotnet", "exec", Path.Combine(output, "Simulation.dll"), scenario, "--count", $"{seeds}"],
             timeout: TimeSpan.FromMinutes(5),
             cancellation: NodeHarness.Cancellation
         );

@@ -35,6 +35,16 @@ internal sealed class CutoverFaults(Fleet fleet, IDictionary<string, int> covera
 
     public void OnChange()
     {
+        // The worst moment to lose the coordinator is too short to be hit by chance.
+        if (_isOn && fleet.Nodes.All(node => PendingOf(node) is { IsInDoubt: true }) && Random.Next(12) == 0)
+        {
+            SimulatedNode coordinator = fleet.Nodes.First(node => PendingOf(node)!.IsCoordinator);
+            fleet.World.Time.Add(
+                _clock,
+                TimeSpan.FromMilliseconds(2 * Random.NextDouble()),
+                () => TakeDown(coordinator, coordinator.CutPower, TimeSpan.FromSeconds(LongestSeconds))
+            );
+        }
         if (--_countdown == 0)
             fleet.World.Time.Add(_clock, TimeSpan.FromMilliseconds(Random.NextDouble()), Strike);
     }
@@ -63,14 +73,18 @@ internal sealed class CutoverFaults(Fleet fleet, IDictionary<string, int> covera
         else if (kind == 1)
             Partition(node, duration);
         else
-        {
-            Action fail = kind == 2 ? node.Kill : node.CutPower;
-            fail();
-            _backAt[node] = fleet.World.Time.Now + duration;
-            fleet.World.Time.Add(_clock, duration, node.Start);
-        }
+            TakeDown(node, kind == 2 ? node.Kill : node.CutPower, duration);
         if (Random.Next(3) == 0)
             _countdown = Random.Next(1, 5);
+    }
+
+    private void TakeDown(SimulatedNode node, Action fail, TimeSpan duration)
+    {
+        if (node.Daemon is null)
+            return;
+        fail();
+        _backAt[node] = fleet.World.Time.Now + duration;
+        fleet.World.Time.Add(_clock, duration, node.Start);
     }
 
     private static void CrashGuest(SimulatedNode node, ReleaseKey key)

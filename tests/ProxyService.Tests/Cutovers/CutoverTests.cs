@@ -1,0 +1,176 @@
+using System.Net;
+using System.Text.Json;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Tests.Fakes;
+using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
+
+namespace VersionManager.ProxyService.Tests.Cutovers;
+
+/// <summary>The course of a cutover on one node.</summary>
+public sealed class CutoverTests
+{
+    [Fact]
+    public async Task Switch_RunsHooksInOrder_AndHoldsClientsAroundTheFinalCopy()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        var hooks = node.RecordHooks();
+        CutoverInfo cutover = await node.SwitchAsync(Two);
+        Assert.Equal(
+            [
+                "2.0 /check check 1.0",
+                "2.0 /migrate precopy 1.0",
+                "2.0 /pause pause 1.0",
+                "1.0 /deactivate deactivate held",
+                "2.0 /migrate final held",
+                "2.0 /verify verify held",
+                "2.0 /activate activate held",
+                "2.0 /resume resume 2.0",
+                "2.0 /cleanup cleanup 2.0",
+            ],
+            hooks
+        );
+        Assert.True(cutover is { State: CutoverState.Committed, PauseMilliseconds: not null, Reason: null });
+        Assert.Equal(TrafficRole.Stale, node.Version(One)!.Role);
+    }
+
+    [Theory]
+    [InlineData("check")]
+    [InlineData("precopy")]
+    [InlineData("pause")]
+    [InlineData("deactivate")]
+    [InlineData("final")]
+    [InlineData("verify")]
+    public async Task Switch_WhoseHookFails_ReopensTheSourceAndCleansUp(string phase)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        var hooks = node.RecordHooks(phase);
+        CutoverInfo cutover = await node.SwitchAsync(Two);
+        Assert.Equal(CutoverState.Aborted, cutover.State);
+        Assert.Contains("table t has no key", cutover.Reason, StringComparison.Ordinal);
+        Assert.Equal(["2.0 /resume resume 1.0", "2.0 /cleanup cleanup 1.0"], hooks.TakeLast(2));
+    }
+
+    [Fact]
+    public async Task Switch_BeyondThePauseLimit_KillsTheHookAndReopensTheSource()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        node.Guests.During = (command, token) =>
+        {
+            if (command.Environment["VM_PHASE"] != "final")
+                return Task.CompletedTask;
+            node.Clock.Advance(TimeSpan.FromMinutes(2));
+            return Task.Delay(Timeout.Infinite, token);
+        };
+        CutoverInfo cutover = await node.SwitchAsync(Two, "\"maxPauseMilliseconds\":90000");
+        Assert.Contains("limit of 90000 ms in phase FinalCopy", cutover.Reason, StringComparison.Ordinal);
+        Assert.Equal((One.Version, 1), (node.Open(), node.Guests.Commands.Ended));
+    }
+
+    [Fact]
+    public async Task PreCopy_ShowsItsLag_AndCanBeCancelled()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        node.Guests.During = (command, token) =>
+        {
+            command.Progress?.Invoke(new CommandProgress(0.5, "copying", 4096));
+            return Task.Delay(command.Progress is null ? 0 : Timeout.Infinite, token);
+        };
+        Task<CutoverInfo> switching = node.SwitchAsync(Two);
+        await node.UntilAsync(() => node.Traffic().Cutover is { Phase: CutoverPhase.PreCopy, LagBytes: 4096 });
+        Assert.Equal(ProblemCode.CutoverInProgress, (await node.RefusalAsync("POST", SwitchPath, To(Two))).Code);
+        Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", "/v1/upgrades/db/2.0")).Status);
+        Assert.Equal((CutoverState.Aborted, One.Version), ((await switching).State, node.Open()));
+    }
+
+    [Fact]
+    public async Task Plan_RunsOnlyTheCheck_AndReturnsItsNote()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        var hooks = node.RecordHooks();
+        (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+        Assert.Equal(["about 2 s"], JsonSerializer.Deserialize(body, ContractsJson.Default.SwitchPlan)!.Notes);
+        Assert.Equal(["2.0 /check check 1.0"], hooks);
+        Assert.Null(node.Traffic().Cutover);
+    }
+
+    [Fact]
+    public async Task ManualUpgrade_ShowsThatItWaitsForTheOperator()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        Assert.True(await node.ShownUpgradeAsync() is { State: UpgradeState.Waiting, AwaitsOperator: true });
+        await node.SwitchAsync(Two);
+        Assert.True(await node.ShownUpgradeAsync() is { State: UpgradeState.Succeeded, AwaitsOperator: false });
+    }
+
+    [Fact]
+    public async Task AutomaticCutover_FromAReleaseWithoutStrategy_IsNotRepeatedAfterARollback()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One, WithoutStrategy));
+        await node.RunAsync(Release(Two, manifest => manifest with { Migration = null }));
+        await node.UntilAsync(() => node.Traffic().Cutover?.State == CutoverState.Committed);
+        var hooks = node.RecordHooks();
+        await node.SwitchAsync(One);
+        await node.PassAsync(TimeSpan.FromSeconds(20));
+        Assert.Contains("2.0 /reverse final held", hooks);
+        Assert.Equal((One.Version, 2), (node.Open(), node.Traffic().Generation));
+    }
+
+    [Fact]
+    public async Task AutomaticCutover_ThatKeepsFailing_FailsTheUpgradeAfterThreeAttempts()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One, WithoutStrategy));
+        var hooks = node.RecordHooks("precopy");
+        await node.RunAsync(Release(Two, manifest => manifest with { Migration = null }));
+        while ((await node.ShownUpgradeAsync()).State != UpgradeState.Failed)
+            await node.PassAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal(3, hooks.Count(hook => hook == "2.0 /migrate precopy 1.0"));
+    }
+
+    [Fact]
+    public async Task Rollback_WithoutAReverseHook_NeedsDataLossAccepted()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync(manifest => manifest with { Hooks = manifest.Hooks with { Reverse = null } });
+        await node.SwitchAsync(Two);
+        Assert.Equal(ProblemCode.DataLossNotAccepted, (await node.RefusalAsync("POST", SwitchPath, To(One))).Code);
+        await node.SwitchAsync(One, "\"acceptDataLoss\":true");
+        Assert.Equal(One.Version, node.Open());
+    }
+
+    [Fact]
+    public async Task FailingActivateHook_HoldsClientsAndSaysWhy_UntilItSucceeds()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        node.RecordHooks("activate");
+        CutoverInfo cutover = await node.SwitchAsync(Two);
+        Assert.Contains("activate hook", cutover.Reason, StringComparison.Ordinal);
+        Assert.Null(node.Open());
+        node.RecordHooks();
+        await node.UntilOpenAsync(Two);
+    }
+
+    [Fact]
+    public async Task Promotion_WithoutAStrategy_DeactivatesTheOldVersionFirst()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        var hooks = node.RecordHooks();
+        await node.RunAsync(Release(One, WithoutStrategy));
+        await node.RunAsync(Release(Two, WithoutStrategy));
+        await node.UntilAsync(() => hooks.Any(hook => hook.StartsWith("2.0 /activate", StringComparison.Ordinal)));
+        Assert.Contains(
+            hooks.TakeWhile(hook => !hook.StartsWith("2.0 /activate", StringComparison.Ordinal)),
+            hook => hook.StartsWith("1.0 /deactivate", StringComparison.Ordinal)
+        );
+    }
+}

@@ -1,0 +1,98 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Wire;
+using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.ProxyService.Versions;
+using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
+
+namespace VersionManager.ProxyService.Tests.Cutovers;
+
+/// <summary>Only a cutover gives clients or data to another version.</summary>
+public sealed class StaleVersionTests
+{
+    [Fact]
+    public async Task Crash_OfTheActiveVersion_HoldsClientsUntilItIsBack()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await node.SwitchAsync(Two);
+        var hooks = node.RecordHooks();
+        var mayBoot = new TaskCompletionSource();
+        node.Guests.Before = (step, _, token) => step == UpgradeStep.Boot ? mayBoot.Task.WaitAsync(token) : Task.CompletedTask;
+        node.Guests.End(Two, "it crashed.");
+        await node.UntilAsync(() => node.Upgrades.Find(Two)!.Info.IsRestart);
+        Assert.True((await node.RoutesAsync()).Applications.Single() is { Default: null, HoldsClients: true });
+        mayBoot.SetResult();
+        await node.UpgradeAsync(Two, UpgradeState.Succeeded);
+        await node.UntilOpenAsync(Two);
+        Assert.Equal(["2.0 /activate activate held"], hooks);
+    }
+
+    [Theory]
+    [InlineData("/v1/versions/db/rollback", """{"version":"2.0"}""")]
+    [InlineData("/v1/versions/db/2.0/stop", """{"obsolete":true,"force":true}""")]
+    [InlineData("/v1/versions/db/2.0/stop", """{"obsolete":false}""")]
+    [InlineData("/v1/migrations", """{"application":"db","to":"2.0"}""")]
+    public async Task Request_ThatWouldBypassTheCutover_IsRefused(string path, string body)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await node.SwitchAsync(Two);
+        Assert.Equal(ProblemCode.CutoverRequired, (await node.RefusalAsync("POST", path, body)).Code);
+        Assert.Equal(AppVersionState.Running, node.Version(Two)!.State);
+    }
+
+    [Fact]
+    public async Task Stop_OfTheStaleVersion_CopiesNothing()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await node.SwitchAsync(Two);
+        var hooks = node.RecordHooks();
+        await node.SendAsync("POST", "/v1/versions/db/1.0/stop", """{"obsolete":true}""");
+        await node.UntilAsync(() => node.Version(One)!.State == AppVersionState.Obsolete);
+        Assert.Empty(hooks);
+        Assert.Equal(Two.Version, node.Open());
+    }
+
+    [Fact]
+    public async Task Tombstone_OfAPeer_WaitsUntilThisNodeHasSwitched()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        VersionMark mark = new(VersionCode.Encode(One.Version), true, node.Clock.GetUtcNow(), null);
+        Assert.Empty(Learn().Marked);
+        await node.SwitchAsync(Two);
+        Assert.Equal([One], Learn().Marked);
+
+        LearnedMarks Learn() => node.Get<VersionTable>().Learn("db", [mark], _ => true, node.Clock.GetUtcNow());
+    }
+
+    [Fact]
+    public async Task DamagedRecord_HoldsClientsUntilAnOperatorChooses()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await node.SwitchAsync(Two);
+        await node.UntilAsync(() => !node.Get<VersionTable>().View.TrafficOf("db").Last!.NeedsCleanup);
+        await File.WriteAllTextAsync(node.Data.File("versions.json"), "{", NodeHarness.Cancellation);
+        await using NodeHarness next = await node.KilledAndStartedAgainAsync();
+        Assert.True(next.Traffic() is { Active: null, IsPaused: true });
+        await next.SwitchAsync(Two, "\"acceptDataLoss\":true");
+        Assert.Equal(Two.Version, next.Open());
+    }
+
+    [Fact]
+    public async Task StateFile_LocksOutOlderDaemons_OnlyWhileCutoversAreInUse()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One, WithoutStrategy));
+        await node.RunAsync(Release(Two));
+        Assert.Contains("\"format\": 3", await ReadAsync(), StringComparison.Ordinal);
+        await node.SendAsync("POST", "/v1/versions/db/rollback", To(Two));
+        await node.UntilAsync(() => node.Version(Two)!.State == AppVersionState.Withdrawn);
+        Assert.Contains("\"format\": 2", await ReadAsync(), StringComparison.Ordinal);
+
+        Task<string> ReadAsync() => File.ReadAllTextAsync(node.Data.File("versions.json"), NodeHarness.Cancellation);
+    }
+}
