@@ -2,7 +2,7 @@
 
 function Get-EtcdRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
-    Set-Content -Path (Join-Path $Tree 'hosts') -Value $Demo.Hosts.Address
+    Set-Content -Path (Join-Path $Tree 'hosts') -Value $Demo.Hosts.ForEach('Address')
     @{ Recipe = 'etcd'; Environment = @{ ETCD_BIN = Get-DemoProgram -Demo $Demo -Version $Version } }
 }
 
