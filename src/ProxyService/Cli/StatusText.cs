@@ -62,6 +62,12 @@ internal static class StatusText
                 )
                 .AppendLine(version.Reason is null ? "" : ": " + version.Reason);
         }
+        if (node.Capabilities?.Contains(Capability.Cutover) == true)
+        {
+            TrafficList traffic = await client.GetAsync("/v1/traffic", ContractsJson.Default.TrafficList, cancellation);
+            foreach (TrafficInfo item in traffic.Items.Where(item => item.Reason is not null))
+                text.AppendLine(CultureInfo.InvariantCulture, $"  clients of {item.Application}: {item.Reason}");
+        }
         foreach (IGrouping<string, PortInfo> application in ports.GroupBy(port => port.Application))
             text.AppendLine(
                 CultureInfo.InvariantCulture,

@@ -5,5 +5,10 @@ internal static class MetricsServices
 {
     /// <summary>Adds the node's metrics.</summary>
     public static IServiceCollection AddMetrics(this IServiceCollection services, DaemonFacts facts) =>
-        services.AddSingleton(facts).AddSingleton<RefusalCounts>().AddSingleton<MigrationMetrics>().AddSingleton<NodeMetrics>();
+        services
+            .AddSingleton(facts)
+            .AddSingleton<RefusalCounts>()
+            .AddSingleton<MigrationMetrics>()
+            .AddSingleton<TrafficMetrics>()
+            .AddSingleton<NodeMetrics>();
 }

@@ -22,6 +22,7 @@ internal sealed class NodeMetrics(
     PortRegistry ports,
     UpgradeTable upgrades,
     MigrationMetrics migrations,
+    TrafficMetrics traffic,
     IRouterUsage router,
     ClientTable clients,
     NetworkHealth network,
@@ -48,6 +49,7 @@ internal sealed class NodeMetrics(
         WriteVersions(text);
         WriteUpgrades(text);
         migrations.Write(text);
+        traffic.Write(text);
         WriteRouting(text);
         text.Begin(
                 "vmproxy_network_restored_total",

@@ -36,19 +36,15 @@ internal sealed class TrafficReport
     public async Task<TrafficList> WatchAsync(string? application, long after, TimeSpan wait, CancellationToken cancellation)
     {
         (_, long sequence) = await _changes.WaitAsync(after, wait, cancellation);
-        return new TrafficList(
-            sequence,
-            [
-                .. _versions
-                    .View.Traffic.Where(record =>
-                        record.Key == (application ?? record.Key) && (record.Value.Active is not null || record.Value.IsExclusive)
-                    )
-                    .Select(record => record.Key)
-                    .Order(StringComparer.Ordinal)
-                    .Select(Of),
-            ]
-        );
+        return new TrafficList(sequence, [.. All().Where(traffic => application is null || traffic.Application == application)]);
     }
+
+    public IEnumerable<TrafficInfo> All() =>
+        _versions
+            .View.Traffic.Where(record => record.Value.Active is not null || record.Value.IsExclusive)
+            .Select(record => record.Key)
+            .Order(StringComparer.Ordinal)
+            .Select(Of);
 
     public TrafficInfo Of(string application)
     {

@@ -1,0 +1,31 @@
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Reporting;
+
+namespace VersionManager.ProxyService.Metrics;
+
+/// <summary>The metrics of applications that use cutovers.</summary>
+internal sealed class TrafficMetrics(TrafficReport report)
+{
+    public void Write(PrometheusText text)
+    {
+        TrafficInfo[] all = [.. report.All().Where(traffic => traffic.IsExclusive)];
+        Gauge("vmproxy_clients_paused", "1 while no version accepts new clients.", traffic => traffic.IsPaused ? 1 : 0);
+        Gauge("vmproxy_traffic_generation", "The number of committed cutovers.", traffic => traffic.Generation);
+        Gauge("vmproxy_cutover_lag_bytes", "The replication lag of the running cutover.", traffic => traffic.Cutover?.LagBytes);
+        Gauge(
+            "vmproxy_cutover_pause_seconds",
+            "The pause of the last cutover.",
+            traffic => traffic.Cutover?.PauseMilliseconds / 1000
+        );
+
+        void Gauge(string name, string help, Func<TrafficInfo, double?> read)
+        {
+            text.Begin(name, "gauge", help);
+            foreach (TrafficInfo traffic in all)
+            {
+                if (read(traffic) is { } value)
+                    text.Add(name, value, ("application", traffic.Application));
+            }
+        }
+    }
+}
