@@ -35,7 +35,9 @@ internal sealed class TrafficService(
         VersionView view = versions.View;
         IEnumerable<string> unaware = view
             .States.Keys.Where(key =>
-                view.StateOf(key).ShallRun && !view.NeedsCutover(key) && store.Find(key)?.Manifest.Clustered == true
+                view.StateOf(key).ShallRun
+                && !view.TrafficOf(key.Application).IsClustered
+                && store.Find(key)?.Manifest is { Clustered: true } or { State.Count: > 0 }
             )
             .Select(key => key.Application)
             .Distinct();
