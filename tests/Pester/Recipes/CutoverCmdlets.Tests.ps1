@@ -1,0 +1,138 @@
+# The cutover cmdlets against real daemons. The tests of each block build on each other.
+
+BeforeAll {
+    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+    Import-TestedModule
+    $fleet = Get-TestFleet
+    $nodes = $fleet.Nodes
+
+    function New-Journal([string] $Version, [hashtable] $With = @{}) {
+        $release = @{ Start = 'run.sh', 'start'; Port = "tcp/$Port"; State = '/data'; Environment = @{ PORT = $Port } }
+        if ($Version -ne '1.0') {
+            $release += @{ Strategy = 'Cutover'; MigrationStart = 'Manual' }
+            foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Activate') { $release["${hook}Hook"] = 'run.sh', 'hook' }
+        }
+        foreach ($key in $With.Keys) { $release[$key] = $With[$key] }
+        $files = @{ 'run.sh' = Get-Content "$PSScriptRoot/journal.sh" -Raw }
+        New-TestRelease -Application $App -Version $Version -Files $files -With ($release + @{ Clustered = $Clustered })
+    }
+
+    # Sends a command to every node, and returns the distinct responses.
+    function Send-Journal([string] $Command = 'list') {
+        $fleet.Hosts | ForEach-Object {
+            & bash -c 'exec 3<>"/dev/tcp/$0/$1" && echo "$2" >&3 && timeout 20 head -n 1 <&3' $_.Address $Port $Command
+            $LASTEXITCODE | Should -Be 0
+        } | Select-Object -Unique
+    }
+
+    function Start-HangingSwitch {
+        $nodes | Set-AppSetting $App HANG_IN precopy
+        Start-InSession { param($app, $nodes) $nodes | Switch-AppVersion $app } -ArgumentList $App, $nodes
+        Wait-Until { @((Get-AppTraffic $App -Node $nodes).Cutover | Where-Object LagBytes).Count -eq 3 } -Because 'all copy'
+    }
+
+    function Wait-Idle {
+        Wait-Until { 'Running' -notin (Get-AppTraffic $App -Node $nodes).Cutover.State } -Because 'no cutover runs'
+    }
+}
+
+Describe 'Cutovers of <App>' -Tag Recipes -ForEach @(
+    @{ App = 'journal'; Port = 7410; Clustered = $false; Cutovers = 3 }
+    @{ App = 'journal-cluster'; Port = 7411; Clustered = $true; Cutovers = 1 }
+) {
+    AfterEach { Get-AppSetting $App -Node $nodes | Remove-AppSetting -Force }
+
+    It 'wait for the operator' {
+        Publish-TestVersion -Path (New-Journal '1.0') -Application $App -Version 1.0
+        $upgrades = $nodes | Publish-AppVersion (New-Journal '2.0') | Wait-AppUpgrade -TimeoutSec 60
+
+        $upgrades.AwaitsOperator | Should -Be $true, $true, $true
+        $upgrades | Switch-AppVersion -WhatIf
+        Send-Journal 'add a' | Should -Be '1.0: a'
+    }
+
+    It 'are aborted at the pause limit' {
+        Set-AppSetting $App HANG_IN final -Node $nodes[0]
+        Assert-OneError CutoverAborted Switch-AppVersion { Switch-AppVersion $App -Node $nodes[0] -MaxPause 500ms }
+        Send-Journal | Should -Be '1.0: a'
+    }
+
+    foreach ($cancel in 'Stop-StateMigration', 'Stop-AppUpgrade', 'Undo-AppUpgrade') {
+        It 'are cancelled by <Cancel>' -ForEach @{ Cancel = $cancel } {
+            Wait-Idle
+            $running = Start-HangingSwitch
+            $null = Get-AppVersion $App 2.0 -Node $nodes | & $Cancel -Force
+
+            $running.Result().Errors.Exception.Kind | Should -Be (@('CutoverAborted') * $Cutovers)
+            Send-Journal | Should -Be '1.0: a'
+        }
+    }
+
+    It 'follow a publication in one pipeline' {
+        Wait-Until { 'Stopping' -notin (Get-AppVersion $App -Node $nodes).State } -Because '2.0 is withdrawn'
+        $results = @($nodes | Publish-AppVersion (New-Journal '2.0') | Switch-AppVersion)
+
+        $results.Count | Should -Be $Cutovers
+        $results[0].Pause | Should -BeGreaterThan $results[0].HookTime
+        Send-Journal 'add b' | Should -Be '2.0: a b'
+        (Get-AppVersion $App -Node $nodes[0] | Sort-Object Version).Role | Should -Be Stale, Active
+    }
+
+    It 'keep the writes in a rollback' {
+        ($nodes | Undo-AppUpgrade $App 2.0 -Force).To | Should -Be '1.0', '1.0', '1.0'
+        Send-Journal 'add c' | Should -Be '1.0: a b c'
+    }
+
+    It 'are reported as aborted after the coordinator lost power' {
+        $null = $nodes | Publish-AppVersion (New-Journal '2.0') | Wait-AppUpgrade -TimeoutSec 60
+        $running = Start-HangingSwitch
+        Stop-TestNode 0
+        Restore-TestNode 0
+        if (-not $Clustered) { $nodes[1, 2] | Stop-StateMigration $App }
+
+        $running.Result().Errors.Exception.Kind | Should -Be (@('CutoverAborted') * $Cutovers)
+        Send-Journal | Should -Be '1.0: a b c'
+    }
+
+    It 'fail while the activate hook keeps clients paused' {
+        Wait-Idle
+        Set-AppSetting $App FAIL_IN activate -Node $nodes[1]
+        "$(Assert-OneError ClientsPaused Switch-AppVersion { $nodes | Switch-AppVersion $App 2.0 } -PassThru)" |
+            Should -BeLike '*Injected failure*'
+        Remove-AppSetting $App FAIL_IN -Node $nodes[1] -Force
+        Send-Journal | Should -Be '2.0: a b c'
+    }
+
+    if ($Clustered) {
+        It 'exclude a member that is down, and include it again' {
+            Stop-TestNode 0
+            try {
+                Assert-OneError CutoverBlocked Switch-AppVersion { $nodes | Switch-AppVersion $App 1.0 }
+                ($nodes | Switch-AppVersion $App 1.0 -Exclude $nodes[0] -Force).Members.Count | Should -Be 2
+            }
+            finally { Restore-TestNode 0 }
+            Wait-Until { (Get-AppTraffic $App -Node $nodes[0]).Reason -like '*is excluded*' } -Because 'it learns the decision'
+
+            ($nodes | Switch-AppVersion $App -Include $nodes[0]).Members.Count | Should -Be 3
+            Send-Journal | Should -Be '1.0: a b c'
+            $null = $nodes | Switch-AppVersion $App
+        }
+    }
+
+    It 'need -AcceptDataLoss to go back without a reverse hook' {
+        $release = New-Journal '3.0' @{ ReverseHook = $null; MigrationStart = 'Automatic' }
+        Publish-TestVersion -Path $release -Application $App -Version 3.0
+        Send-Journal 'add d' | Should -Be '3.0: a b c d'
+
+        { $nodes | Undo-AppUpgrade $App 3.0 -Force } | Should -Throw -ErrorId 'DataLossNotAccepted,*'
+        $null = $nodes | Undo-AppUpgrade $App 3.0 -Force -AcceptDataLoss
+        Send-Journal | Should -Be '2.0: a b c'
+    }
+
+    It 'let the active version stop only as the last one' {
+        Assert-OneError CutoverRequired Stop-AppVersion { $nodes | Stop-AppVersion $App 2.0 -Force }
+        $null = $nodes | Stop-AppVersion $App 1.0 -Confirm:$false -WarningAction Stop
+        Send-Journal | Should -Be '2.0: a b c'
+        ($nodes | Stop-AppVersion $App 2.0 -Force -WarningAction Ignore).State | Should -Be Obsolete, Obsolete, Obsolete
+    }
+}
