@@ -91,7 +91,7 @@ public abstract class CutoverCmdlet : ApplicationActionCmdlet
             WriteWarning(exclusion);
         if (cutover.LossWarning is { } loss)
             WriteWarning($"{node}: {loss}");
-        foreach (string note in cutover.Plan is { IsNeeded: false } ? [cutover.Describe()] : cutover.Plan?.Notes ?? [])
+        foreach (string note in cutover.Notes)
             WriteInformation(new HostInformationMessage { Message = note }, ["PSHOST"]);
     }
 }

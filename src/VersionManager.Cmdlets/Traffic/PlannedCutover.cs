@@ -32,6 +32,10 @@ internal sealed record PlannedCutover(
             ? $"Data is not copied: writes that only {Application} {Plan.From} received will be missing in {Plan.To}."
             : null;
 
+    /// <summary>What the operator sees before the cutover starts.</summary>
+    public IEnumerable<string> Notes =>
+        Plan is { IsNeeded: false } ? [Describe()] : Plan?.Notes.Select(note => $"{Coordinator.Name}: {note}") ?? [];
+
     /// <summary>Whether the cutover was planned for a node.</summary>
     public bool Covers(NodeReference node) => Others.Prepend(Coordinator).Any(known => known.Node == node);
 

@@ -108,8 +108,9 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
             options.Include.Count > 0 && versions.Length != 1 && survey.Cluster?.Active is { } active
                 ? active
                 : SwitchTarget.Choose(survey, versions);
-        // Publish-AppVersion returns before the version runs.
-        if (survey.Admitted.Where(node => node.StateOf(target) == AppVersionState.Upgrading).ToArray() is [_, ..] starting)
+        // Publish-AppVersion returns before the version runs, and a member to include may have just booted.
+        IEnumerable<NodeTraffic> members = options.Include.Count > 0 ? survey.Nodes : survey.Admitted;
+        if (members.Where(node => node.StateOf(target) == AppVersionState.Upgrading).ToArray() is [_, ..] starting)
         {
             await Task.WhenAll(starting.Select(node => StartedAsync(node.Node, application, target, output)))
                 .ConfigureAwait(false);
