@@ -77,7 +77,7 @@ function Measure-SwitchRound {
     Wait-Workload -Demo $Demo
     $pauses = foreach ($version in @('2.0', '1.0') * $Rounds) {
         Set-WorkloadStage -Demo $Demo -Name 'switch' -Switches 1
-        $null = Switch-AppVersion $Demo.Application $version -Node $Demo.VmNodes -MaxPause $BenchmarkPauseLimit -Confirm:$false
+        $null = Switch-AppVersion $Demo.Application $version -Node $Demo.VmNodes -MaxPause $BenchmarkPauseLimit 6>$null
         Set-WorkloadStage -Demo $Demo -Name 'between'
         Wait-Workload -Demo $Demo -Requests 50
         Get-LastPause -Demo $Demo -Version $version

@@ -83,5 +83,6 @@ function Stop-NodeDaemon {
 
 function Stop-NodeGuest {
     param([pscustomobject] $Fleet, [pscustomobject] $Node, [version] $Version)
-    Stop-GuestProcess -Demo $Fleet.Demo -Id (Get-GuestProcessId -Node $Node -Application $Fleet.Demo.Application -Version $Version)
+    $id = Get-GuestProcessId -Node $Node -Application $Fleet.Demo.Application -Version $Version
+    Stop-GuestProcess -Demo $Fleet.Demo -Id $id
 }

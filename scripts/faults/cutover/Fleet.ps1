@@ -41,7 +41,7 @@ function Start-FleetSwitch {
     Start-OperatorCommand -Fleet $Fleet -Arguments $switch -Command {
         param([hashtable] $Switch)
         $ProgressPreference = $WarningPreference = 'SilentlyContinue'
-        Switch-AppVersion @Switch -Confirm:$false
+        Switch-AppVersion @Switch -Confirm:$false 6>$null
     }
 }
 
