@@ -41,7 +41,7 @@ function Invoke-DemoUpgrade {
     else {
         Publish-StandbyRelease -Demo $Demo -Release $Release
         Set-WorkloadStage -Demo $Demo -Name $Stage -Switches 1
-        $null = Switch-AppVersion $Demo.Application $Release.Version -Node $Demo.VmNodes -Confirm:$false
+        Switch-AppVersion $Demo.Application $Release.Version -Node $Demo.VmNodes 6>&1 | Write-PlanNote -Demo $Demo
     }
     Complete-DemoSwitch -Demo $Demo -Stage $Stage -Version $Release.Version
 }
@@ -49,8 +49,14 @@ function Invoke-DemoUpgrade {
 function Undo-DemoUpgrade {
     param([pscustomobject] $Demo, [string] $Stage)
     Set-WorkloadStage -Demo $Demo -Name $Stage -Switches 1
-    $null = Undo-AppUpgrade $Demo.Application '2.0' -Node $Demo.VmNodes -Force
+    Undo-AppUpgrade $Demo.Application '2.0' -Node $Demo.VmNodes -Force 6>&1 | Write-PlanNote -Demo $Demo
     Complete-DemoSwitch -Demo $Demo -Stage $Stage -Version '1.0'
+}
+
+# Reports a cmdlet's notes as progress, which keeps them out of the -Json output. Discards its results.
+filter Write-PlanNote {
+    param([pscustomobject] $Demo)
+    if ($_ -is [Management.Automation.InformationRecord]) { Write-Done -Demo $Demo "$_" }
 }
 
 # Lets the clients use the version that is now active, checks the sample data, and returns the pause if there was one.

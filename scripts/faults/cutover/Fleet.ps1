@@ -9,6 +9,8 @@ function New-CutoverFaultFleet {
         Recipe    = Get-Content $recipe -Raw | ConvertFrom-Json -AsHashtable
         # Short, because some faults must outlast it.
         MaxPause  = [timespan]::FromSeconds($Application -eq 'redis' ? 5 : 20)
+        # For requests, and for the pause of a switch without a fault.
+        Timeout   = [timespan]::FromSeconds($Application -eq 'redis' ? 15 : 40)
         Operators = $null
     }
     $complete = $false
@@ -34,10 +36,8 @@ function New-CutoverFaultFleet {
 
 # Starts Switch-AppVersion in an operator's session. The node that it asks becomes the coordinator.
 function Start-FleetSwitch {
-    param([pscustomobject] $Fleet, [pscustomobject] $Coordinator, [version] $Version)
-    $switch = @{
-        Application = $Fleet.Demo.Application; Version = $Version; Node = $Coordinator.Name; MaxPause = $Fleet.MaxPause
-    }
+    param([pscustomobject] $Fleet, [pscustomobject] $Coordinator, [version] $Version, [timespan] $MaxPause)
+    $switch = @{ Application = $Fleet.Demo.Application; Version = $Version; Node = $Coordinator.Name; MaxPause = $MaxPause }
     Start-OperatorCommand -Fleet $Fleet -Arguments $switch -Command {
         param([hashtable] $Switch)
         $ProgressPreference = $WarningPreference = 'SilentlyContinue'
@@ -60,7 +60,7 @@ function Wait-FleetSwitch {
 # Switches without a fault. This must succeed at the first attempt.
 function Invoke-FleetSwitch {
     param([pscustomobject] $Fleet, [pscustomobject] $Coordinator, [version] $Version)
-    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Coordinator -Version $Version
+    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Coordinator -Version $Version -MaxPause $Fleet.Timeout
     $result = Wait-FleetSwitch -Fleet $Fleet -Command $command -Version $Version
     if ($result.Errors) { throw "The switch to $Version failed without a fault: $($result.Errors)" }
 }

@@ -17,7 +17,7 @@ function Invoke-CutoverPlan {
     if ((Wait-FleetSettled -Fleet $Fleet) -ne $Run.From) {
         Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.From
     }
-    Start-Workload -Demo $demo -IntervalMilliseconds 25 -RequestTimeoutSeconds ($Fleet.MaxPause.TotalSeconds + 2)
+    Start-Workload -Demo $demo -IntervalMilliseconds 25 -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
 
     Set-WorkloadStage -Demo $demo -Name 'fault' -Switches 1 -Faults
@@ -44,7 +44,7 @@ function Invoke-FaultySwitch {
     param([pscustomobject] $Fleet, [pscustomobject] $Run)
     $fault = $script:cutoverFaults[$Run.Fault]
     $Run.Gate = New-PhaseGate -Fleet $Fleet -Run $Run
-    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To
+    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To -MaxPause $Fleet.MaxPause
     Wait-PhaseGate -Fleet $Fleet -Run $Run -Command $command
     $null = & $fault.Inject $Fleet $Run
     $Run.Injected = $true
