@@ -49,13 +49,13 @@ read -r target_version ports quota token_type <"$target_state/control/server" ||
     fail "Version $VM_MIGRATE_TO started on a full disk. Restart its guest."
 [[ $ports == "$client_port/$peer_port" ]] || fail "Version $VM_MIGRATE_TO uses the ports $ports, not $client_port/$peer_port."
 
-source_version=$(http GET "$source_host" "$client_port" /version | fields etcdserver) ||
+source_version=$(http GET "$source_host" "$client_port" /version && field etcdserver) ||
     fail "Version $VM_MIGRATE_FROM does not respond. It needs a quorum and must listen on http://0.0.0.0:$client_port;" \
         "the etcd recipe does not support TLS."
 require_supported_version "$source_version"
 size=$(status_field "$source_host" dbSize) || fail "Version $VM_MIGRATE_FROM needs etcd's option --enable-grpc-gateway."
 require_supported_members "$source_host"
 require_supported_data "$source_host"
-if has_auth "$source_host"; then check_auth; fi
+if needs_login "$source_host"; then check_auth; fi
 check_space
 echo "etcd $source_version to $target_version: clients wait for a restore of $(((size + mib - 1) / mib)) MiB and an election."

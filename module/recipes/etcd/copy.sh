@@ -19,5 +19,6 @@ require_supported_data "$source_host"
 cluster=$(status_field "$source_host" cluster_id) || fail "Version $VM_MIGRATE_FROM does not respond."
 limit=$((VM_MAX_PAUSE_MS / 1000 + 1))
 echo '{"message":"restoring a snapshot"}'
-request "$target_state" restore "$VM_CUTOVER_ID" "$cluster" "$limit" "$(printf %s "${ETCD_ROOT_PASSWORD:-}" | base64 -w 0)"
+password=${ETCD_ROOT_PASSWORD:+$(printf %s "$ETCD_ROOT_PASSWORD" | base64 -w 0)}
+request "$target_state" restore "$limit" "$VM_CUTOVER_ID" "$cluster" "$password"
 retry "$limit" is_running "$target_host" || fail "Version $VM_MIGRATE_TO did not start with the restored data. See its log."

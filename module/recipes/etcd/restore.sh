@@ -1,7 +1,7 @@
 #!/bin/bash
 # Restores a snapshot of the source's member on this node into the folder "incoming". The target's supervisor runs this, so the
-# target's own etcdctl writes the files. Input: CUTOVER_ID SOURCE_CLUSTER_ID TIMEOUT_SECONDS [PASSWORD_IN_BASE64]
-# shellcheck disable=SC2034 # ctl reads the timeout and the password.
+# target's own etcdctl writes the files. Input: CUTOVER_ID SOURCE_CLUSTER_ID [PASSWORD_IN_BASE64]
+# shellcheck disable=SC2034 # ctl reads the password.
 # shellcheck source=lib/common.sh
 . "${0%/*}/lib/common.sh"
 # shellcheck source=lib/data.sh
@@ -9,8 +9,8 @@
 # shellcheck source=lib/members.sh
 . "${0%/*}/lib/members.sh"
 
-read -r cutover source_cluster ctl_timeout password
-ETCD_ROOT_PASSWORD=$(echo "$password" | base64 -d)
+read -r cutover source_cluster password
+ETCD_ROOT_PASSWORD=${password:+$(echo "$password" | base64 -d)}
 
 [[ ! -e $state/active ]] || fail "version $VM_VERSION is active and must not be overwritten."
 [[ $(status_field "$other_guest" cluster_id) == "$source_cluster" ]] || fail "the source does not respond at $other_guest."

@@ -17,12 +17,12 @@
 user_flags=("$@")
 control=$state/control
 
-# restore REPLY REQUEST: the request holds a password, so it is not passed as arguments.
+# restore REPLY TIMEOUT_SECONDS INPUT: the input holds a password, so it is not passed as arguments.
 restore() {
     rm -f "$control"/reply-*
-    if echo "$2" | "$recipe/restore.sh" >"$control/restore.log" 2>&1; then
+    if echo "$3" | timeout --verbose "$2" "$recipe/restore.sh" >"$control/restore.log" 2>&1; then
         restart_around install_incoming
-        touch "$1.ok"
+        : >"$1.ok"
     else
         remove_leftovers
         mv "$control/restore.log" "$1.failed"
@@ -50,7 +50,7 @@ while read -r -u "$requests" reply command arguments; do
         exit
         ;;
     restore)
-        restore "$control/$reply" "$arguments"
+        restore "$control/$reply" "${arguments%% *}" "${arguments#* }"
         continue
         ;;
     revert) if can_revert "$arguments"; then restart_around revert_data; fi ;;
@@ -64,5 +64,5 @@ while read -r -u "$requests" reply command arguments; do
         continue
         ;;
     esac
-    touch "$control/$reply.ok"
+    : >"$control/$reply.ok"
 done

@@ -19,12 +19,18 @@ fail() {
     exit 1
 }
 
+# delay SECONDS: sleeps without starting a process each time, by reading from a pipe that stays empty.
+delay() {
+    [[ ${idle_pipe:-} ]] || exec {idle_pipe}<> <(:)
+    read -r -t "$1" -u "$idle_pipe" || true
+}
+
 # retry SECONDS COMMAND...
 retry() {
     local deadline=$((SECONDS + $1))
     until "${@:2}"; do
         ((SECONDS < deadline)) || return 1
-        sleep 0.05
+        delay 0.02
     done
 }
 

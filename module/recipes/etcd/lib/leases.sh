@@ -4,15 +4,19 @@
 
 # renew_leases HOST: renews all leases over one connection. Only the leader expires leases, so followers are skipped.
 renew_leases() {
-    local status
-    status=$(rpc "$1" maintenance/status) || return 1
-    [[ $(fields leader <<<"$status") == "$(fields member_id <<<"$status")" ]] || return 0
-    lease_ids "$1" | awk '
+    local socket
+    rpc "$1" maintenance/status || return 1
+    [[ $response == *"\"leader\":\"$(field member_id)\""* ]] || return 0
+    rpc "$1" kv/lease/leases && exec {socket}<>"/dev/tcp/$1/$client_port" || return 1
+    # The last request makes etcd close the connection.
+    fields ID | awk '
         {
             body = "{\"ID\":\"" $0 "\"}"
             printf "POST /v3beta/lease/keepalive HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s", length(body), body
         }
-        END { printf "GET /version HTTP/1.0\r\n\r\n" }' | exchange "$1" "$client_port" 60 >/dev/null
+        END { printf "GET /version HTTP/1.0\r\n\r\n" }' >&"$socket" &
+    cat <&"$socket" >/dev/null
+    exec {socket}>&-
 }
 
 lease_keepers=()
@@ -22,7 +26,7 @@ hold_leases() {
     local host
     release_leases
     for host in 127.0.0.1 "$other_guest"; do
-        while sleep 0.5; do renew_leases "$host" || true; done &
+        while delay 0.5; do renew_leases "$host" || true; done &
         lease_keepers+=($!)
     done
 }

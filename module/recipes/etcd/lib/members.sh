@@ -4,22 +4,22 @@
 
 # resolve HOST...: prints the sorted IPv4 addresses, separated by spaces.
 resolve() {
-    local host
+    local host address
     for host; do
-        if [[ $host =~ ^([0-9]+\.){3}[0-9]+$ ]]; then
-            echo "$host"
-        else
-            getent ahostsv4 -- "$host" | awk 'NR == 1 { print $1 }' || fail "The etcd member '$host' has no IPv4 address."
-        fi
-    done | sed "s/^127\\..*/$VM_ADDRESS/" | sort -u | paste -s -d ' '
+        address=$host
+        [[ $host =~ ^([0-9]+\.){3}[0-9]+$ ]] || address=$(getent ahostsv4 -- "$host") ||
+            fail "The etcd member '$host' has no IPv4 address."
+        if [[ $address == 127.* ]]; then echo "$VM_ADDRESS"; else echo "${address%% *}"; fi
+    done | sort -u | paste -s -d ' '
 }
 
 # members_of HOST: prints the addresses in the member list of a running etcd.
 members_of() {
-    local list hosts
-    list=$(http GET "$1" "$peer_port" /members) || list=$(rpc "$1" cluster/member/list) || return 1
-    mapfile -t hosts < <(fields peerURLs <<<"$list" | sed -E 's|.*://||; s|:[0-9]+$||')
-    resolve "${hosts[@]}"
+    local urls
+    http GET "$1" "$peer_port" /members || rpc "$1" cluster/member/list || return 1
+    mapfile -t urls < <(fields peerURLs)
+    urls=("${urls[@]#*://}")
+    resolve "${urls[@]%:*}"
 }
 
 # Prints the addresses with which a version starts for the first time.
@@ -45,5 +45,5 @@ contains() { [[ " $1 " == *" $2 "* ]]; }
 
 # cluster_id HOST: works without a quorum.
 cluster_id() {
-    printf 'GET /members HTTP/1.0\r\n\r\n' | exchange "$1" "$peer_port" | sed -En 's/^X-Etcd-Cluster-Id: (\w+).*/\1/Ip'
+    http GET "$1" "$peer_port" /members && [[ $headers =~ X-Etcd-Cluster-Id:\ ([0-9a-f]+) ]] && echo "${BASH_REMATCH[1]}"
 }
