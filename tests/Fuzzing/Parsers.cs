@@ -2,6 +2,7 @@ using System.Text;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Fencing;
+using VersionManager.DataPath.Holding;
 using VersionManager.DataPath.Routing.Offload;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Images;
@@ -19,6 +20,7 @@ public static class Parsers
     public static IReadOnlyDictionary<string, Action<byte[]>> All { get; } =
         new Dictionary<string, Action<byte[]>>
         {
+            ["client-packet"] = ReadClientPacket,
             ["datagram-header"] = ReadDatagramHeader,
             ["image"] = ReadImage,
             ["known-hosts"] = ReadKnownHosts,
@@ -39,6 +41,12 @@ public static class Parsers
                 written.AsSpan().SequenceEqual(TrafficMessage.Parse(written)?.ToJson()),
                 "A message is read as it was written."
             );
+    }
+
+    private static void ReadClientPacket(byte[] input)
+    {
+        if (ClientPacket.Parse(input) is { } packet && packet.ToWire().ToArray() is [var whole])
+            Check(ClientPacket.Parse(whole)?.Flow == packet.Flow, "A replayed packet keeps its endpoints.");
     }
 
     private static void ReadTcpSegment(byte[] input)

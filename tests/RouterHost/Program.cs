@@ -111,6 +111,7 @@ internal static class Program
                 router.DisconnectClients(new ReleaseKey("App", Version.Parse(rest)));
                 break;
             case "watch":
+                host.Drain?.Dispose();
                 host.Drain = router.BeginDrain(new ReleaseKey("App", Version.Parse(rest)));
                 await host.Drain.WaitUntilReadyAsync(default);
                 break;
@@ -136,7 +137,7 @@ internal static class Program
 
     private static async Task DrainAsync(Host host, int[] milliseconds)
     {
-        using IClientDrain drain = host.Drain ?? throw new InvalidOperationException("'watch' must come first.");
+        IClientDrain drain = host.Drain ?? throw new InvalidOperationException("'watch' must come first.");
         using var cancellation = new CancellationTokenSource(milliseconds[1]);
         await drain.CloseAsync(TimeSpan.FromMilliseconds(milliseconds[0]), cancellation.Token);
     }

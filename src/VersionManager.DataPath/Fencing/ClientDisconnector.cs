@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.DataPath.FlowCaching;
 using VersionManager.DataPath.Routing;
+using VersionManager.Kernel.Netlink;
 
 namespace VersionManager.DataPath.Fencing;
 
@@ -22,17 +23,17 @@ internal static class ClientDisconnector
         // Capture first: the node resets a guest that sends on a deleted connection, and its sequence numbers would be lost.
         using var sockets = new SegmentSockets();
         sockets.Capture(clients.Link);
-        return Run(clients, sockets).Count;
+        return Run(clients, sockets, clients.ReadTracked).Count;
     }
 
     /// <summary>Disconnects clients through sockets that already capture, and returns the connections that were open.</summary>
     /// <exception cref="IOException">Clients still reach the version.</exception>
-    public static HashSet<ConnectionKey> Run(GuestClients clients, SegmentSockets sockets)
+    public static HashSet<ConnectionKey> Run(GuestClients clients, SegmentSockets sockets, Func<ConntrackEntry[]> tracked)
     {
         HashSet<ConnectionKey> disconnected = [];
         for (int pass = 0; pass < MaximalPasses; pass++)
         {
-            ClientConnection[] open = clients.Remove();
+            ClientConnection[] open = clients.Remove(tracked());
             if (open.Length == 0)
                 return disconnected;
             new ConnectionReset(sockets, open).Run();

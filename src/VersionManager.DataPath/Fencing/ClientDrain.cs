@@ -17,6 +17,7 @@ internal sealed class ClientDrain : IClientDrain
     private readonly ReleaseKey _key;
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource<CloseRequest?> _request = new();
+    private readonly TaskCompletionSource _disposed = new();
     private readonly TaskCompletionSource<int> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private ClientDrain(RouterContext context, FlowCache? cache, ReleaseKey key) =>
@@ -42,7 +43,11 @@ internal sealed class ClientDrain : IClientDrain
     }
 
     /// <inheritdoc/>
-    public void Dispose() => _request.TrySetResult(null);
+    public void Dispose()
+    {
+        _request.TrySetResult(null);
+        _disposed.TrySetResult();
+    }
 
     private void Run()
     {
@@ -68,13 +73,13 @@ internal sealed class ClientDrain : IClientDrain
     /// <summary>Returns false if the guest stopped or restarted meanwhile.</summary>
     private bool TryDrain(GuestClients clients)
     {
-        // Both are disposed after the result is set: closing a packet socket waits for an RCU grace period.
+        using var tracked = new TrackedClients(clients);
         using var sockets = new SegmentSockets();
         using var block = new RequestBlock(_context, _cache, clients.Link);
         try
         {
             sockets.Capture(clients.Link);
-            var watch = new ConnectionWatch(clients, sockets, _context.Options.Time);
+            var watch = new ConnectionWatch(clients, tracked, sockets, _context.Options.Time);
             if (WatchUntilRequested(watch) is not { } request)
                 return true;
             EnsureFenced(request);
@@ -84,10 +89,12 @@ internal sealed class ClientDrain : IClientDrain
                 request.Cancellation
             );
             WaitForDatagrams(request.Grace, elapsed: watch.Now - paused);
-            if (GuestClients.Of(_context, _cache, _key) is { } current && current.Link != clients.Link)
+            if (!clients.HasLink)
                 return false;
             EnsureFenced(request);
-            _closed.SetResult(ClientDisconnector.Run(clients, sockets).Union(reset).Count());
+            _closed.SetResult(ClientDisconnector.Run(clients, sockets, tracked.Current).Union(reset).Count());
+            // Closing the sockets waits for RCU grace periods, and would delay the nft transactions that end the pause.
+            _disposed.Task.Wait();
             return true;
         }
         catch (SocketException error) when (error.SocketErrorCode == SocketError.NetworkDown)

@@ -1,7 +1,7 @@
 namespace VersionManager.DataPath.Fencing;
 
 /// <summary>Follows the activity of a guest's TCP connections. Not thread-safe.</summary>
-internal sealed class ConnectionWatch(GuestClients clients, SegmentSockets sockets, TimeProvider time)
+internal sealed class ConnectionWatch(GuestClients clients, TrackedClients tracked, SegmentSockets sockets, TimeProvider time)
 {
     // A guest that sends without a break must not keep the caller from its deadline.
     private const int MaximalBatch = 4096;
@@ -24,7 +24,7 @@ internal sealed class ConnectionWatch(GuestClients clients, SegmentSockets socke
     /// <summary>Finds the existing client connections, and probes them to learn their sequence numbers.</summary>
     public void Start()
     {
-        ClientConnection[] open = clients.Open();
+        ClientConnection[] open = clients.Open(tracked.Start());
         _earlier = [.. open.Select(connection => _connections[connection.Key] = new ConnectionActivity(opened: null))];
         foreach (ClientConnection connection in open)
         {
@@ -36,12 +36,19 @@ internal sealed class ConnectionWatch(GuestClients clients, SegmentSockets socke
     }
 
     /// <summary>The open client connections.</summary>
-    public List<ClientConnection> OpenClients() =>
-        clients.OpenAmong(_connections.Where(entry => !entry.Value.IsClosed).Select(entry => entry.Key));
+    public List<ClientConnection> OpenClients()
+    {
+        List<ClientConnection> open = clients.OpenAmong(
+            _connections.Where(entry => !entry.Value.IsClosed).Select(entry => entry.Key)
+        );
+        tracked.Verify(open);
+        return open;
+    }
 
     /// <summary>Processes captured segments; false if more are waiting.</summary>
     public bool Read()
     {
+        tracked.Read();
         for (int count = 0; count < MaximalBatch; count++)
         {
             if (!sockets.TryReceive(TimeSpan.Zero, out TcpSegment? segment))
@@ -65,6 +72,7 @@ internal sealed class ConnectionWatch(GuestClients clients, SegmentSockets socke
         foreach ((ConnectionKey key, ConnectionActivity activity) in _connections)
             if (activity.LastSeen < _pruned && !open.Contains(key))
                 _connections.Remove(key);
+        tracked.Refresh();
         _pruned = Now;
     }
 }

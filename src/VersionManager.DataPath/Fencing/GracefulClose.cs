@@ -20,7 +20,7 @@ internal sealed class GracefulClose(GuestClients clients, SegmentSockets sockets
             lastCall = deadline - (grace / 4 < LastCall ? grace / 4 : LastCall),
             lookedUp = paused;
         List<ClientConnection> open = watch.OpenClients();
-        while (open.Count > 0 && watch.Now < deadline)
+        while (open.Count > 0 && watch.Now < deadline && clients.HasLink)
         {
             cancellation.ThrowIfCancellationRequested();
             ClientConnection[] due = [.. open.Where(connection => watch.Now >= lastCall || !watch[connection].IsYoung(paused))];

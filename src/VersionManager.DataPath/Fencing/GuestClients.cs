@@ -20,26 +20,35 @@ internal sealed class GuestClients(RouterContext context, FlowCache? cache, Rout
     /// <summary>The interface index of the guest's link.</summary>
     public int Link => link;
 
+    /// <summary>False once the guest has stopped or restarted.</summary>
+    public bool HasLink => InterfaceCalls.Exists(link);
+
     /// <summary>The clients of a version; null if it has no guest.</summary>
     public static GuestClients? Of(RouterContext context, FlowCache? cache, ReleaseKey key) =>
         context.Table.GuestOf(key) is { } guest && InterfaceCalls.Index(context.Options.LinkOf(guest)) is { } link
             ? new GuestClients(context, cache, guest, link)
             : null;
 
-    /// <summary>The open TCP connections. Reads the whole connection tracking table, which takes milliseconds.</summary>
-    public ClientConnection[] Open() => [.. Cached(), .. Tracked().Where(flow => flow.IsOpen).Select(ConnectionOf)];
+    /// <summary>The clients' entries in connection tracking. Reads the whole table, which takes milliseconds.</summary>
+    public ConntrackEntry[] ReadTracked() => [.. Addresses().SelectMany(ConntrackEntry.Of).Where(IsClient)];
+
+    /// <summary>Whether an entry belongs to a client of the guest.</summary>
+    public bool IsClient(ConntrackEntry flow) => Addresses().Any(own => IsClient(flow, own));
+
+    /// <summary>The open TCP connections among the given entries and in the flow cache.</summary>
+    public ClientConnection[] Open(ConntrackEntry[] tracked) =>
+        [
+            .. (cache?.OpenConnections(link) ?? []).Where(IsClient).Select(ConnectionOf),
+            .. tracked.Where(flow => flow.IsOpen).Select(ConnectionOf),
+        ];
 
     /// <summary>Those of the given connections that are open and belong to clients.</summary>
-    public List<ClientConnection> OpenAmong(IEnumerable<ConnectionKey> keys)
-    {
-        ILookup<ConnectionKey, ClientConnection> cached = Cached().ToLookup(connection => connection.Key);
-        return [.. keys.Select(key => cached[key].FirstOrDefault() ?? FindTracked(key)).OfType<ClientConnection>()];
-    }
+    public List<ClientConnection> OpenAmong(IEnumerable<ConnectionKey> keys) =>
+        [.. keys.Select(key => FindCached(key) ?? FindTracked(key)).OfType<ClientConnection>()];
 
-    /// <summary>Deletes all entries, and returns the TCP connections that were open.</summary>
-    public ClientConnection[] Remove()
+    /// <summary>Deletes the given entries and those in the flow cache, and returns the TCP connections that were open.</summary>
+    public ClientConnection[] Remove(ConntrackEntry[] tracked)
     {
-        ConntrackEntry[] tracked = [.. Tracked()];
         foreach (ConntrackEntry flow in tracked)
             flow.Delete();
         cache?.Forget();
@@ -50,10 +59,10 @@ internal sealed class GuestClients(RouterContext context, FlowCache? cache, Rout
         ];
     }
 
-    private IEnumerable<ClientConnection> Cached() => (cache?.OpenConnections(link) ?? []).Where(IsClient).Select(ConnectionOf);
-
-    private IEnumerable<ConntrackEntry> Tracked() =>
-        Addresses().SelectMany(own => ConntrackEntry.Of(own).Where(flow => IsClient(flow, own)));
+    private ClientConnection? FindCached(ConnectionKey key) =>
+        cache?.FindOpen(link, new IPEndPoint(context.Options.NodeAddress, key.Port), key.Remote) is { } cached && IsClient(cached)
+            ? ConnectionOf(cached)
+            : null;
 
     private ClientConnection? FindTracked(ConnectionKey key) =>
         Addresses().FirstOrDefault(address => address.AddressFamily == key.Remote.AddressFamily) is { } own
@@ -78,6 +87,7 @@ internal sealed class GuestClients(RouterContext context, FlowCache? cache, Rout
                 && !flow.Original.To.Address.Equals(Predecessor);
         // A UDP server that sent first while it was the default receives that host's datagrams as replies.
         return flow.Protocol == TransportProtocol.Udp
+            && flow.Original.From.Address.Equals(own)
             && IsManaged(TransportProtocol.Udp, flow.Reply.To.Port)
             && !flow.Reply.To.Address.Equals(own)
             && flow.Original.To.Equals(flow.Reply.From);

@@ -96,20 +96,39 @@ internal sealed class CarriedStreams(BpfMap ways)
         ways.ForEach(
             (key, way) =>
             {
-                if (GuestOf(way) == guestLink && way[AnsweredAt] != 0 && way[EndsAt] < 2)
+                if (GuestOf(way) == guestLink && IsOpen(way))
                     open.Add(ConnectionOf(key, way));
             }
         );
         return open;
     }
 
+    /// <summary>The open connection with these endpoints, as the guest sees them; null if there is none.</summary>
+    public CachedConnection? FindOpen(int guestLink, IPEndPoint guest, IPEndPoint remote)
+    {
+        if (remote.AddressFamily != guest.AddressFamily)
+            return null;
+        byte[] key = KeyOf(guestLink, guest, remote);
+        Span<byte> way = stackalloc byte[ways.Shape.ValueLength];
+        return ways.TryLookup(key, way) && IsOpen(way) ? ConnectionOf(key, way) : null;
+    }
+
     /// <summary>The <c>struct flow_key</c> of the segments that a guest sends on a connection.</summary>
     public static byte[] KeyOfResponses(int guestLink, CachedConnection connection) =>
+        KeyOf(
+            guestLink,
+            new IPEndPoint(connection.Local.Address, connection.GuestPort),
+            new IPEndPoint(connection.Remote.Address, connection.SeenPort)
+        );
+
+    private static bool IsOpen(ReadOnlySpan<byte> way) => way[AnsweredAt] != 0 && way[EndsAt] < 2;
+
+    private static byte[] KeyOf(int link, IPEndPoint from, IPEndPoint to) =>
         [
-            .. BitConverter.GetBytes(guestLink),
-            .. connection.Local.Address.GetAddressBytes(),
-            .. connection.Remote.Address.GetAddressBytes(),
-            .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(connection.GuestPort << 16 | connection.SeenPort)),
+            .. BitConverter.GetBytes(link),
+            .. from.Address.GetAddressBytes(),
+            .. to.Address.GetAddressBytes(),
+            .. BitConverter.GetBytes(IPAddress.HostToNetworkOrder(from.Port << 16 | to.Port)),
             .. BitConverter.GetBytes((int)Contracts.TransportProtocol.Tcp),
         ];
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using System.Net;
 using System.Net.NetworkInformation;
 using VersionManager.Kernel.Bpf;
 using VersionManager.Kernel.Networking;
@@ -136,6 +137,13 @@ internal sealed class FlowCache : IDisposable
     {
         lock (_gate)
             return _disposed ? [] : _streams.Open(guestLink);
+    }
+
+    /// <inheritdoc cref="CarriedStreams.FindOpen"/>
+    public CachedConnection? FindOpen(int guestLink, IPEndPoint guest, IPEndPoint remote)
+    {
+        lock (_gate)
+            return _disposed ? null : _streams.FindOpen(guestLink, guest, remote);
     }
 
     /// <summary>Drops the payload that a connection carries to a guest, for at most <paramref name="timeout"/>.</summary>

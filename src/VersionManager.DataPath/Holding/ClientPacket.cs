@@ -82,7 +82,7 @@ internal sealed class ClientPacket
     private byte[] Fragment(byte[] part, ushort id, int offset, bool isLast)
     {
         const byte fragmentHeader = 44;
-        Span<byte> header = _bytes[..HeaderLength];
+        Span<byte> header = _bytes.AsSpan(0, HeaderLength).ToArray();
         if (IsIp4)
         {
             WriteUInt16BigEndian(header[2..], (ushort)(header.Length + part.Length));

@@ -7,7 +7,7 @@ using VersionManager.Kernel.Netlink;
 
 namespace VersionManager.DataPath.Holding;
 
-/// <summary>Keeps the packets that <see cref="HoldScript"/> drops, and replays them when their port is no longer paused.</summary>
+/// <summary>Keeps the packets that <see cref="HoldScript"/> drops, and replays them when their port is resumed.</summary>
 internal sealed class WaitingClients : IDisposable
 {
     // Packets per millisecond. All at once would overflow the application's listen backlog.

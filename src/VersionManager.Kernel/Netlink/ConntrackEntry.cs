@@ -45,8 +45,7 @@ internal sealed record ConntrackEntry(
         void Take(ReadOnlySpan<byte> attributes)
         {
             if (
-                StreamState(attributes) != TimeWait
-                && Parse(attributes, family) is { } entry
+                Parse(attributes, family) is { } entry
                 && (entry.Original.From.Address.Equals(address) || entry.Reply.From.Address.Equals(address))
             )
                 entries.Add(entry);
@@ -71,10 +70,12 @@ internal sealed record ConntrackEntry(
             .. Attribute(DestinationPort, [(byte)(to.Port >> 8), (byte)to.Port]),
         ];
         byte[] tuple = [.. Attribute(Addresses | Nested, addresses), .. Attribute(Transport | Nested, transport)];
-        ConntrackEntry? entry = null;
-        Check(Request(Get, One, family, Attribute(OriginalTuple | Nested, tuple), found => entry = Parse(found, family)));
-        return entry;
+        return Lookup(family, tuple);
     }
+
+    /// <summary>The current entry with the same endpoints; null if there is none.</summary>
+    /// <exception cref="IOException">The kernel refused.</exception>
+    public ConntrackEntry? Reload() => Lookup(FamilyOf(Original.From.Address), Key);
 
     /// <summary>Deletes the entry, if it still exists.</summary>
     /// <exception cref="IOException">The kernel refused.</exception>
@@ -83,8 +84,18 @@ internal sealed record ConntrackEntry(
 
     private static byte FamilyOf(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork ? Ip4 : Ip6;
 
-    private static ConntrackEntry? Parse(ReadOnlySpan<byte> attributes, byte family)
+    private static ConntrackEntry? Lookup(byte family, byte[] tuple)
     {
+        ConntrackEntry? entry = null;
+        Check(Request(Get, One, family, Attribute(OriginalTuple | Nested, tuple), found => entry = Parse(found, family)));
+        return entry;
+    }
+
+    /// <summary>Reads the attributes of a ctnetlink message; null for other protocols and in TIME_WAIT.</summary>
+    internal static ConntrackEntry? Parse(ReadOnlySpan<byte> attributes, byte family)
+    {
+        if (StreamState(attributes) == TimeWait)
+            return null;
         ReadOnlySpan<byte> original = Find(attributes, OriginalTuple);
         if (
             Find(Find(original, Transport), ProtocolNumber)

@@ -57,6 +57,32 @@ public sealed class ClientDrainTests : IDisposable
     }
 
     [Fact]
+    public async Task Drain_LongResponseOrGuestGone_Completes()
+    {
+        // More than the initial congestion window, so the client's acknowledgments must pass.
+        const int length = 32 << 10;
+        await _network.StartAsync(WithIp6);
+        (Socket Client, Socket Server)[] connections = await _network.ConnectAllAsync(_network.Serve("1.0"));
+        await _network.WatchAsync();
+        await RequestAsync(connections[..^1]);
+        await _network.SetDefaultAsync(Nobody);
+
+        Task drain = _network.DrainAsync();
+        AssertReset(connections[^1..]);
+
+        foreach ((Socket client, Socket server) in connections[1..^1])
+        {
+            using var stream = new NetworkStream(client);
+            await Task.WhenAll(
+                server.SendAsync(new byte[length]),
+                stream.ReadExactlyAsync(new byte[length], SocketsIn.Patience).AsTask()
+            );
+        }
+        _network.Node["1.0"].Ip("link", "delete", "eth0");
+        await drain;
+    }
+
+    [Fact]
     public async Task Drain_GraceEnds_ResetsUnansweredRequests()
     {
         await _network.StartAsync(WithoutOffload);

@@ -14,11 +14,13 @@ public sealed class ClientHoldTests : IDisposable
     public void Dispose() => _network.Dispose();
 
     [Theory]
-    [InlineData(WithIp6)]
-    [InlineData(RoutedNode.OfOlderKernels)]
-    public async Task Hold_EveryKindOfClient_ReachesTheNextDefaultWithoutRetransmitting(string option)
+    [InlineData(WithIp6, 1)]
+    [InlineData(RoutedNode.OfOlderKernels, 0)]
+    public async Task Hold_EveryKindOfClient_ReachesTheNextDefaultWithoutRetransmitting(string option, int events)
     {
         await StartAsync(option);
+        _network.Node.Namespace.Run("sysctl", "-qw", $"net.netfilter.nf_conntrack_events={events}");
+        await _network.WatchAsync();
         Socket oldServer = _network.Serve("1.0", SocketType.Dgram),
             newServer = _network.Serve("2.0", SocketType.Dgram);
         Socket[] senders = await Task.WhenAll(
@@ -27,7 +29,6 @@ public sealed class ClientHoldTests : IDisposable
         foreach (Socket sender in senders)
             await Task.WhenAll(sender.AskAsync("before"), EchoAsync(oldServer));
         await AssertReachAsync(OpenAll(), "1.0");
-        await _network.WatchAsync();
         await _network.SetDefaultAsync(Nobody);
 
         Task<Socket>[] waiting = OpenAll();
