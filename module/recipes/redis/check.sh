@@ -36,7 +36,7 @@ check_users() {
     [[ $VM_DIRECTION == reverse || ${before[default]} == 'on nopass'* || ${after[default]} != 'on nopass'* ]] ||
         fail "Clients need a password for ${label[$source]}, but would need none for ${label[$target]}. Set REDIS_PASSWORD."
     read_setting "$target" aclfile
-    [[ $setting || ${#before[@]} == 1 ]] || notes+=" The target has no aclfile, so copied ACL users last until it restarts."
+    [[ $setting || ${#before[@]} == 1 ]] || notes+=" Without an aclfile, ACL users last until a restart."
 }
 
 check_persistence() {
@@ -51,7 +51,7 @@ check_persistence() {
     require_commands "$target" SAVE
     ((save_ms < VM_MAX_PAUSE_MS)) ||
         fail "With 'appendonly no', ${label[$target]} needs over $save_ms ms to save the data. Turn it on, or increase -MaxPause."
-    notes+=" The target has 'appendonly no', so the pause includes a SAVE and grows with the data."
+    notes+=" With 'appendonly no', the pause includes a SAVE."
 }
 
 require_commands "$source" CONFIG CLIENT ACL
@@ -69,10 +69,10 @@ else
     require_commands "$target" FLUSHALL FUNCTION SCRIPT EVALSHA
     find_program cli >/dev/null
     estimate_copy
-    notes="Makes an incremental logical copy to ${label[$target]}, with a longer pause than replication."
-    notes+=" If recent writes cannot be replayed, a full copy adds about $((copy_ms / 1000 + 1)) s."
+    notes="Logical copy to ${label[$target]}: expect a longer pause,"
+    notes+=" up to about $((copy_ms / 1000 + 1)) s if it cannot be incremental."
 fi
 check_users
 check_persistence
-((${info[$source.number_of_cached_scripts]:-0} == 0)) || notes+=" Clients must load their cached scripts again (NOSCRIPT)."
+((${info[$source.number_of_cached_scripts]:-0} == 0)) || notes+=" Clients must reload cached scripts."
 echo "$notes"

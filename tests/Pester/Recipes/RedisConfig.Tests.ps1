@@ -9,7 +9,7 @@ Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
         @{ Written = '"a \"b\" \x41\\"'; Password = 'a "b" A\' }
         @{ Written = "'it\'s #1'"; Password = "it's #1" }
     ) {
-        $server = New-Server -Password ''
+        $server = New-Server -Secret ''
         $lines = @(Get-Content /etc/redis/redis.conf) + "  INCLUDE`t`"more *.conf`" "
         Set-Content "$($server.Folder)/redis.conf" ($lines -join "`r`n") -Encoding utf8BOM -NoNewline
         Set-Content "$($server.Folder)/more 1.conf" "RequirePass $Written", 'user app on ">secret" ~* +ping'
@@ -23,7 +23,7 @@ Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
     }
 
     It 'keeps protected mode for a server that was bound to localhost' {
-        $server = New-Server -Config 'bind 127.0.0.1 -::1' -Password ''
+        $server = New-Server -Config 'bind 127.0.0.1 -::1' -Secret ''
 
         Start-Server $server
 
@@ -77,7 +77,7 @@ Describe 'The check of the redis recipe' -Tag Recipes {
     }
 
     It 'refuses a source that has a replica' {
-        $cutover = Start-Pair (New-Server -Password '') (New-Server)
+        $cutover = Start-Pair (New-Server -Secret '') (New-Server)
         Start-Server (New-Server -Config "replicaof 127.0.0.1 $($cutover.Source.Port)", 'replica-announce-ip 127.9.9.9')
         Wait-Until { (Get-Info $cutover.Source connected_slaves) -eq 1 } -Because 'the replica connects'
 
@@ -85,7 +85,7 @@ Describe 'The check of the redis recipe' -Tag Recipes {
     }
 
     It 'refuses to drop the password' {
-        $cutover = Start-Pair (New-Server) (New-Server -Password '')
+        $cutover = Start-Pair (New-Server) (New-Server -Secret '')
 
         { Invoke-Phase $cutover check } | Should -Throw '*would need none*'
     }
@@ -102,7 +102,7 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         @{ Name = 'a first password'; Before = ''; User = 'default' }
         @{ Name = 'a new password for a named user'; Before = 'old'; User = 'admin' }
     ) {
-        $source, $target = (New-Server -Password $Before), (New-Server -Config 'user app on >new +ping')
+        $source, $target = (New-Server -Secret $Before), (New-Server -Config 'user app on >new +ping')
         $source.Environment.REDIS_USER = $target.Environment.REDIS_USER = $User
         $cutover = Start-Pair $source $target
         $null = Send-Command $source 'SET a 1', 'ACL SETUSER app on >old'

@@ -141,6 +141,18 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag Recipes
         Assert-Copied $cutover
     }
 
+    It 'is not blocked by an earlier failed rewrite' {
+        $obstacle = New-Item -ItemType Directory "$($target.Environment.VM_STATE)/appendonlydir/appendonly.aof.2.base.rdb"
+        $null = Send-Command $target BGREWRITEAOF
+        Wait-Until { (Get-Info $target aof_last_bgrewrite_status) -eq 'err' } -Because 'the rewrite fails'
+        { Invoke-Phase $cutover precopy } | Should -Throw '*could not be rewritten*'
+        Remove-Item $obstacle
+
+        $null = Invoke-Phase $cutover
+
+        Assert-Copied $cutover
+    }
+
     It 'refuses hash-field TTLs in the phase <_>' -ForEach check, final {
         $null = Send-Command $source 'HSETEX hash EX 900 FIELDS 1 a 1'
 

@@ -4,6 +4,7 @@ Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
 $script:Recipe = Convert-Path "$PSScriptRoot/../../../module/recipes/redis"
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
+$script:AwkwardSecret = 'a "b\c'' $(d) &' + "`u{e9}"
 $script:LastPort = 20000 + $PID % 50 * 200
 
 # Ports stay below the ephemeral range, where any connection could take one before its server starts or restarts.
@@ -14,16 +15,16 @@ function Get-FreePort {
 }
 
 # Describes a server. Release 1.0 is Debian's Redis, and 2.0 is Valkey.
-function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Password = 'a "b\c'' $(d) &é') {
+function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Secret = $script:AwkwardSecret) {
     $folder = Join-Path $TestDrive "$([guid]::NewGuid()) x"
     $null = New-Item -ItemType Directory "$folder/state/0"
     Set-Content "$folder/redis.conf" ($Config -join "`n") -NoNewline
     $port = Get-FreePort
     @{
-        Folder = $folder; Port = $port; Password = $Password
+        Folder = $folder; Port = $port; Password = $Secret
         Environment = @{
             VM_PATH = $folder; VM_STATE = "$folder/state/0"; VM_ADDRESS = '127.0.0.1'; VM_PREDECESSOR_ADDRESS = '127.0.0.1'
-            REDIS_PORT = $port; REDIS_PASSWORD = $Password; REDIS_BIN = Get-ProgramFolder redis $Release
+            REDIS_PORT = $port; REDIS_PASSWORD = $Secret; REDIS_BIN = Get-ProgramFolder redis $Release
         }
     }
 }

@@ -43,6 +43,10 @@ detach() {
 
 # After a full synchronization, the append-only file holds the old data until its rewrite has finished.
 wait_for_rewrite() {
+    # The status may be left from an earlier failure, such as a disk that is no longer full.
+    if [[ ${info[$1.aof_enabled]} == 1 && ${info[$1.aof_last_bgrewrite_status]} != ok ]] && try "$1" BGREWRITEAOF; then
+        read_info "$1"
+    fi
     while ((${info[$1.aof_rewrite_in_progress]} || ${info[$1.aof_rewrite_scheduled]})); do
         [[ ${info[$1.aof_rewrite_in_progress]} == 1 || ${info[$1.aof_last_bgrewrite_status]} == ok ]] || break
         sleep 0.05
