@@ -29,6 +29,8 @@ findings=$(
     server_sql source -v free_bytes="$(free_bytes)" -f "$recipe/sql/check-server.sql"
     for_each_database "$databases" check_database
 )
+# The last line is truncated for display, so the hook's output also lists the findings.
+echo "$findings"
 problems=$(summarize problem)
 [[ -z $problems ]] || fail "Cannot copy version $VM_MIGRATE_FROM to $VM_MIGRATE_TO: $problems."
 echo "$(summarize note)."

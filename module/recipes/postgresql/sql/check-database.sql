@@ -6,11 +6,11 @@ WITH tables AS MATERIALIZED (
     SELECT relation, pg_temp.replication_obstacle(relation) AS obstacle
     FROM user_relations, pg_database WHERE relkind = 'r' AND datname = current_database() AND NOT datistemplate
 ), pause_copy AS (
-    SELECT string_agg(format('%s (%s)', relation, obstacle), ', ') AS names, sum(pg_table_size(relation)) AS bytes
-    FROM tables WHERE obstacle IS NOT NULL
+    SELECT string_agg(format('%s (%s)', relation, obstacle), ', ' ORDER BY size DESC) AS reasons,
+        string_agg(relation::text, ', ' ORDER BY size DESC) AS names, sum(size) AS bytes
+    FROM tables, pg_table_size(relation) size WHERE obstacle IS NOT NULL
 ), findings (kind, message) AS (
-    SELECT 'problem', format('%s would be copied during the pause, and %s exceeds POSTGRES_PAUSE_COPY_MB',
-        names, pg_size_pretty(bytes))
+    SELECT 'problem', format('the pause would copy %s, more than POSTGRES_PAUSE_COPY_MB: %s', pg_size_pretty(bytes), reasons)
     FROM pause_copy WHERE bytes / 1024 / 1024 > :limit_mb
     UNION ALL
     SELECT 'problem', format('extension %I is not installed for the target', extname)
@@ -32,13 +32,14 @@ WITH tables AS MATERIALIZED (
     FROM pg_namespace WHERE nspname = 'vmproxy_cutover' AND (nspowner <> to_regrole(quote_ident(current_user))
         OR NOT EXISTS (SELECT FROM pg_proc WHERE pronamespace = pg_namespace.oid AND proname = 'await_marker'))
     UNION ALL
-    SELECT 'note', format('the pause includes copying %s of %s', pg_size_pretty(bytes), names)
+    SELECT 'note', format('the pause copies %s of %s', pg_size_pretty(bytes), names)
     FROM pause_copy WHERE names IS NOT NULL
     UNION ALL
-    SELECT 'note', format('the pause includes scanning %s of large objects', pg_size_pretty(pg_table_size('pg_largeobject')))
+    SELECT 'note', format('the pause scans %s of large objects', pg_size_pretty(pg_table_size('pg_largeobject')))
     WHERE EXISTS (SELECT FROM pg_largeobject_metadata)
     UNION ALL
     SELECT 'note', 'materialized views are recomputed: ' || string_agg(relation::text, ', ')
     FROM user_relations WHERE relkind = 'm' HAVING count(*) > 0
 )
-SELECT kind, translate(format('in database %I, %s', current_database(), message), E'\r\n', '  ') FROM findings;
+SELECT kind, translate(format('in database %I, %s', current_database(), string_agg(message, '; ')), E'\r\n', '  ')
+FROM findings GROUP BY kind;

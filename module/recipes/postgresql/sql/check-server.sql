@@ -73,8 +73,8 @@ FROM pg_file_settings f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)
     jsonb_extract_path_text(:'target_settings', lower(f.name)) on_target,
     LATERAL (VALUES
         (on_target IS NULL, 'problem', 'the target has no setting %s (run ALTER SYSTEM RESET)'),
-        (vartype = 'string' AND context IN ('postmaster', 'sighup') AND on_target NOT IN (f.setting, s.setting), 'problem',
+        (vartype = 'string' AND context IN ('postmaster', 'sighup') AND on_target <> f.setting, 'problem',
             'setting %s is not copied (put it in the target''s postgresql.conf, or run ALTER SYSTEM RESET)'),
-        (context = 'postmaster' AND on_target <> s.setting, 'note', 'setting %s takes effect when the target restarts')
+        (context = 'postmaster' AND on_target <> s.reset_val, 'note', 'setting %s takes effect when the target restarts')
     ) checks (applies, kind, message)
 WHERE applies AND f.sourcefile ~ '/postgresql\.auto\.conf$';

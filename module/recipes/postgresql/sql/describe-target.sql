@@ -7,4 +7,4 @@ SELECT json_build_object(
     'scram_only', (SELECT bool_and(auth_method IN ('scram-sha-256', 'reject')) IS TRUE
         FROM pg_hba_file_rules WHERE type ~ 'host'),
     'extensions', (SELECT json_agg(name) FROM pg_available_extensions),
-    'settings', (SELECT json_object_agg(lower(name), setting) FROM pg_settings));
+    'settings', (SELECT json_object_agg(lower(name), coalesce(reset_val, '')) FROM pg_settings));
