@@ -77,6 +77,8 @@ function Invoke-PostgresqlClient {
         [string] $Database = 'shop'
     )
     $path = Join-Path (Get-DemoProgram -Demo $Demo -Version 2.0) $Program
-    $connection = "PGHOST=$Address", "PGDATABASE=$Database", 'PGUSER=postgres', "PGPASSWORD=$($Demo.Driver.Password)"
-    Invoke-Tool env --ignore-environment PGCONNECT_TIMEOUT=60 @connection $path @ArgumentList
+    $connection = "PGHOST=$Address", "PGHOSTADDR=$Address", 'PGPORT=5432', "PGDATABASE=$Database", 'PGUSER=postgres'
+    $previous, $env:PGPASSWORD = $env:PGPASSWORD, $Demo.Driver.Password
+    try { Invoke-Tool env --unset=PGSERVICE PGCONNECT_TIMEOUT=60 @connection $path @ArgumentList }
+    finally { $env:PGPASSWORD = $previous }
 }
