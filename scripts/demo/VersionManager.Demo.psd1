@@ -35,6 +35,7 @@
         'Resume-Query'
         'Set-NodeFile'
         'Start-DemoClient'
+        'Start-DemoNode'
         'Start-DemoTestbed'
         'Stop-DemoClient'
         'Stop-DemoNode'
