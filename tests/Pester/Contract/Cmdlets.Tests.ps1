@@ -23,8 +23,8 @@ Describe '<Name>' -Tag Unit -ForEach $commands {
     }
 
     It 'declares its output' {
-        # A cmdlet that only removes has no output.
-        $silent = $Command.Verb -in 'Disconnect', 'Remove', 'Unregister', 'Uninstall'
+        # A cmdlet that only sets or removes has no output.
+        $silent = $Command.Verb -in 'Disconnect', 'Remove', 'Set', 'Unregister', 'Uninstall'
         $Command.OutputType.Count + [int]$silent | Should -BeGreaterThan 0
     }
 
