@@ -10,7 +10,7 @@ internal static class HookOutput
 
     /// <summary>The last line that says something other than how far the hook is, shortened; of a hook that was killed for its
     /// time, just that.</summary>
-    public static string LastLine(CommandResult result)
+    public static string LastLine(CommandResult result, int limit = MaximalLength)
     {
         if (result.TimedOut)
             return "It took too long and was ended.";
@@ -19,6 +19,6 @@ internal static class HookOutput
                 .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
                 .LastOrDefault(text => OutputTail.ParseProgress(text) is null)
             ?? "it wrote nothing.";
-        return line.Length <= MaximalLength ? line : line[..MaximalLength] + "...";
+        return line.Length <= limit ? line : line[..limit] + "...";
     }
 }

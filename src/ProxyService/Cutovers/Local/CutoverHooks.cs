@@ -25,6 +25,8 @@ internal sealed class CutoverHooks(
     /// <summary>How long a hook may take, unless it copies data or is within the pause limit.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
+    // A check may have to name many tables.
+    private const int LongestLine = 1800;
     private const string CutoverCommand = "cutover";
     private const string RoleCommand = "role";
     private readonly KeyedLock<(ReleaseKey, string)> _running = new();
@@ -38,7 +40,7 @@ internal sealed class CutoverHooks(
         if (CommandOf(key, cutover, "check", "check") is not { } command)
             return null;
         CommandResult result = await ExecuteAsync(key, "check", command, cancellation);
-        return string.IsNullOrWhiteSpace(result.Output) ? null : HookOutput.LastLine(result);
+        return string.IsNullOrWhiteSpace(result.Output) ? null : HookOutput.LastLine(result, LongestLine);
     }
 
     /// <summary>Runs a hook of a cutover, if the release has it and it is meant for this member.</summary>
@@ -165,7 +167,7 @@ internal sealed class CutoverHooks(
             ? result
             : throw new RefusalException(
                 ProblemCode.HookFailed,
-                $"The {hook} hook of {key} exited with status {result.ExitCode}: {HookOutput.LastLine(result)}"
+                $"The {hook} hook of {key} exited with status {result.ExitCode}: {HookOutput.LastLine(result, LongestLine)}"
             );
     }
 }
