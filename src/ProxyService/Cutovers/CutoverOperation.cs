@@ -66,6 +66,7 @@ internal sealed class CutoverOperation(
             // After a commit, polling would compete with the clients that are resuming.
             if (end == OperationState.Succeeded)
                 await parts.Board.WaitUntilFinishedAsync(application, cancellation);
+            await local.DisposeAsync();
             await Task.WhenAll(remotes.Select(remote => FollowAsync(remote.Address, cancellation)));
         }
         finally

@@ -87,6 +87,9 @@ internal sealed class TrafficServer(RecordExchange exchange, MemberParts parts) 
             if (response.Problem is { } problem)
                 member.GiveUp($"{member.Address}: {problem.Title} {problem.Detail}".TrimEnd());
             await response.WriteAsync(stream, cancellation);
+            // Disposing of the drain blocks nft for a moment, so that waits until clients have resumed.
+            if (phase == CutoverPhase.Commit && response.Problem is null)
+                await parts.Board.WaitUntilFinishedAsync(application, cancellation);
             next = null;
             await parts.Versions.RunWhileAsync(
                 member.IsPending,
