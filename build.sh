@@ -64,8 +64,8 @@ recipe_needs() {
 needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
-        demo | faults | recipes | pauses) printf '%s\n' "$build_needs" "$node_needs" ;;
-        compat) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
+        demo | faults | pauses) printf '%s\n' "$build_needs" "$node_needs" ;;
+        compat | recipes) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;

@@ -59,7 +59,8 @@ Describe 'Settings on hosts' -Tag Integration {
     ) {
         $broken = $with.Clone()
         $broken[$Failing] = 'fail.sh'
-        $null = Publish-AppVersion (New-TestRelease vault $Version -Files $files -With $broken) -Node $nodes[0]
+        $release = New-TestRelease vault $Version -Files $files -With $broken
+        $null = Publish-AppVersion $release -Node $nodes[0] -WarningAction SilentlyContinue
 
         $null = Wait-Until -Because 'the failure is reported' -Is { "$_".Contains('wrong password ***') } {
             (Get-AppUpgrade vault $Version -Node $nodes[0]).Reason, (Get-StateMigration vault -Node $nodes[0]).Reason
