@@ -131,13 +131,15 @@ internal sealed class PublishedRoutes : IDisposable
             let manifest = _store.Find(key)?.Manifest
             where manifest?.Gateway is not null
             let traffic = view.TrafficOf(key.Application)
+            // A peer's tombstone does not close an exclusive version: no other has its data.
+            let takesClients = Admits(traffic, key.Version) && (traffic.IsExclusive || view.TakesClients(key))
             orderby key.Version descending
             select (
                 key.Application,
                 Route: new GatewayRoute(
                     key.Version,
                     guest.PrivateAddress,
-                    Draining: !Admits(traffic, key.Version) || !view.TakesClients(key) || _draining.Contains(key),
+                    Draining: !takesClients || _draining.Contains(key),
                     manifest.Gateway!,
                     manifest.Predecessor,
                     Behind: !traffic.IsExclusive && key.Version > (traffic.ReadWatermark ?? key.Version)
