@@ -5,7 +5,7 @@ BeforeAll {
     Import-TestedModule
     $nodes = (Get-TestFleet).Nodes[0, 1]
     $token = [guid]::NewGuid().ToString('N')
-    $password = "$token é `$(id) 'x'"
+    $password = "$token `u{e9} `$(id) 'x'"
     $secret = [Net.NetworkCredential]::new('', $password).SecurePassword
     Set-AppSetting vault PASSWORD -Secret $secret -Node $nodes
     Set-AppSetting vault ZONE west -Node $nodes[0]
@@ -31,10 +31,11 @@ Describe 'Settings on hosts' -Tag Integration {
     }
 
     It 'reach commands unchanged, up to the largest size' {
-        Set-AppSetting vault LARGE ('é' * 16KB) -Node $nodes[0]
+        $large = "`u{e9}" * 16KB
+        Set-AppSetting vault LARGE $large -Node $nodes[0]
         $script = 'test "$(cat)" = "$PASSWORD" && printenv PASSWORD LARGE'
 
-        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command sh, -c, $script -InputLine $password | Should -Be '***', ('é' * 16KB)
+        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command sh, -c, $script -InputLine $password | Should -Be '***', $large
     }
 
     It 'reach the stop hook at once and the application at its next start' {

@@ -3,6 +3,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.GatewayFakes;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Tests.Gateways;
 
@@ -27,6 +28,7 @@ public sealed class GatewayCutoverTests
                     Hooks = manifest.Hooks with { Migrate = ["/bin/true"] },
                 }
         );
+        await Wait.UntilAsync(() => node.Daemon.Get<VersionTable>().View.TrafficOf("store").Active == next.Version);
         await PostAsync(node, "after");
         await node.KillDaemonAsync();
         await node.StartDaemonAsync();
