@@ -14,5 +14,9 @@ for server in own other; do
     read_info "$server"
     detach "$server"
     restore_settings "$server"
+    # The source stays active, and an append-only file of plain commands omits the pending ids of deleted stream entries.
+    if [[ ${VM_OUTCOME:-} == aborted && -e $work/rewritten-$server ]]; then
+        try "$server" BGREWRITEAOF || { read_info "$server" && wait_for_rewrite "$server" && call "$server" BGREWRITEAOF; }
+    fi
 done
 rm -rf "$work"

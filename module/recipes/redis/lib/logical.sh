@@ -72,6 +72,7 @@ reconnect() {
 }
 
 rewrite_as_commands() {
+    ((!${info[$source.aof_enabled]})) || : >"$work/rewritten-$source"
     override "$source" aof-use-rdb-preamble no
     override "$source" appendonly yes
     until try "$source" BGREWRITEAOF; do
