@@ -63,6 +63,8 @@ internal sealed class UpgradeReport
         CutoverInfo? cutover = traffic.Cutover?.To == key.Version ? traffic.Cutover : null;
         if (cutover is { State: CutoverState.Running })
             return With(upgrade, UpgradeState.Running, traffic.Reason, $"cutover: {cutover.Phase} {cutover.Message}".TrimEnd());
+        if (record is { NeedsOperator: true } && record.Awaits(key.Version))
+            return With(upgrade, UpgradeState.Waiting, traffic.Reason, "excluded") with { AwaitsOperator = true };
         if (record.Awaits(key.Version))
             return DescribeStandby(upgrade, record, cutover);
         return traffic.IsPaused && record.Pending is null && key.Version == (record.Active ?? key.Version)
@@ -81,7 +83,7 @@ internal sealed class UpgradeReport
     private UpgradeInfo DescribeStandby(UpgradeInfo upgrade, TrafficRecord record, CutoverInfo? last)
     {
         var key = new ReleaseKey(upgrade.Application, upgrade.Version);
-        bool awaitsOperator = record.NeedsOperator || _automatic.FindObstacle(key, record) is not null;
+        bool awaitsOperator = _automatic.FindObstacle(key, record) is not null;
         string? failure =
             last is { State: CutoverState.Aborted } && record.AttemptsLeft.ContainsKey(key.Version)
                 ? $"The cutover was aborted, and {record.Active} is still active. {last.Reason}"

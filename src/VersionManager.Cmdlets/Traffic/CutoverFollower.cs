@@ -79,7 +79,9 @@ internal sealed class CutoverFollower(
         new(
             NodeErrorKind.CutoverAborted,
             node.Name,
-            $"{node.Name}: the cutover of {application} to {cutover.To} was aborted in phase {cutover.Phase}"
+            $"{node.Name}: the cutover of {application} to {cutover.To} was aborted"
+                // A restarted daemon reports the first phase, because phases are not stored.
+                + (cutover.Phase == CutoverPhase.Check ? "" : $" in phase {cutover.Phase}")
                 + (cutover.From is null ? ". " : $", and {cutover.From} is still active. ")
                 + (cutover.Reason ?? "See the daemon's log.")
         );
