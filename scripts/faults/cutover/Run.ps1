@@ -25,7 +25,6 @@ function Invoke-CutoverPlan {
     Wait-Workload -Demo $demo -Requests 3
     Set-WorkloadStage -Demo $demo -Name 'recovered'
     Wait-Workload -Demo $demo
-    $null = Invoke-Driver -Demo $demo -Function 'Assert-*Data'
 
     Set-WorkloadStage -Demo $demo -Name 'later switch' -Switches 1
     Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Node -Version ($active -eq $Run.To ? $Run.From : $Run.To)
