@@ -44,7 +44,8 @@ function Get-RedisDigest {
 
 function Set-RedisData {
     param([pscustomobject] $Demo, [int] $Megabytes)
-    foreach ($url in Get-RedisUrl -Demo $Demo) { Invoke-DemoPython cutover.redis.sample $url $Megabytes }
+    $options = @(if ($Demo.Driver['Crashes']) { '--crashes' })
+    foreach ($url in Get-RedisUrl -Demo $Demo) { Invoke-DemoPython cutover.redis.sample $url $Megabytes @options }
     $Demo.Driver.Digest = Get-RedisDigest -Demo $Demo
 }
 
@@ -53,4 +54,10 @@ function Assert-RedisData {
     $differences = Compare-Object $Demo.Driver.Digest (Get-RedisDigest -Demo $Demo) |
         ForEach-Object { "$($_.SideIndicator -eq '<=' ? 'expected' : 'found') $($_.InputObject)" }
     if ($differences) { throw "The sample data has changed:`n$($differences -join "`n")" }
+}
+
+function Measure-RedisPeer {
+    param([pscustomobject] $Demo, [int] $Megabytes)
+    $servers = '1.0', '2.0' | ForEach-Object { Join-Path (Get-DemoProgram -Demo $Demo -Version $_) 'redis-server' }
+    @{ Name = 'FAILOVER'; Milliseconds = [double](Invoke-DemoPython cutover.redis.failover @servers $Megabytes) }
 }

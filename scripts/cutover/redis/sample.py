@@ -1,4 +1,4 @@
-"""Loads sample data of every type. Usage: cutover.redis.sample URL MEGABYTES"""
+"""Loads sample data of every type. Usage: cutover.redis.sample URL MEGABYTES [--crashes]"""
 
 import random
 import sys
@@ -54,5 +54,14 @@ def fill(server: redis.Redis, megabytes: int) -> None:
         server.msetnx({f"sample:bulk:{megabyte}:{number}": generator.randbytes(1000) for number in range(1000)})
 
 
+def main(url: str, megabytes: str, *options: str) -> None:
+    server = redis.Redis.from_url(url)
+    fill(server, int(megabytes))
+    if "--crashes" in options:
+        # A logical copy rewrites the source's AOF as commands. A server that restarts from such a file drops the pending ids
+        # of deleted entries, which is a known limit (docs/recipes/redis.md).
+        server.xack("sample:stream", "workers", "1-1", "4-1")
+
+
 if __name__ == "__main__":
-    fill(redis.Redis.from_url(sys.argv[1]), int(sys.argv[2]))
+    main(*sys.argv[1:])

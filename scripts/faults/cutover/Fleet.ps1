@@ -3,6 +3,7 @@
 function New-CutoverFaultFleet {
     param([string] $Artifacts, [string] $Application)
     $demo = New-Demo -Application $Application -Nodes 3 -Isolation namespace -TimeoutSeconds 90 -Artifacts $Artifacts -Json $true
+    $demo.Driver.Crashes = $true
     $recipe = Get-DemoArtifact -Demo $demo -Path "module/VersionManager/recipes/$($demo.Application)/recipe.json"
     $fleet = [pscustomobject]@{
         Demo      = $demo
