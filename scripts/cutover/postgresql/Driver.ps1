@@ -24,7 +24,7 @@ function Initialize-PostgresqlService {
     Copy-Item -Path (Join-Path $PSScriptRoot 'pgbouncer') -Destination $tree -Recurse
     $release = @{ Start = 'start.sh'; User = 'postgres'; Port = 'tcp/6432'; HostPort = 'tcp/5432'; SigningKey = $Demo.SigningKey }
     New-AppRelease $tree -Application pgbouncer -Version 1.0 @release | Publish-AppVersion -Node $Demo.VmNodes
-    foreach ($upgrade in $Demo.VmNodes | Wait-AppUpgrade -Application pgbouncer -Version 1.0 -TimeoutSeconds $Demo.TimeoutSeconds) {
+    foreach ($upgrade in $Demo.VmNodes | Wait-AppUpgrade pgbouncer 1.0 -TimeoutSeconds $Demo.TimeoutSeconds) {
         if ("$($upgrade.State)" -ne 'Succeeded') { throw "PgBouncer did not start on $($upgrade.Node): $($upgrade.Reason)" }
     }
     Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres'

@@ -1,0 +1,106 @@
+# What the postgresql recipe carries, refuses and detects, on a real node.
+
+Describe 'The postgresql recipe' -Tag Recipes {
+    BeforeAll {
+        $files = Join-Path $PSScriptRoot 'postgresql'
+        . (Join-Path $files 'Helpers.ps1')
+        $demo = New-PostgresqlDemo
+        Start-CutoverFleet -Demo $demo
+        $older, $newer = '1.0', '2.0' | ForEach-Object {
+            $release = Initialize-CutoverRelease -Demo $demo -Version $_
+            Copy-Item "$files/*" $release.Path
+            # As a Windows editor saves them.
+            Set-Content "$($release.Path)/postgresql.conf" "include 'more.conf'`r" -Encoding utf8BOM
+            Set-Content "$($release.Path)/pg_hba.conf" "host all all all scram-sha-256`r" -Encoding utf8BOM
+            Set-Content "$($release.Path)/more.conf" 'max_prepared_transactions = 2'
+            New-AppRelease @release -PauseHook 'inject.sh' -VerifyHook 'compare.sh'
+        }
+        Start-CutoverService -Demo $demo -Release $older -Megabytes 1
+        $null = Invoke-Sql "\include '$files/objects.sql'"
+        Publish-StandbyRelease -Demo $demo -Release $newer
+    }
+
+    AfterAll { Close-Demo -Demo $demo }
+
+    It 'rejects a client without the password' {
+        { Invoke-Sql '\connect password=wrong' } | Should -Throw '*password authentication failed*'
+    }
+
+    It 'carries every kind of object and write to <_>' -ForEach '2.0', '1.0' {
+        $schema = Get-Schema
+        $orders = [int](Invoke-Sql 'SELECT count(*) FROM orders')
+        Switch-Postgresql $_ -DuringCopy '\include writes.sql'
+        Compare-Object $schema (Get-Schema) -CaseSensitive | Should -BeNullOrEmpty
+        Invoke-Sql 'TABLE totals' | Should -Be ($orders + 1)
+    }
+
+    It 'refuses <Name>' -ForEach @(
+        @{ Name = "prepared transaction 'open'"; Do = "BEGIN; PREPARE TRANSACTION 'open'"; Undo = "ROLLBACK PREPARED 'open'" }
+        @{
+            Name = 'replication slot standby'; Do = "SELECT pg_create_physical_replication_slot('standby')"
+            Undo = "SELECT pg_drop_replication_slot('standby')"
+        }
+        @{ Name = 'database "closed"'; Do = 'CREATE DATABASE closed ALLOW_CONNECTIONS false'; Undo = 'DROP DATABASE closed' }
+        @{
+            Name = 'tablespace fast'; Do = 'SET allow_in_place_tablespaces = on', "CREATE TABLESPACE fast LOCATION ''"
+            Undo = 'DROP TABLESPACE fast'
+        }
+        @{
+            Name = 'trigger audit on public.orders'; Do = 'ALTER TABLE orders ENABLE ALWAYS TRIGGER audit'
+            Undo = 'ALTER TABLE orders ENABLE TRIGGER audit'
+        }
+        @{
+            Name = 'public.big (unlogged)'; Undo = 'DROP TABLE big'
+            Do = "CREATE UNLOGGED TABLE big AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)"
+        }
+        @{ Name = 'setting bonjour_name'; Do = "ALTER SYSTEM SET bonjour_name = 'db'"; Undo = 'ALTER SYSTEM RESET bonjour_name' }
+        @{ Name = 'schema vmproxy_cutover'; Do = 'CREATE SCHEMA vmproxy_cutover'; Undo = 'DROP SCHEMA vmproxy_cutover' }
+    ) {
+        Invoke-Sql $Do
+        try { { Switch-Postgresql 2.0 } | Should -Throw "*Cannot copy*$Name*" }
+        finally { Invoke-Sql $Undo }
+    }
+
+    It 'aborts and cleans up after a change during the copy: <Name>' -ForEach @(
+        @{ Name = 'CREATE TABLE AS public.late'; Do = 'CREATE TABLE late AS SELECT 1 AS n; UPDATE late SET n = 2' }
+        @{ Name = 'ALTER TABLE lists_pkey'; Do = 'ALTER TABLE lists DROP CONSTRAINT lists_pkey; DELETE FROM lists' }
+        @{ Name = 'DROP TABLE public.twins'; Do = 'DROP TABLE twins' }
+        @{ Name = 'database late, role late'; Do = 'CREATE ROLE late; CREATE DATABASE late' }
+        @{ Name = 'object owners'; Do = 'REASSIGN OWNED BY shop TO readers' }
+        @{ Name = 'template database template1'; Do = '\connect template1 \\ UPDATE seeded SET id = 2' }
+    ) {
+        { Switch-Postgresql 2.0 -DuringCopy $Do } | Should -Throw "*Changed during the copy: $Name*"
+        Wait-Cleanup
+        Invoke-Sql "SELECT relname FROM pg_class WHERE relreplident = 'f'" | Should -BeNullOrEmpty
+    }
+
+    It 'aborts if the copy differs from the source' {
+        Invoke-Sql 'CREATE FUNCTION unstable() RETURNS float8 IMMUTABLE RETURN random()',
+            'CREATE TABLE drifting (n float8 GENERATED ALWAYS AS (unstable()) STORED)', 'INSERT INTO drifting DEFAULT VALUES'
+        try { { Switch-Postgresql 2.0 } | Should -Throw '*The copy differs from the source in public.drifting*' }
+        finally { Invoke-Sql 'DROP TABLE drifting' }
+    }
+
+    It 'aborts if a transaction is prepared during the copy' {
+        { Switch-Postgresql 2.0 -DuringCopy "BEGIN; INSERT INTO registers VALUES ('late', 1); PREPARE TRANSACTION 'late'" } |
+            Should -Throw "*Prepared transaction 'late' is open*"
+        Invoke-Sql "COMMIT PREPARED 'late'"
+    }
+
+    It 'ends a statement that outlives its client and holds a lock' {
+        Switch-Postgresql 2.0 -DuringCopy '\include abandoned.sql'
+        Invoke-Sql "SELECT key FROM registers" | Should -Be 'late'
+    }
+
+    It 'rolls back after the superuser''s password has changed' {
+        Wait-Cleanup
+        Invoke-Sql "ALTER ROLE postgres PASSWORD 'changed'"
+        $previous, $demo.Driver.Password = $demo.Driver.Password, 'changed'
+        Set-AppSetting postgresql POSTGRES_PASSWORD 'changed' -Node $demo.VmNodes
+        Set-AppSetting postgresql PGBOUNCER_PASSWORD $previous -Node $demo.VmNodes
+        { Switch-Postgresql 1.0 } | Should -Throw '*Cannot connect to version 1.0*POSTGRES_PREVIOUS_PASSWORD*'
+        Set-AppSetting postgresql POSTGRES_PREVIOUS_PASSWORD $previous -Node $demo.VmNodes
+        Switch-Postgresql 1.0
+        Assert-PostgresqlData -Demo $demo
+    }
+}
