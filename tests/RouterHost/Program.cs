@@ -5,7 +5,6 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath;
-using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
@@ -39,7 +38,7 @@ internal static class Program
         host.Say("up");
         // Lines: "start TABLE", "table TABLE", "decide Ready", "connect ADDRESS PURPOSE", "snapshot", "resources",
         // "paths", "warnings", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit",
-        // "watch VERSION", "drain GRACE_MS CANCEL_AFTER_MS".
+        // "watch VERSION", "drain STEP".
         while (await Console.In.ReadLineAsync() is { } line)
         {
             string[] words = line.Split(' ', 2);
@@ -112,11 +111,11 @@ internal static class Program
                 break;
             case "watch":
                 host.Drain?.Dispose();
-                host.Drain = router.BeginDrain(new ReleaseKey("App", Version.Parse(rest)));
-                await host.Drain.WaitUntilReadyAsync(default);
+                host.Drain = new DrainCommands(router, Version.Parse(rest));
+                await host.Drain.RunAsync("ready");
                 break;
             case "drain":
-                await DrainAsync(host, [.. rest.Split(' ').Select(word => int.Parse(word, CultureInfo.InvariantCulture))]);
+                await host.Drain!.RunAsync(rest);
                 break;
             case "repair":
                 foreach (string restored in await router.RepairAsync(bool.Parse(rest), default))
@@ -133,13 +132,6 @@ internal static class Program
         }
 
         return true;
-    }
-
-    private static async Task DrainAsync(Host host, int[] milliseconds)
-    {
-        IClientDrain drain = host.Drain ?? throw new InvalidOperationException("'watch' must come first.");
-        using var cancellation = new CancellationTokenSource(milliseconds[1]);
-        await drain.CloseAsync(TimeSpan.FromMilliseconds(milliseconds[0]), cancellation.Token);
     }
 
     private static async Task ConnectAsync(Host host, Router router, string[] words)
@@ -244,7 +236,7 @@ internal static class Program
 
         private string PortsFile => stateFile + ".ports";
 
-        public IClientDrain? Drain { get; set; }
+        public DrainCommands? Drain { get; set; }
 
         public void Say(string line)
         {

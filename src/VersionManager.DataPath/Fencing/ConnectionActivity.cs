@@ -35,14 +35,14 @@ internal sealed class ConnectionActivity(TimeSpan? opened)
     public bool IsClosed { get; private set; }
 
     /// <summary>Whether the client is likely to close the connection by itself soon.</summary>
-    public bool IsYoung(TimeSpan now) => now - opened < LongLived && _responses < PooledResponses;
+    /// <param name="cutoff">Connections opened before this are long-lived.</param>
+    public bool IsYoung(TimeSpan cutoff) => opened > cutoff && _responses < PooledResponses;
 
     /// <summary>Whether a response is worth waiting for.</summary>
-    /// <param name="paused">When the pause began.</param>
+    /// <param name="cutoff">Requests received before this are long-lived.</param>
     /// <param name="now">The current time.</param>
-    public bool IsBusy(TimeSpan paused, TimeSpan now) =>
-        paused - _requested < LongLived
-        && (_isUnanswered || now - _responded < (_responseBytes > LongResponse ? LongSilence : _silence));
+    public bool IsBusy(TimeSpan cutoff, TimeSpan now) =>
+        _requested > cutoff && (_isUnanswered || now - _responded < (_responseBytes > LongResponse ? LongSilence : _silence));
 
     /// <summary>Records a segment that the guest sent.</summary>
     public void Observe(TcpSegment segment, TimeSpan now)

@@ -16,6 +16,7 @@ internal sealed class GracefulClose(GuestClients clients, SegmentSockets sockets
     {
         watch.Read();
         TimeSpan paused = watch.Now,
+            cutoff = paused - (grace > ConnectionActivity.LongLived ? grace : ConnectionActivity.LongLived),
             deadline = paused + grace,
             lastCall = deadline - (grace / 4 < LastCall ? grace / 4 : LastCall),
             lookedUp = paused;
@@ -23,10 +24,10 @@ internal sealed class GracefulClose(GuestClients clients, SegmentSockets sockets
         while (open.Count > 0 && watch.Now < deadline && clients.HasLink)
         {
             cancellation.ThrowIfCancellationRequested();
-            ClientConnection[] due = [.. open.Where(connection => watch.Now >= lastCall || !watch[connection].IsYoung(paused))];
+            ClientConnection[] due = [.. open.Where(connection => watch.Now >= lastCall || !watch[connection].IsYoung(cutoff))];
             block.Add(due, grace + BlockMargin);
             foreach (ClientConnection connection in due)
-                if (watch.Read() && !watch[connection].IsBusy(paused, watch.Now))
+                if (watch.Read() && !watch[connection].IsBusy(cutoff, watch.Now))
                     Reset(connection);
             bool isCurrent = watch.Read();
             // Those that never answered the probe are left to the disconnector.

@@ -117,12 +117,15 @@ public sealed class ClientDrainTests : IDisposable
         await RequestAsync(pending);
         await _network.SetDefaultAsync(Nobody);
 
-        Task drain = _network.DrainAsync(cancelAfterMs: kill ? Timeout.Infinite : 500);
+        await _network.StartDrainAsync();
         AssertReset(idle);
         if (kill)
             await _network.RestartAsync(Nobody);
         else
-            await Assert.ThrowsAsync<InvalidOperationException>(() => drain);
+        {
+            await _network.Node.Router.DoAsync("drain cancel");
+            await Assert.ThrowsAsync<InvalidOperationException>(() => _network.Node.Router.DoAsync("drain wait"));
+        }
         await _network.SetDefaultAsync("1.0");
 
         await ExchangeAsync(pending);

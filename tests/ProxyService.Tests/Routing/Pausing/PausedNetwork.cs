@@ -15,6 +15,8 @@ internal sealed class PausedNetwork : IDisposable
         WithoutOffload = "offload=false",
         Nobody = "-";
 
+    // A test times out before this grace period ends.
+    private const int EndlessGraceMs = 600_000;
     private const string SecondAddress = "10.77.9.101";
 
     private readonly Stack<IDisposable> _owned = [];
@@ -64,9 +66,13 @@ internal sealed class PausedNetwork : IDisposable
 
     public Task WatchAsync(string version = "1.0") => Node.Router.DoAsync("watch " + version);
 
-    /// <summary>By default the drain fails long before its grace period ends.</summary>
-    public Task DrainAsync(int graceMs = 60_000, int cancelAfterMs = 10_000) =>
-        Node.Router.DoAsync($"drain {graceMs} {cancelAfterMs}");
+    public Task StartDrainAsync(int graceMs = EndlessGraceMs) => Node.Router.DoAsync($"drain start {graceMs}");
+
+    public async Task DrainAsync(int graceMs = EndlessGraceMs)
+    {
+        await StartDrainAsync(graceMs);
+        await Node.Router.DoAsync("drain wait");
+    }
 
     public Task RestartAsync(string version)
     {
@@ -88,7 +94,9 @@ internal sealed class PausedNetwork : IDisposable
     {
         var address = IPAddress.Parse(to);
         Socket socket = Own(from.Inside(() => new Socket(address.AddressFamily, type, ProtocolType.Unspecified)));
-        await socket.ConnectAsync(address, port, SocketsIn.Patience);
+        // Long enough for a restart of the router and the SYN retransmission after it.
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await socket.ConnectAsync(address, port, timeout.Token);
         return socket;
     }
 
