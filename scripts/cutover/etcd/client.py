@@ -15,7 +15,9 @@ CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries"
 
 class EtcdClient(Client):
     def __init__(self, endpoint: Endpoint, timeout: float) -> None:
-        self._etcd = etcd3.client(endpoint.address, endpoint.port, timeout=timeout, grpc_options=CHANNEL_OPTIONS)
+        # Despite its name, this is gRPC's connect timeout. The default of 20 seconds may end before a pause does.
+        options = [*CHANNEL_OPTIONS, ("grpc.min_reconnect_backoff_ms", int(1000 * timeout))]
+        self._etcd = etcd3.client(endpoint.address, endpoint.port, timeout=timeout, grpc_options=options)
 
     def put(self, key: str, value: int) -> None:
         self.revision = self._etcd.put(key, str(value)).header.revision

@@ -24,6 +24,7 @@ function New-HookGate {
     $folder = "/proc/$guest/root/tmp/fault-gate/$($Run.HookPhase)"
     Invoke-Tool install -d -m 777 $folder
     $null = New-Item (Join-Path $folder $Run.Moment)
+    if ($Run.Phase -eq 'check' -and -not $Run.InPlan) { $null = New-Item (Join-Path $folder 'skip-once') }
     @{ Folder = $folder; Process = $null }
 }
 
@@ -46,6 +47,12 @@ function Wait-PhaseGate {
         if ((Get-Date) -gt $deadline) { throw "The cutover did not reach the phase '$($Run.Phase)'." }
         Start-Sleep -Milliseconds 10
     }
+}
+
+# Whether the gate holds the node in the planned phase. A blocked write may instead be that of an abort after a timeout.
+function Test-GatePhase {
+    param([pscustomobject] $Run)
+    $Run.HookPhase -or (Get-NodeTraffic -Node $Run.Node -Application $Run.Application).cutover.phase -eq $Run.Phase
 }
 
 # Lets the node continue.

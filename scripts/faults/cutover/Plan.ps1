@@ -43,6 +43,8 @@ function New-CutoverPlan {
         HookPhase   = $hooks ? $hooks[$random.Next($hooks.Count)] : $null
         # When the fault is injected, relative to the hook or the write of the state file.
         Moment      = $hooks ? ('before', 'during', 'after')[$random.Next(3)] : 'before'
+        # Switch-AppVersion runs the check hook twice: for its plan, and in the cutover.
+        InPlan      = $pair.Phase -eq 'check' -and $random.Next(3) -eq 0
         From        = [version]$from
         To          = [version]$to
         Coordinator = $Fleet.Demo.Hosts[$coordinator]
@@ -53,7 +55,7 @@ function New-CutoverPlan {
         # The run fills in the rest.
         Clock       = [Diagnostics.Stopwatch]::StartNew()
         Gate        = $null
-        Injected    = $false
+        HitPhase    = $false
         Outcome     = 'undecided'
         Errors      = @()
         Writes      = 0

@@ -45,8 +45,9 @@ function Invoke-FaultySwitch {
     $Run.Gate = New-PhaseGate -Fleet $Fleet -Run $Run
     $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To -MaxPause $Fleet.MaxPause
     Wait-PhaseGate -Fleet $Fleet -Run $Run -Command $command
+    $inPhase = Test-GatePhase -Run $Run
     $null = & $fault.Inject $Fleet $Run
-    $Run.Injected = $true
+    $Run.HitPhase = $inPhase
     Open-PhaseGate -Run $Run
     if ($fault['Heal']) {
         Start-Sleep -Duration $Run.Duration

@@ -3,7 +3,7 @@
 function Write-CutoverFaultResult {
     param([pscustomobject] $Result)
     $node, $coordinator = $Result.Node.Folder, $Result.Coordinator.Folder | Split-Path -Leaf
-    $moment = "$($Result.Moment) $($Result.HookPhase ?? 'the write') on $node"
+    $moment = "$($Result.Moment) $($Result.InPlan ? 'the dry run' : $Result.HookPhase ?? 'the write') on $node"
     Write-Host ('{0,6:n1} s  seed {1}, {2} to {3} by {4}, {5} in {6} ({7}): {8}, {9}' -f $Result.Clock.Elapsed.TotalSeconds,
         $Result.Seed, $Result.From, $Result.To, $coordinator, $Result.Fault, $Result.Phase, $moment, $Result.Outcome,
         ($Result.Failure ? 'FAILED' : 'passed'))
@@ -21,7 +21,7 @@ function Save-CutoverFaultLog {
 function Get-FaultCoverage {
     param([pscustomobject[]] $Results, [string[]] $Fault = @())
     foreach ($pairs in Get-FaultPhasePair -Fault $Fault | Group-Object Fault) {
-        $injected = @($Results | Where-Object { $_.Injected -and $_.Fault -eq $pairs.Name })
+        $injected = @($Results | Where-Object { $_.HitPhase -and $_.Fault -eq $pairs.Name })
         $row = [ordered]@{ Fault = $pairs.Name }
         foreach ($phase in $script:cutoverPhases.Keys) {
             $row[$phase] = $phase -in $pairs.Group.Phase ? @($injected | Where-Object Phase -EQ $phase).Count : '-'

@@ -3,6 +3,7 @@
 # usage: gate.sh HOOK [ARGUMENT...]
 gate=/tmp/fault-gate/$VM_PHASE
 [ -d "$gate" ] || exec "$@"
+if rm "$gate/skip-once" 2>/dev/null; then exec "$@"; fi
 
 # The suite opens the gate by removing its folder.
 hold() {
