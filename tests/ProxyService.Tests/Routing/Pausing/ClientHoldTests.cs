@@ -59,6 +59,8 @@ public sealed class ClientHoldTests : IDisposable
     public async Task Hold_FirewallFlushedAndDaemonKilled_ClientsKeepWaiting()
     {
         await StartAsync(WithIp6);
+        // Fills the ARP caches: a guest gets no ARP reply between the flush and the repair, and gives up after three seconds.
+        await AssertReachAsync(OpenAll(), "1.0");
         await _network.SetDefaultAsync(Nobody);
 
         _network.Node.Namespace.Run("nft", "flush", "ruleset");
