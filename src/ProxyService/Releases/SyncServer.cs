@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
@@ -38,8 +36,7 @@ internal sealed class SyncServer(
     /// <summary>The name of rsync's module.</summary>
     public const string ModuleName = "release";
 
-    // TCP_USER_TIMEOUT of linux/tcp.h. The time must be longer than a slow disk may keep a peer from reading.
-    private const int UserTimeout = 18;
+    // This must be longer than a slow disk may keep a peer from reading.
     private static readonly TimeSpan PeerGone = TimeSpan.FromSeconds(60);
 
     /// <inheritdoc/>
@@ -69,7 +66,8 @@ internal sealed class SyncServer(
     {
         if (request.Purpose != Purpose || Key(request) is not { } key || store.Find(key) is not { } release)
             return;
-        Watch(stream.Socket);
+        // Otherwise a peer that vanished would keep its slot.
+        stream.EnableKeepAlive(PeerGone);
         ReleaseLog.Served(log, key.ToString(), request.Peer.ToString());
         string configuration = Path.Combine(SyncFiles.Folder(runFolder), $"{Guid.NewGuid():N}.conf");
         await File.WriteAllTextAsync(configuration, Configuration(release), cancellation);
@@ -99,18 +97,6 @@ internal sealed class SyncServer(
         {
             File.Delete(configuration);
         }
-    }
-
-    /// <summary>Makes the kernel notice a peer that vanished, so that another node gets its slot.</summary>
-    private static void Watch(Socket socket)
-    {
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
-        Span<byte> milliseconds = stackalloc byte[sizeof(int)];
-        MemoryMarshal.Write(milliseconds, (int)PeerGone.TotalMilliseconds);
-        socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, UserTimeout, milliseconds);
     }
 
     private static async Task BridgeAsync(PeerStream stream, Process rsync, CancellationToken cancellation)

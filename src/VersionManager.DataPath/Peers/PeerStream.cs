@@ -50,6 +50,20 @@ public sealed class PeerStream : Stream
         set => throw new NotSupportedException();
     }
 
+    /// <summary>Makes reads and writes fail once the peer's host has rebooted, or has been silent for a while.</summary>
+    public void EnableKeepAlive(TimeSpan timeout)
+    {
+        // TCP_USER_TIMEOUT of linux/tcp.h.
+        const int userTimeout = 18;
+        if (_socket is not { } socket)
+            return;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
+        socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, userTimeout, BitConverter.GetBytes((int)timeout.TotalMilliseconds));
+    }
+
     /// <summary>Half-closes: the peer reads the end of the stream, and may go on sending.</summary>
     /// <exception cref="SocketException">The connection has ended.</exception>
     /// <exception cref="IOException">The connection has ended.</exception>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Traffic;

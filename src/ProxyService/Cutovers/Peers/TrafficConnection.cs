@@ -12,6 +12,7 @@ internal delegate Task<PeerStream> TrafficConnect(IPAddress peer, string applica
 /// <summary>Sends requests to one peer, one at a time. It connects on the first.</summary>
 internal sealed class TrafficConnection(string address, string application, TrafficConnect connect) : IAsyncDisposable
 {
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(20);
     private PeerStream? _stream;
 
     /// <exception cref="RefusalException">The request failed on the peer, or the connection did.</exception>
@@ -19,7 +20,12 @@ internal sealed class TrafficConnection(string address, string application, Traf
     {
         try
         {
-            _stream ??= await connect(IPAddress.Parse(address), application, cancellation);
+            if (_stream is null)
+            {
+                _stream = await connect(IPAddress.Parse(address), application, cancellation);
+                // A dry run has no heartbeats that would notice a power failure.
+                _stream.EnableKeepAlive(SilenceTimeout);
+            }
             await request.WriteAsync(_stream, cancellation);
             TrafficMessage response =
                 await TrafficMessage.ReadAsync(_stream, cancellation)
