@@ -52,7 +52,10 @@ function Wait-PhaseGate {
 # Whether the gate holds the node in the planned phase. A blocked write may instead be that of an abort after a timeout.
 function Test-GatePhase {
     param([pscustomobject] $Run)
-    $Run.HookPhase -or (Get-NodeTraffic -Node $Run.Node -Application $Run.Application).cutover.phase -eq $Run.Phase
+    if ($Run.HookPhase) { return $true }
+    # A member that learns the decision by polling still reports Prepare while it stores it.
+    $traffic = $Run.Node, $Run.Coordinator | ForEach-Object { Get-NodeTraffic -Node $_ -Application $Run.Application }
+    $Run.Phase -in $traffic.cutover.phase
 }
 
 # Lets the node continue.
