@@ -53,9 +53,9 @@ function Wait-PhaseGate {
 function Test-GatePhase {
     param([pscustomobject] $Run)
     if ($Run.HookPhase) { return $true }
-    # A member that learns the decision by polling still reports Prepare while it stores it.
-    $traffic = $Run.Node, $Run.Coordinator | ForEach-Object { Get-NodeTraffic -Node $_ -Application $Run.Application }
-    $Run.Phase -in $traffic.cutover.phase
+    # The control API reports Prepare until the decision is stored. The log has each phase from its start.
+    $log = Join-Path $Run.Coordinator.Folder 'var/log/vmproxy.log'
+    (Select-String -Path $log -Pattern '"Name":"Phase"' -Raw | Select-Object -Last 1 | ConvertFrom-Json).Phase -eq $Run.Phase
 }
 
 # Lets the node continue.
