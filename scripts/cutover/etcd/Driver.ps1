@@ -3,7 +3,12 @@
 function Get-EtcdRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     Set-Content -Path (Join-Path $Tree 'hosts') -Value $Demo.Hosts.ForEach('Address')
-    @{ Recipe = 'etcd'; Environment = @{ ETCD_BIN = Get-DemoProgram -Demo $Demo -Version $Version } }
+    @{
+        Recipe      = 'etcd'
+        Environment = @{ ETCD_BIN = Get-DemoProgram -Demo $Demo -Version $Version }
+        # All members restore at once on this machine. The workload's clients wait up to a minute.
+        MaxPause    = [timespan]::FromSeconds(50)
+    }
 }
 
 function Get-EtcdEndpoint {
