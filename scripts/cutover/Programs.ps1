@@ -6,11 +6,12 @@ $script:ProgramCache = '/opt/versionmanager-demo'
 # The release of each application that comes from conda-forge. The other one comes from Debian.
 $script:CondaPackages = @{
     'redis 2.0'      = 'valkey-server=9'
+    'redis 3.0'      = 'redis-server=8'
     'postgresql 2.0' = 'postgresql=18'
     'etcd 1.0'       = 'etcd=3.3'
 }
 
-# Returns the folder with the binaries of release 1.0 or 2.0.
+# Returns the folder with the binaries of a release. Only the Redis recipe's tests use release 3.0.
 function Get-ProgramFolder {
     param([ValidateSet('redis', 'postgresql', 'etcd')] [string] $Application, [version] $Version)
     $package = $script:CondaPackages["$Application $Version"]

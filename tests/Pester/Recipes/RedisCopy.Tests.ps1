@@ -9,6 +9,10 @@ Describe 'The redis recipe, <Direction> from release <From> to <To>' -Tag Recipe
     @{ From = '2.0'; To = '1.0'; Direction = 'reverse' }
     @{ From = '1.0'; To = '1.0'; Direction = 'reverse' }
     @{ From = '2.0'; To = '1.0'; Direction = 'forward' }
+    @{ From = '1.0'; To = '3.0'; Direction = 'forward' }
+    @{ From = '3.0'; To = '3.0'; Direction = 'forward' }
+    @{ From = '3.0'; To = '1.0'; Direction = 'reverse' }
+    @{ From = '3.0'; To = '2.0'; Direction = 'forward' }
 ) {
     BeforeEach {
         $source, $target = $From, $To | ForEach-Object { New-Server $_ 'appendfsync everysec' }

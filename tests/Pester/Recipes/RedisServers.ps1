@@ -14,7 +14,7 @@ function Get-FreePort {
     $script:LastPort
 }
 
-# Describes a server. Release 1.0 is Debian's Redis, and 2.0 is Valkey.
+# Describes a server. Release 1.0 is Debian's Redis, 2.0 is Valkey, and 3.0 is Redis 8.
 function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Secret = $script:AwkwardSecret) {
     $folder = Join-Path $TestDrive "$([guid]::NewGuid()) x"
     $null = New-Item -ItemType Directory "$folder/state/0"

@@ -68,7 +68,7 @@ read_info() {
     keyspace[$1]=
     for line in ${reply[0]}; do
         case $line in
-            db[0-9]*) keyspace[$1]+="$line " ;;
+            db[0-9]*:keys=*) keyspace[$1]+="$line " ;;
             *) info[$1.${line%%:*}]=${line#*:} ;;
         esac
     done
