@@ -145,6 +145,18 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag Recipes
         Assert-Copied $cutover
     }
 
+    It 'leaves a source that restarts with all its data after an abort' {
+        Invoke-DemoPython cutover.redis.sample (Get-Url $source) 1
+        $expected = Get-Digest $source
+        $source.Environment.VM_OUTCOME = 'aborted'
+
+        $null = Invoke-Phase $cutover precopy, cleanup
+        Wait-Until -Because 'the rewrite ends' { (Get-Info $source aof_rewrite_in_progress) -eq '0' }
+        Start-Server $source
+
+        Get-Digest $source | Should -Be $expected
+    }
+
     It 'is not blocked by an earlier failed rewrite' {
         $obstacle = New-Item -ItemType Directory "$($target.Environment.VM_STATE)/appendonlydir/appendonly.aof.2.base.rdb"
         $null = Send-Command $target BGREWRITEAOF

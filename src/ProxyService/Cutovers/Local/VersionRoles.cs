@@ -182,6 +182,6 @@ internal sealed class VersionRoles(
         public TaskCompletionSource Tried { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         /// <summary>Null once the version has the role.</summary>
-        public string? Failure { get; set; } = "The version's role changed while its hook was running.";
+        public string? Failure { get; set; } = "The activate or deactivate hook was interrupted by a guest exit or an abort.";
     }
 }
