@@ -7,7 +7,7 @@ authentication=${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}
 initialize() {
     local -a options
     [[ $password || $authentication == trust ]] ||
-        fail "The superuser needs a password. Run: Set-AppSetting $VM_APPLICATION POSTGRES_PASSWORD -Secret PASSWORD"
+        fail "The superuser needs a password. Set the secret POSTGRES_PASSWORD with Set-AppSetting."
     [[ $password != *[$'\r\n']* ]] || fail "POSTGRES_PASSWORD must not contain a line break."
     read -ra options <<<"${POSTGRES_INITDB_ARGS:-}"
     if [[ $password ]]; then options+=(--pwfile=/dev/stdin); fi

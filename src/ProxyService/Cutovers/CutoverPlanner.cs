@@ -209,7 +209,7 @@ internal sealed class CutoverPlanner(
     }
 
     private static RefusalException NotRunning(ReleaseKey target, string where) =>
-        new(ProblemCode.CutoverBlocked, $"{target} is not running on {where}.", "Get-AppUpgrade shows how far it is.");
+        new(ProblemCode.CutoverBlocked, $"{target} is not running on {where}.", "Publish it there, or see Get-AppUpgrade.");
 
     private static RefusalException Invalid(string title, string detail) => new(ProblemCode.InvalidRequest, title, detail);
 }

@@ -77,7 +77,7 @@ internal sealed class TrafficReport
         if (record.Pending is not null || !record.Awaits(key.Version))
             return null;
         return _automatic.FindObstacle(key, record) is { } obstacle
-            ? $"{key} waits for the operator. {obstacle} Run: Switch-AppVersion {key.Application} {key.Version}"
+            ? $"{key} waits for the operator. {obstacle} Run: Get-VmNode | Switch-AppVersion {key.Application} {key.Version}"
             : _board.Of(key.Application).Blocker;
     }
 
@@ -86,12 +86,12 @@ internal sealed class TrafficReport
         {
             { Pending: { IsInDoubt: true, IsCoordinator: false, Cutover: var cutover } } =>
                 $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node is down and stays down, "
-                    + $"run: Switch-AppVersion {application} {cutover.To} -Exclude {cutover.Coordinator}",
+                    + $"run: Get-VmNode | Switch-AppVersion {application} {cutover.To} -Exclude {cutover.Coordinator}",
             { Standing: Standing.Excluded, Active: var active } =>
                 $"This member is excluded and accepts no clients. When {active} has the cluster's data here, "
-                    + $"run: Switch-AppVersion {application} {active} -Include {_self.Value}",
+                    + $"run: Get-VmNode | Switch-AppVersion {application} {active} -Include {_self.Value}",
             { Standing: Standing.Lost } => "The traffic record was damaged. Find the version with the latest data, "
-                + $"then run: Switch-AppVersion {application} VERSION -AcceptDataLoss",
+                + $"then run: Get-VmNode | Switch-AppVersion {application} VERSION -AcceptDataLoss",
             { Standing: Standing.Suspended } => "A running cutover excludes this member, so it accepts no clients.",
             { Standing: Standing.Unconfirmed } => "Clients wait until a majority of the members confirms the active version. "
                 + "Start the missing members, or remove them with Switch-AppVersion -Exclude.",

@@ -93,7 +93,7 @@ internal sealed class UpgradeReport
             UpgradeState end = failure.EndsWith(CutoverRules.Cancelled, StringComparison.Ordinal)
                 ? UpgradeState.Cancelled
                 : UpgradeState.Failed;
-            return With(upgrade, end, $"{failure} Switch-AppVersion tries again.", "cutover aborted") with
+            return With(upgrade, end, $"{failure} Run Switch-AppVersion to try again.", "cutover aborted") with
             {
                 Finished = upgrade.Finished,
             };
