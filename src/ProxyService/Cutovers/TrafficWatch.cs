@@ -6,7 +6,8 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers;
 
-/// <summary>Polls peers for whatever one application is waiting for: a decision, a confirmation, or readiness to switch.</summary>
+/// <summary>Polls peers for whatever one application is waiting for: a decision, a confirmation, or readiness to
+/// switch.</summary>
 internal sealed class TrafficWatch(
     OwnAddress self,
     VersionTable versions,

@@ -10,7 +10,8 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Reporting;
 
-/// <summary>Describes upgrades for the control API. An upgrade only starts a version, so this adds whether clients reach it.</summary>
+/// <summary>Describes upgrades for the control API. An upgrade only starts a version, so this adds whether clients reach
+/// it.</summary>
 internal sealed class UpgradeReport
 {
     private readonly UpgradeTable _upgrades;

@@ -45,7 +45,8 @@ internal static class CutoverRules
             AttemptsLeft = reason.EndsWith(Cancelled, StringComparison.Ordinal)
                 ? record.AttemptsLeft.SetItem(pending.Cutover.To, 0)
                 : record.AttemptsLeft,
-            // If all others are prepared and lose the coordinator, an operator may commit. So it must not reopen before they know.
+            // If all others are prepared and lose the coordinator, an operator may commit. So it must not reopen before they
+            // know.
             Standing =
                 pending is { IsCoordinator: true, IsInDoubt: true } && record.Standing == Standing.Confirmed
                     ? Standing.Unconfirmed

@@ -1,6 +1,7 @@
 namespace VersionManager.ProxyService.Traffic;
 
-/// <summary>The rules without a strategy: a version is promoted once it has caught up, and clients fall back if it exits.</summary>
+/// <summary>The rules without a strategy: a version is promoted once it has caught up, and clients fall back if it
+/// exits.</summary>
 internal static class OverlapRules
 {
     public static TrafficRecord Next(TrafficRecord record, TrafficEvent happened, VersionFacts versions) =>
@@ -16,7 +17,8 @@ internal static class OverlapRules
             _ => record,
         };
 
-    /// <summary>The version that gets clients if <paramref name="without"/> stops. One that lacks writes is the last choice.</summary>
+    /// <summary>The version that gets clients if <paramref name="without"/> stops. One that lacks writes is the last
+    /// choice.</summary>
     public static Version? Fallback(TrafficRecord record, VersionFacts versions, Version? without = null)
     {
         Version[] candidates = [.. Candidates(record, versions).Where(version => version != without)];

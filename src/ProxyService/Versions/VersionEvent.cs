@@ -48,7 +48,8 @@ internal abstract record VersionEvent
         /// <summary>Whether the operator knows that no other version serves here.</summary>
         public bool EndsApplication { get; init; }
 
-        /// <summary>Whether the stop may leave clients without a version, although another one could take over by cutover.</summary>
+        /// <summary>Whether the stop may leave clients without a version, although another one could take over by
+        /// cutover.</summary>
         public bool IsForced { get; init; }
 
         /// <summary>Whether the stop still needs a final migration.</summary>

@@ -117,7 +117,8 @@ internal sealed class VersionTable : IReleaseVerdicts
     public void SetPublished(ReleaseKey key) => Apply(key, new VersionEvent.Published(_clock.GetUtcNow()));
 
     /// <summary>Applies an event to an application's traffic record, and returns the new record.</summary>
-    /// <exception cref="IOException">The event <see cref="TrafficEvent.MustBeSaved"/>, and the disk is full or failed.</exception>
+    /// <exception cref="IOException">The event <see cref="TrafficEvent.MustBeSaved"/>, and the disk is full or
+    /// failed.</exception>
     public TrafficRecord Apply(string application, TrafficEvent happened) =>
         Update(view => view.After(application, happened), isFact: !happened.MustBeSaved).TrafficOf(application);
 

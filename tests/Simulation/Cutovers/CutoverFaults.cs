@@ -8,7 +8,8 @@ using VersionManager.Simulation.Time;
 
 namespace VersionManager.Simulation.Cutovers;
 
-/// <summary>Injects faults right after changes of the nodes' records, so that the short stages of a cutover get their share.</summary>
+/// <summary>Injects faults right after changes of the nodes' records, so that the short stages of a cutover get their
+/// share.</summary>
 internal sealed class CutoverFaults(Fleet fleet, IDictionary<string, int> coverage)
 {
     public const int LongestSeconds = 60;

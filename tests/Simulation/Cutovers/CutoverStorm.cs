@@ -11,7 +11,8 @@ using VersionManager.Simulation.Nodes;
 namespace VersionManager.Simulation.Cutovers;
 
 /// <summary>
-/// Operators switch back and forth, cancel, retire and exclude while faults strike. After every event clients write to each version
+/// Operators switch back and forth, cancel, retire and exclude while faults strike. After every event clients write to each
+/// version
 /// that they reach. At most one version may accept them, and it must have every acknowledged write.
 /// </summary>
 /// <param name="fleet">The nodes.</param>

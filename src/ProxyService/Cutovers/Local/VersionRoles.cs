@@ -47,7 +47,8 @@ internal sealed class VersionRoles(
         }
     }
 
-    /// <summary>Waits for the first attempt to give a version its role, and returns its current error; null if there is none.</summary>
+    /// <summary>Waits for the first attempt to give a version its role, and returns its current error; null if there is
+    /// none.</summary>
     public async Task<string?> WaitAsync(ReleaseKey key, CancellationToken cancellation)
     {
         Reconcile();
