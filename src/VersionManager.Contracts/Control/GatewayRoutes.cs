@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Contracts.Control;
@@ -13,9 +14,11 @@ namespace VersionManager.Contracts.Control;
 public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Versions, IReadOnlyList<Version>? Returning = null)
 {
     /// <summary>Whether clients move only by cutover. All versions but one are draining, and writes are sent once.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsExclusive { get; init; }
 
     /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 
     /// <summary>How long requests in flight may take before the gateway must cut them off; null for no limit.</summary>
