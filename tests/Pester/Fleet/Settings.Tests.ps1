@@ -7,21 +7,21 @@ BeforeAll {
     $token = [guid]::NewGuid().ToString('N')
     $password = "$token `u{e9} `$(id) 'x'"
     $secret = [Net.NetworkCredential]::new('', $password).SecurePassword
-    Set-AppSetting vault PASSWORD -Secret $secret -Node $nodes
-    Set-AppSetting vault ZONE west -Node $nodes[0]
+    Set-AppSetting keyring PASSWORD -Secret $secret -Node $nodes
+    Set-AppSetting keyring ZONE west -Node $nodes[0]
 
     $files = @{
         'run.sh'  = "#!/bin/sh`necho `"started in `$ZONE with `$PASSWORD`"`n$(Get-EchoCommand tcp/7231)`n"
-        'stop.sh' = "#!/bin/sh`nprintenv ZONE >/srv/vault/stopped`nexit 1`n"
+        'stop.sh' = "#!/bin/sh`nprintenv ZONE >/srv/keyring/stopped`nexit 1`n"
         'fail.sh' = "#!/bin/sh`necho `"wrong password `$PASSWORD`"`nexit 1`n"
     }
     $with = @{
-        Start = 'run.sh'; StopHook = 'stop.sh'; Port = 'tcp/7231'; User = 'nobody'; State = '/srv/vault'
+        Start = 'run.sh'; StopHook = 'stop.sh'; Port = 'tcp/7231'; User = 'nobody'; State = '/srv/keyring'
         Environment = @{ ZONE = 'default' }
     }
-    Publish-TestVersion (New-TestRelease vault 1.0 -Files $files -With $with) -Application vault -Version 1.0 -Node $nodes
+    Publish-TestVersion (New-TestRelease keyring 1.0 -Files $files -With $with) -Application keyring -Version 1.0 -Node $nodes
 
-    function Get-StartLine([string] $Node) { (Get-VmLog vault 1.0 -Node $Node).Text | Where-Object { $_ -like 'started*' } }
+    function Get-StartLine([string] $Node) { (Get-VmLog keyring 1.0 -Node $Node).Text | Where-Object { $_ -like 'started*' } }
 }
 
 Describe 'Settings on hosts' -Tag Integration {
@@ -32,27 +32,27 @@ Describe 'Settings on hosts' -Tag Integration {
 
     It 'reach commands unchanged, up to the largest size' {
         $large = "`u{e9}" * 16KB
-        Set-AppSetting vault LARGE $large -Node $nodes[0]
+        Set-AppSetting keyring LARGE $large -Node $nodes[0]
         $script = 'test "$(cat)" = "$PASSWORD" && printenv PASSWORD LARGE'
 
-        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command sh, -c, $script -InputLine $password | Should -Be '***', $large
+        Invoke-VmGuest keyring 1.0 -Node $nodes[0] -Command sh, -c, $script -InputLine $password | Should -Be '***', $large
     }
 
     It 'reach the stop hook at once and the application at its next start' {
-        Set-AppSetting vault ZONE east -Node $nodes[0]
+        Set-AppSetting keyring ZONE east -Node $nodes[0]
 
-        Remove-VmGuest vault 1.0 -Node $nodes[0] -Force
-        $null = New-VmGuest vault 1.0 -Node $nodes[0]
+        Remove-VmGuest keyring 1.0 -Node $nodes[0] -Force
+        $null = New-VmGuest keyring 1.0 -Node $nodes[0]
 
-        Invoke-VmGuest vault 1.0 -Node $nodes[0] cat /srv/vault/stopped | Should -Be east
+        Invoke-VmGuest keyring 1.0 -Node $nodes[0] cat /srv/keyring/stopped | Should -Be east
         (Get-StartLine $nodes[0])[-1] | Should -Be 'started in east with ***'
     }
 
     It 'give way to the release when they are removed' {
-        Get-AppSetting vault ZONE, LARGE -Node $nodes | Remove-AppSetting -Force
+        Get-AppSetting keyring ZONE, LARGE -Node $nodes | Remove-AppSetting -Force
 
-        Invoke-VmGuest vault 1.0 -Node $nodes[0] printenv ZONE | Should -Be default
-        Assert-OneError NotFound Remove-AppSetting { Remove-AppSetting vault ZONE -Node $nodes[0] -Force }
+        Invoke-VmGuest keyring 1.0 -Node $nodes[0] printenv ZONE | Should -Be default
+        Assert-OneError NotFound Remove-AppSetting { Remove-AppSetting keyring ZONE -Node $nodes[0] -Force }
     }
 
     It 'are redacted from the reason when <Failing> fails' -ForEach @(
@@ -60,22 +60,22 @@ Describe 'Settings on hosts' -Tag Integration {
     ) {
         $broken = $with.Clone()
         $broken[$Failing] = 'fail.sh'
-        $release = New-TestRelease vault $Version -Files $files -With $broken
+        $release = New-TestRelease keyring $Version -Files $files -With $broken
         $null = Publish-AppVersion $release -Node $nodes[0] -WarningAction SilentlyContinue
 
         $null = Wait-Until -Because 'the failure is reported' -Is { "$_".Contains('wrong password ***') } {
-            (Get-AppUpgrade vault $Version -Node $nodes[0]).Reason, (Get-StateMigration vault -Node $nodes[0]).Reason
+            (Get-AppUpgrade keyring $Version -Node $nodes[0]).Reason, (Get-StateMigration keyring -Node $nodes[0]).Reason
         }
-        $null = Stop-AppUpgrade vault $Version -Node $nodes[0] -Confirm:$false -ErrorAction Ignore
+        $null = Stop-AppUpgrade keyring $Version -Node $nodes[0] -Confirm:$false -ErrorAction Ignore
     }
 
     It 'leave secrets only in the settings files and the private logs of guests' {
         $files = Invoke-TestNode 0 "grep -rls -D skip $token /var/lib/vmproxy /run/vmproxy /var/log/vmproxy*" -AllowFailure
 
         $files -split "`n" | Should -Contain /var/lib/vmproxy/state/settings.json
-        $files -split "`n" -notmatch '^/var/lib/vmproxy/(state/settings|guests/vault/[\d.]+/log$)' | Should -BeNullOrEmpty
+        $files -split "`n" -notmatch '^/var/lib/vmproxy/(state/settings|guests/keyring/[\d.]+/log$)' | Should -BeNullOrEmpty
         Invoke-TestNode 0 'ps -eww -o args' | Should -Not -Match $token
         Get-AppSetting -Node $nodes | ConvertTo-Json | Should -Not -Match $token
-        Invoke-VmGuest vault 1.0 -Node $nodes[0] -Command ls, -A, /var/lib/vmproxy | Should -BeNullOrEmpty
+        Invoke-VmGuest keyring 1.0 -Node $nodes[0] -Command ls, -A, /var/lib/vmproxy | Should -BeNullOrEmpty
     }
 }

@@ -20,6 +20,7 @@ public sealed class ControlApiTests
         "DELETE /v1/migrations/{application}",
         "DELETE /v1/peers/{address}",
         "DELETE /v1/ports/{protocol}/{port}",
+        "DELETE /v1/settings/{application}/{name}",
         "DELETE /v1/traffic/{application}/switch",
         "DELETE /v1/upgrades/{application}/{version}",
         "DELETE /v1/versions/{application}/{version}/clients",
@@ -36,6 +37,7 @@ public sealed class ControlApiTests
         "GET /v1/paths",
         "GET /v1/ports",
         "GET /v1/releases/{application}/{version}",
+        "GET /v1/settings",
         "GET /v1/traffic",
         "GET /v1/upgrades",
         "GET /v1/usage",
@@ -57,6 +59,7 @@ public sealed class ControlApiTests
         "POST /v1/versions/{application}/{version}/stop",
         "PUT /v1/fleet",
         "PUT /v1/releases/{application}/{version}/files/{sha256}",
+        "PUT /v1/settings/{application}/{name}",
     ];
 
     [Fact]
