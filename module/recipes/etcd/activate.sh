@@ -1,5 +1,5 @@
 #!/bin/bash
-# The activate hook: protects the data from restores, and admits clients once this member has a quorum.
+# The activate and rejoin hook: protects the data from restores, and admits clients once this member has a quorum.
 # shellcheck source=lib/common.sh
 . "${0%/*}/lib/common.sh"
 # shellcheck source=lib/control.sh

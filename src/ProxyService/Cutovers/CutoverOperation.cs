@@ -82,7 +82,8 @@ internal sealed class CutoverOperation(
     private bool IsNeeded(CutoverPhase phase) =>
         phase switch
         {
-            CutoverPhase.PreCopy or CutoverPhase.Fence => cutover.MovesClients,
+            CutoverPhase.PreCopy => cutover.MovesClients || cutover.Rejoins,
+            CutoverPhase.Fence => cutover.MovesClients,
             CutoverPhase.Pause => HasHook("pause"),
             CutoverPhase.FinalCopy => HasHook(cutover.CopyHook),
             CutoverPhase.Verify => HasHook("verify"),

@@ -46,7 +46,10 @@ internal sealed class CutoverPlanner(
         ReleaseManifest? newer = store
             .Find(record.Active > target.Version ? target with { Version = record.Active } : target)
             ?.Manifest;
-        string? loss = moves ? FindDataLoss(target, record.Active, request, selection) : null;
+        string? rejoining = selection.Find(member => !member.IsReliable);
+        string? loss = moves
+            ? FindDataLoss(target, record.Active, request, selection)
+            : FindRejoinLoss(target, rejoining, request);
         if (loss is not null && !request.AcceptDataLoss)
             throw new RefusalException(
                 ProblemCode.DataLossNotAccepted,
@@ -66,15 +69,12 @@ internal sealed class CutoverPlanner(
             request.MaxPauseMilliseconds
                 ?? newer?.Migration?.MaxPauseMilliseconds
                 ?? ReleaseMigration.DefaultMaxPauseMilliseconds,
-            clock.GetUtcNow()
+            clock.GetUtcNow(),
+            Rejoins: !moves && rejoining is not null && loss is null
         );
         bool changesMembers =
-            isClustered
-            && (
-                !selection.Excluded.SequenceEqual(record.Cluster.Excluded)
-                || selection.Find(member => !member.IsReliable) is not null
-            );
-        return new CutoverPlan(cutover, moves || changesMembers, [.. Notes(target, record, request, loss)]);
+            isClustered && (!selection.Excluded.SequenceEqual(record.Cluster.Excluded) || rejoining is not null);
+        return new CutoverPlan(cutover, moves || changesMembers, [.. Notes(target, record, loss)]);
     }
 
     /// <summary>Why no hook can copy between two versions; null if one can, or there is no state to copy.</summary>
@@ -152,14 +152,24 @@ internal sealed class CutoverPlanner(
             : FindMissingHook(source, target);
     }
 
-    private static IEnumerable<string> Notes(ReleaseKey target, TrafficRecord record, SwitchRequest request, string? loss)
+    private string? FindRejoinLoss(ReleaseKey active, string? members, SwitchRequest request)
+    {
+        if (members is null)
+            return null;
+        if (request.SkipMigration)
+            return $"Nothing is copied to {members}.";
+        ReleaseManifest manifest = store.Require(active).Manifest;
+        return manifest.Hooks.Rejoin is null && (manifest.State.Count > 0 || manifest.Hooks.Migrate is not null)
+            ? $"{active} has no rejoin hook, so it may lack acknowledged writes on {members}."
+            : null;
+    }
+
+    private static IEnumerable<string> Notes(ReleaseKey target, TrafficRecord record, string? loss)
     {
         if (loss is not null)
             yield return loss;
         if (loss is not null && record.AttemptsLeft.ContainsKey(target.Version))
             yield return $"An aborted cutover may have left {target} with only part of its data.";
-        if (request.Include is { Count: > 0 } included)
-            yield return $"Nothing is copied to {string.Join(", ", included)}: the application must bring it up to date itself.";
     }
 
     // A coordinator that aborts stays closed until another member knows. So if all others are in doubt, committing is safe.

@@ -85,10 +85,10 @@ internal sealed class TrafficReport
         view.TrafficOf(application) switch
         {
             { Pending: { IsInDoubt: true, IsCoordinator: false, Cutover: var cutover } } =>
-                $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node is down and stays down, "
+                $"This member is prepared and waits for the decision of {cutover.Coordinator}. If that node stays down, "
                     + $"run: Get-VmNode | Switch-AppVersion {application} {cutover.To} -Exclude {cutover.Coordinator}",
             { Standing: Standing.Excluded, Active: var active } =>
-                $"This member is excluded and accepts no clients. When {active} has the cluster's data here, "
+                "This member is excluded and accepts no clients. To admit it again, "
                     + $"run: Get-VmNode | Switch-AppVersion {application} {active} -Include {_self.Value}",
             { Standing: Standing.Lost } => "The traffic record was damaged. Find the version with the latest data, "
                 + $"then run: Get-VmNode | Switch-AppVersion {application} VERSION -AcceptDataLoss",

@@ -89,6 +89,7 @@ internal static class ClusterRules
             Generation = Math.Max(record.Generation, peer.Cluster.Generation),
             Cluster = peer.Cluster.Generation > record.Cluster.Generation ? peer.Cluster : record.Cluster,
             Standing = missedCopy ? Standing.Excluded : next.Standing,
+            LastServed = missedCopy && !record.NeedsOperator ? record.Active : record.LastServed,
         };
     }
 

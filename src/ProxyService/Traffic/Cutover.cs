@@ -14,6 +14,7 @@ namespace VersionManager.ProxyService.Traffic;
 /// <param name="IsAutomatic">Whether it started without an operator.</param>
 /// <param name="MaxPauseMilliseconds">The pause limit.</param>
 /// <param name="Started">When it was proposed.</param>
+/// <param name="Rejoins">Whether members that were excluded run the rejoin hook.</param>
 internal sealed record Cutover(
     string Id,
     Version? From,
@@ -25,7 +26,8 @@ internal sealed record Cutover(
     bool CopiesData,
     bool IsAutomatic,
     long MaxPauseMilliseconds,
-    DateTimeOffset Started
+    DateTimeOffset Started,
+    bool Rejoins = false
 )
 {
     [JsonIgnore]

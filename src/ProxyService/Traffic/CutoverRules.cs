@@ -32,6 +32,7 @@ internal static class CutoverRules
                 ? new Cluster(generation, cutover.Id, cutover.Members, cutover.Excluded)
                 : record.Cluster,
             Standing = record.NeedsOperator ? Standing.Unconfirmed : record.Standing,
+            LastServed = null,
             Pending = null,
             Last = new CutoverResult(cutover, Failure: null, NeedsCleanup: true),
         };

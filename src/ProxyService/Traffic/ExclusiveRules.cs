@@ -47,6 +47,7 @@ internal static class ExclusiveRules
                 Active = null,
                 InSync = [],
                 ReadWatermark = null,
+                LastServed = null,
                 Standing = Standing.Confirmed,
             }
             : record;

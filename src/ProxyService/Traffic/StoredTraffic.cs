@@ -11,7 +11,8 @@ internal sealed record StoredTraffic(
     IReadOnlyDictionary<Version, int> AttemptsLeft,
     Cluster Cluster,
     PendingCutover? Pending,
-    CutoverResult? Last
+    CutoverResult? Last,
+    Version? LastServed = null
 )
 {
     /// <summary>Whether a record has anything to store here.</summary>
@@ -30,7 +31,8 @@ internal sealed record StoredTraffic(
             record.AttemptsLeft,
             record.Cluster,
             record.Pending,
-            record.Last
+            record.Last,
+            record.LastServed
         );
 
     public TrafficRecord ToRecord() =>
@@ -44,5 +46,6 @@ internal sealed record StoredTraffic(
             Cluster = Cluster,
             Pending = Pending,
             Last = Last,
+            LastServed = LastServed,
         };
 }

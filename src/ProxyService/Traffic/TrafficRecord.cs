@@ -36,6 +36,9 @@ internal sealed record TrafficRecord
     /// <summary>Whether this node may act on its record.</summary>
     public Standing Standing { get; init; }
 
+    /// <summary>On an excluded member, the version that last had its clients; null if that is unknown.</summary>
+    public Version? LastServed { get; init; }
+
     /// <summary>The cutover whose outcome this node does not know yet.</summary>
     public PendingCutover? Pending { get; init; }
 
@@ -80,6 +83,8 @@ internal sealed record TrafficRecord
             return cutover.Older;
         if (cutover is { IsReverse: true } && version == cutover.Older)
             return cutover.Newer;
+        if (version == Active && LastServed is not null && LastServed < version)
+            return LastServed;
         return IsExclusive && Active is not null && version > Active ? Active : null;
     }
 

@@ -44,8 +44,8 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
     [VersionTransformation]
     public Version? Version { get; set; }
 
-    /// <summary>Excluded members to admit again, as names, node objects or addresses. No data is copied: only their activate
-    /// hook runs.</summary>
+    /// <summary>Excluded members to admit again, as names, node objects or addresses. The release's rejoin hook brings
+    /// them up to date. Without one, this requires -AcceptDataLoss.</summary>
     [Parameter]
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]

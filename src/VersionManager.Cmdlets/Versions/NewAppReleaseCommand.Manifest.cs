@@ -49,6 +49,7 @@ public sealed partial class NewAppReleaseCommand
             Pause = PauseHook ?? defaults?.Pause,
             Resume = ResumeHook ?? defaults?.Resume,
             Cleanup = CleanupHook ?? defaults?.Cleanup,
+            Rejoin = RejoinHook ?? defaults?.Rejoin,
             Activate = ActivateHook ?? defaults?.Activate,
             Deactivate = DeactivateHook ?? defaults?.Deactivate,
         };

@@ -204,6 +204,10 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? CleanupHook { get; set; }
 
+    /// <summary>A command line that brings an excluded member up to date, for Switch-AppVersion -Include.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? RejoinHook { get; set; }
+
     /// <summary>A command line that runs when this version gets the clients, for example to start scheduled jobs.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? ActivateHook { get; set; }

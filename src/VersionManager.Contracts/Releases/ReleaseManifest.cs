@@ -149,6 +149,9 @@ public sealed record ReleaseHooks
     /// <summary>Removes what a cutover set up, whatever its outcome.</summary>
     public IReadOnlyList<string>? Cleanup { get; init; }
 
+    /// <summary>Brings an excluded member up to date before it gets clients again.</summary>
+    public IReadOnlyList<string>? Rejoin { get; init; }
+
     /// <summary>Runs when this version becomes the one that gets clients.</summary>
     public IReadOnlyList<string>? Activate { get; init; }
 
@@ -168,6 +171,7 @@ public sealed record ReleaseHooks
             ("pause", Pause),
             ("resume", Resume),
             ("cleanup", Cleanup),
+            ("rejoin", Rejoin),
             ("activate", Activate),
             ("deactivate", Deactivate),
         ];

@@ -186,6 +186,7 @@ public static class ReleaseManifestReader
             Pause = cursor.Strings(hooks, "pause", "hooks.pause"),
             Resume = cursor.Strings(hooks, "resume", "hooks.resume"),
             Cleanup = cursor.Strings(hooks, "cleanup", "hooks.cleanup"),
+            Rejoin = cursor.Strings(hooks, "rejoin", "hooks.rejoin"),
             Activate = cursor.Strings(hooks, "activate", "hooks.activate"),
             Deactivate = cursor.Strings(hooks, "deactivate", "hooks.deactivate"),
         };

@@ -10,7 +10,7 @@ BeforeAll {
         $release = @{ Start = 'run.sh', 'start'; Port = "tcp/$Port"; State = '/data'; Environment = @{ PORT = $Port } }
         if ($Version -ne '1.0') {
             $release += @{ Strategy = 'Cutover'; MigrationStart = 'Manual' }
-            foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Activate') { $release["${hook}Hook"] = 'run.sh', 'hook' }
+            foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Rejoin', 'Activate') { $release["${hook}Hook"] = 'run.sh', 'hook' }
         }
         foreach ($key in $With.Keys) { $release[$key] = $With[$key] }
         $files = @{ 'run.sh' = Get-Content "$PSScriptRoot/journal.sh" -Raw }
@@ -113,9 +113,17 @@ Describe 'Cutovers of <App>' -Tag Recipes -ForEach @(
             finally { Restore-TestNode 0 }
             Wait-Until { (Get-AppTraffic $App -Node $nodes[0]).Reason -like '*is excluded*' } -Because 'it learns the decision'
 
-            ($nodes | Switch-AppVersion $App -Include $nodes[0]).Members.Count | Should -Be 3
+            Assert-OneError DataLossNotAccepted Switch-AppVersion { $nodes | Switch-AppVersion $App -Include $nodes[0] }
+            ($nodes | Switch-AppVersion $App -Include $nodes[0] -AcceptDataLoss -Force).Members.Count | Should -Be 3
             Send-Journal | Should -Be '1.0: a b c'
-            $null = $nodes | Switch-AppVersion $App
+        }
+
+        It 'copy the writes that an excluded member has only in its old version' {
+            Send-Journal 'add x' | Should -Be '1.0: a b c x'
+            $null = $nodes | Switch-AppVersion $App 2.0 -Exclude $nodes[0] -Force
+            $null = $nodes | Switch-AppVersion $App -Include $nodes[0]
+            Send-Journal | Should -Be '2.0: a b c x'
+            $null = Send-Journal 'load a b c'
         }
     }
 

@@ -26,7 +26,7 @@ hook)
     fi
     case $VM_PHASE-${VM_DIRECTION-} in
     check-*) echo "Ready to copy." ;;
-    final-forward) cp "$VM_PREDECESSOR_STATE/0/list" "$VM_STATE/list" ;;
+    final-forward | rejoin-forward) cp "$VM_PREDECESSOR_STATE/0/list" "$VM_STATE/list" ;;
     final-reverse)
         exec 3<>"/dev/tcp/$VM_PREDECESSOR_ADDRESS/$PORT"
         echo "load $(xargs <"$VM_STATE/list")" >&3

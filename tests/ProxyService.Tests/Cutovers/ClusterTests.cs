@@ -11,6 +11,7 @@ namespace VersionManager.ProxyService.Tests.Cutovers;
 /// <summary>Cutovers of three members. The simulation covers faults during two-phase commit.</summary>
 public sealed class ClusterTests : IAsyncLifetime
 {
+    private const string IncludeThird = "\"include\":[\"10.0.0.3\"]";
     private const string ExcludeThird = "\"exclude\":[\"10.0.0.3\"]";
     private readonly FakePeers _peers = new();
     private readonly List<NodeHarness> _nodes = [];
@@ -82,7 +83,7 @@ public sealed class ClusterTests : IAsyncLifetime
         await back.UntilAsync(() => back.Traffic().Reason?.Contains("-Include 10.0.0.3", StringComparison.Ordinal) == true);
         Assert.Null(back.Open());
 
-        await _nodes[0].SwitchAsync(Two, "\"include\":[\"10.0.0.3\"]");
+        await _nodes[0].SwitchAsync(Two, IncludeThird);
         Assert.Equal(Two.Version, back.Open());
     }
 
@@ -91,6 +92,35 @@ public sealed class ClusterTests : IAsyncLifetime
     {
         await _nodes[0].SwitchAsync(Two, ExcludeThird);
         Assert.Equal([Two.Version, Two.Version, null], _nodes.Select(node => node.Open()));
+    }
+
+    [Fact]
+    public async Task RejoinHook_RunsOnTheExcludedMemberOnly_AndKeepsItClosedIfItFails()
+    {
+        await _nodes[0].SwitchAsync(Two, ExcludeThird);
+        foreach (NodeHarness node in _nodes)
+            node.RecordHooks("rejoin");
+        CutoverInfo failed = await _nodes[0].SwitchAsync(Two, IncludeThird);
+        Assert.StartsWith("10.0.0.3: The rejoin hook", failed.Reason, StringComparison.Ordinal);
+        Assert.Equal([Two.Version, Two.Version, null], _nodes.Select(node => node.Open()));
+
+        var hooks = _nodes[2].RecordHooks();
+        await _nodes[0].SwitchAsync(Two, IncludeThird);
+        Assert.Contains("2.0 /rejoin rejoin held", hooks);
+        Assert.Equal(Two.Version, _nodes[2].Open());
+    }
+
+    [Fact]
+    public async Task Include_WithoutARejoinHook_NeedsAcceptDataLoss()
+    {
+        await _nodes[0].SwitchAsync(One, ExcludeThird);
+        await _nodes[2].UntilAsync(() => _nodes[2].Traffic().Excluded.Count == 1);
+        Problem problem = await _nodes[0].RefusalAsync("POST", SwitchPath, To(One, IncludeThird));
+        Assert.Contains("no rejoin hook", problem.Title, StringComparison.Ordinal);
+        Assert.Null(_nodes[2].Open());
+
+        await _nodes[0].SwitchAsync(One, IncludeThird + ",\"acceptDataLoss\":true");
+        Assert.Equal(One.Version, _nodes[2].Open());
     }
 
     [Fact]

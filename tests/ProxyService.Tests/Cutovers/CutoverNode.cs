@@ -39,6 +39,7 @@ internal static class CutoverNode
                             Verify = ["/verify"],
                             Resume = ["/resume"],
                             Cleanup = ["/cleanup"],
+                            Rejoin = key == Two ? ["/rejoin"] : null,
                             Activate = ["/activate"],
                             Deactivate = ["/deactivate"],
                         },

@@ -140,7 +140,7 @@ internal sealed class CutoverStorm(Fleet fleet, IDictionary<string, int> coverag
                 node.Store.Values[active] = node.Store.Acknowledged;
             await SwitchAllAsync(
                 [member],
-                new SwitchRequest(active, Include: [.. excluded.Select(node => node.Address.ToString())])
+                new SwitchRequest(active, Include: [.. excluded.Select(node => node.Address.ToString())], AcceptDataLoss: true)
             );
         }
         foreach (Version version in Versions.Reverse())

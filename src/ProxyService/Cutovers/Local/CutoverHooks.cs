@@ -115,7 +115,9 @@ internal sealed class CutoverHooks(
             variables["VM_OUTCOME"] = outcome;
         TimeSpan timeout = phase switch
         {
-            "precopy" => manifest.Migration?.TimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : migrations.Deadline,
+            "precopy" or "rejoin" => manifest.Migration?.TimeoutSeconds is { } seconds
+                ? TimeSpan.FromSeconds(seconds)
+                : migrations.Deadline,
             // The pause limit aborts the cutover first. This only matters if the daemon has died.
             "pause" or "final" or "verify" => cutover.MaxPause + TimeSpan.FromSeconds(1),
             _ => Timeout,

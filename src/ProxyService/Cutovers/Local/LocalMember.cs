@@ -85,7 +85,7 @@ internal sealed class LocalMember(string application, Cutover cutover, MemberPar
                 await parts.Checks.RunAsync(application, cutover, cancellation);
                 break;
             case CutoverPhase.PreCopy:
-                await PreCopyAsync(cancellation);
+                await (cutover.Rejoins ? RejoinAsync(cancellation) : PreCopyAsync(cancellation));
                 break;
             case CutoverPhase.Pause:
                 StartPause();
@@ -107,6 +107,11 @@ internal sealed class LocalMember(string application, Cutover cutover, MemberPar
                 break;
         }
     }
+
+    private Task RejoinAsync(CancellationToken cancellation) =>
+        parts.Versions.View.TrafficOf(application) is { NeedsOperator: true } record
+            ? parts.Hooks.RunAsync(_target, cutover with { From = record.LastServed }, "rejoin", "rejoin", cancellation)
+            : Task.CompletedTask;
 
     private async Task PreCopyAsync(CancellationToken cancellation)
     {
