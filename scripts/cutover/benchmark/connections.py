@@ -22,6 +22,8 @@ def exchange(selector: selectors.BaseSelector, seconds: float) -> int:
     while selector.get_map() and (left := deadline - time.monotonic()) > 0:
         for key, _ in selector.select(left):
             connection: socket.socket = key.data
+            if error := connection.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR):
+                raise SystemExit(f"The connection from port {connection.getsockname()[1]} failed: {errno.errorcode[error]}.")
             if key.events == selectors.EVENT_WRITE:
                 connection.sendall(b"PING\r\n")
                 selector.modify(connection, selectors.EVENT_READ, connection)

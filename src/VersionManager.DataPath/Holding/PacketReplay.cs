@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using VersionManager.Contracts;
 using VersionManager.DataPath.Routing;
 using VersionManager.DataPath.Sockets;
 using VersionManager.Kernel.Bpf;
@@ -33,7 +34,8 @@ internal sealed class PacketReplay : IDisposable
     }
 
     /// <summary>Replays a packet; false if the kernel refuses it.</summary>
-    public bool TrySend(HeldPacket held) => held.Logged.Interface == Loopback ? TrySendLocal(held) : TrySendRemote(held);
+    public bool TrySend(HeldPacket held) =>
+        WasRetransmitted(held.Packet.Flow) || (held.Logged.Interface == Loopback ? TrySendLocal(held) : TrySendRemote(held));
 
     /// <inheritdoc/>
     public void Dispose()
@@ -41,6 +43,13 @@ internal sealed class PacketReplay : IDisposable
         _local.Dispose();
         _program?.Dispose();
     }
+
+    // The client's own retransmission has reached the guest. A second SYN would take a slot of the backlog, and if the first was
+    // answered with a SYN cookie, it would get another sequence number and reset the connection.
+    private static bool WasRetransmitted(ClientFlow flow) =>
+        flow.Protocol == TransportProtocol.Tcp
+        && ConntrackEntry.Lookup(flow.Protocol, flow.From, flow.To) is { } entry
+        && !entry.Reply.From.Equals(flow.To);
 
     private bool TrySendLocal(HeldPacket held)
     {
