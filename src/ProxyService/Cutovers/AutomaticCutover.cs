@@ -37,6 +37,7 @@ internal sealed class AutomaticCutover(
         store.Find(target)?.Manifest switch
         {
             { Strategy: null } => "Its release has no strategy, but another version uses cutovers.",
+            { Strategy: ReleaseStrategy.Single } => "Its strategy is single, but another version uses cutovers.",
             { Migration.Start: MigrationStart.Manual } => "Its migration.start is manual.",
             _ when record.AttemptsLeft.GetValueOrDefault(target.Version, CutoverRules.AutomaticAttempts) <= 0 =>
                 "Its cutover was cancelled or aborted.",

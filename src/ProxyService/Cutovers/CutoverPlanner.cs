@@ -94,7 +94,7 @@ internal sealed class CutoverPlanner(
             throw new RefusalException(ProblemCode.VersionNotFound, $"{target} is not on this node.", "Publish it first.");
         if (!versions.View.StateOf(target).ShallRun)
             throw NotRunning(target, self.Value);
-        if (release.Manifest.Strategy is null && !versions.View.NeedsCutover(target))
+        if (release.Manifest.Strategy != ReleaseStrategy.Cutover && !versions.View.NeedsCutover(target))
             throw Invalid(
                 $"'{target.Application}' does not use the cutover strategy.",
                 "Use Start-StateMigration, or make a release with New-AppRelease -Strategy Cutover."

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Routing;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
@@ -56,7 +57,7 @@ internal sealed class LostState(
                 .GroupBy(release => release.Key.Application)
         )
         {
-            if (served.Count() > 1 && served.Any(release => release.Manifest.Strategy is not null))
+            if (served.Count() > 1 && served.Any(release => release.Manifest.Strategy == ReleaseStrategy.Cutover))
                 versions.Apply(served.Key, new TrafficEvent.RecordLost());
         }
         foreach (GuestInfo guest in guests.All.OrderBy(guest => guest.Version))

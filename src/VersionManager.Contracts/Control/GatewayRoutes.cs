@@ -17,6 +17,11 @@ public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Ve
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsExclusive { get; init; }
 
+    /// <summary>Whether the <c>single</c> strategy applies. All versions but one are draining, and no request is replayed.
+    /// Requests in flight at a draining version run to their end.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSingle { get; init; }
+
     /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }

@@ -43,7 +43,7 @@ internal static class MigrationSection
     /// <summary>Every fault of the section.</summary>
     public static IEnumerable<ReleaseFault> Find(ReleaseMigration migration, ReleaseManifest manifest)
     {
-        if (manifest is { Hooks.Migrate: null, Strategy: null })
+        if (manifest is { Hooks.Migrate: null, Strategy: not ReleaseStrategy.Cutover })
             yield return new ReleaseFault("migration", "has no hook to start. Write hooks.migrate, or leave the section out.");
         if (migration.TimeoutSeconds is < 1 or > ReleaseMigration.LongestTimeoutSeconds)
         {

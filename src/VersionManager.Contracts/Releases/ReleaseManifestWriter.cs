@@ -48,8 +48,8 @@ public static class ReleaseManifestWriter
                 json.WriteString("memory", memory);
             if (manifest.Clustered)
                 json.WriteBoolean("clustered", true);
-            if (manifest.Strategy == ReleaseStrategy.Cutover)
-                json.WriteString("strategy", "cutover");
+            if (manifest.Strategy is { } strategy)
+                json.WriteString("strategy", strategy == ReleaseStrategy.Single ? "single" : "cutover");
             json.WriteStartObject("hooks");
             foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
                 Strings(json, name, command);

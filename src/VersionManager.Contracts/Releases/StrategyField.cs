@@ -12,9 +12,14 @@ internal static class StrategyField
     public static ReleaseStrategy? Read(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
     {
         string? text = cursor.String(release, "strategy");
-        if (text is not (null or "cutover"))
-            cursor.Check("strategy", $"'{text}' is not a strategy. Write \"cutover\", or remove the field.");
-        return text == "cutover" ? ReleaseStrategy.Cutover : null;
+        if (text is not (null or "cutover" or "single"))
+            cursor.Check("strategy", $"'{text}' is not a strategy. Write \"single\" or \"cutover\", or remove the field.");
+        return text switch
+        {
+            "cutover" => ReleaseStrategy.Cutover,
+            "single" => ReleaseStrategy.Single,
+            _ => null,
+        };
     }
 
     public static IEnumerable<ReleaseFault> Find(ReleaseManifest manifest) =>
