@@ -1,0 +1,83 @@
+using System.Management.Automation;
+using VersionManager.Contracts.Releases;
+
+namespace VersionManager.Cmdlets;
+
+// The parameters for hooks and migration.
+public sealed partial class NewAppReleaseCommand
+{
+    /// <summary>A command line that succeeds when the application serves.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? HealthHook { get; set; }
+
+    /// <summary>A command line that copies state from an older version.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? MigrateHook { get; set; }
+
+    /// <summary>A command line that runs after the migrate hook: it reads the copied state back through this version, and fails
+    /// if something is missing.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? VerifyHook { get; set; }
+
+    /// <summary>Whether nodes start the migration by themselves, or wait for Start-StateMigration. A manual cutover waits for
+    /// Switch-AppVersion.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public MigrationStart MigrationStart { get; set; }
+
+    /// <summary>How long one attempt of the migration may take, in seconds, up to a week; the node's time-out when
+    /// absent.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateRange(1, ReleaseMigration.LongestTimeoutSeconds)]
+    public int? MigrationTimeoutSec { get; set; }
+
+    /// <summary>A command line that fails if a cutover cannot copy the data. It must change nothing.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? CheckHook { get; set; }
+
+    /// <summary>A command line that copies the data back to an older version in a cutover.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ReverseHook { get; set; }
+
+    /// <summary>A command line that runs before a cutover pauses clients, for example to pause a pooler.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? PauseHook { get; set; }
+
+    /// <summary>A command line that undoes the pause hook after a cutover, whatever its outcome.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ResumeHook { get; set; }
+
+    /// <summary>A command line that removes what a cutover set up, whatever its outcome.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? CleanupHook { get; set; }
+
+    /// <summary>A command line that brings an excluded member up to date, for Switch-AppVersion -Include.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? RejoinHook { get; set; }
+
+    /// <summary>A command line that runs when this version gets the clients, for example to start scheduled jobs.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? ActivateHook { get; set; }
+
+    /// <summary>A command line that runs when this version loses its clients, or starts without any.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? DeactivateHook { get; set; }
+
+    /// <summary>How long a cutover may pause clients before it is aborted, up to an hour: seconds, a TimeSpan, or text such as
+    /// '500ms' or '2s'. The default is the recipe's limit, or 10 seconds.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [PauseTransformation]
+    public TimeSpan? MaxPause { get; set; }
+
+    /// <summary>The cutover hooks that run only on the coordinator. Requires -Clustered.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateSet("check", "migrate", "reverse", "verify", "pause", "resume", "cleanup")]
+    public string[]? OncePerFleet { get; set; }
+
+    /// <summary>A command line that undoes a write which another version refused: docs/gateway.md, "The hard case".</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? CompensateHook { get; set; }
+
+    /// <summary>A command line that asks the application to end; SIGTERM when absent.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? StopHook { get; set; }
+}
