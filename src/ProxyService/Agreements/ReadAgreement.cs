@@ -104,7 +104,8 @@ internal sealed class ReadAgreement(
     }
 
     private bool IsOpen(string application) =>
-        !versions.View.TrafficOf(application).IsExclusive && (Next(application) is not null || Untold(application).Any());
+        versions.View.TrafficOf(application) is { IsExclusive: false, IsSingle: false }
+        && (Next(application) is not null || Untold(application).Any());
 
     /// <summary>The nodes that must hear what this node writes to: it may be less than they have agreed on.</summary>
     private IEnumerable<IPAddress> Untold(string application)
@@ -169,7 +170,11 @@ internal sealed class ReadAgreement(
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task agreed = run(over.Token),
             gone = versions.WaitAsync(
-                view => !view.Serves(key) || view.NeedsCutover(key) || view.TrafficOf(key.Application).ReadWatermark < before,
+                view =>
+                    !view.Serves(key)
+                    || view.NeedsCutover(key)
+                    || view.TrafficOf(key.Application).IsSingle
+                    || view.TrafficOf(key.Application).ReadWatermark < before,
                 over.Token
             );
         Task first = await Task.WhenAny(agreed, gone);

@@ -142,7 +142,8 @@ internal sealed class PublishedRoutes : IDisposable
                     Draining: !takesClients || _draining.Contains(key),
                     manifest.Gateway!,
                     manifest.Predecessor,
-                    Behind: !traffic.IsExclusive && key.Version > (traffic.ReadWatermark ?? key.Version)
+                    Behind: traffic is { IsExclusive: false, IsSingle: false }
+                        && key.Version > (traffic.ReadWatermark ?? key.Version)
                 )
             )
         ).ToLookup(entry => entry.Application, entry => entry.Route, StringComparer.Ordinal);
@@ -150,6 +151,13 @@ internal sealed class PublishedRoutes : IDisposable
     private GatewayRoutes Derive(VersionView view, string application, GatewayRoute[] running)
     {
         TrafficRecord traffic = view.TrafficOf(application);
+        if (traffic.IsSingle)
+        {
+            IEnumerable<Version> available = running.Where(route => !route.Draining).Select(route => route.Version);
+            Version? chosen = SingleRules.Choose(traffic, available, view.FactsOf(application));
+            GatewayRoute[] routes = [.. running.Select(route => route with { Draining = route.Version != chosen })];
+            return new GatewayRoutes(_last, routes) { IsSingle = true };
+        }
         Version[] returning = traffic.IsExclusive
             ? []
             : [.. Returning(view, application).Except(running.Select(route => route.Version)).Except(traffic.Stale)];
@@ -172,7 +180,8 @@ internal sealed class PublishedRoutes : IDisposable
     private static bool AreEquivalent(GatewayRoutes old, GatewayRoutes next) =>
         old.Versions.SequenceEqual(next.Versions)
         && (old.Returning ?? []).SequenceEqual(next.Returning ?? [])
-        && (old.IsExclusive, old.IsPaused, old.FenceMilliseconds) == (next.IsExclusive, next.IsPaused, next.FenceMilliseconds);
+        && (old.IsExclusive, old.IsSingle, old.IsPaused, old.FenceMilliseconds)
+            == (next.IsExclusive, next.IsSingle, next.IsPaused, next.FenceMilliseconds);
 
     private IEnumerable<Version> Returning(VersionView view, string application) =>
         view.TrafficOf(application)

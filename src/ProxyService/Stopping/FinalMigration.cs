@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
@@ -32,6 +33,7 @@ internal sealed class FinalMigration(
                 && other.Value.ShallRun
                 && !versions.View.NeedsCutover(key)
                 && !versions.View.NeedsCutover(other.Key)
+                && !SharesData(other.Key)
                 && store.Find(other.Key)?.Manifest.Hooks.Migrate is not null
             )
             .Select(other => other.Key)
@@ -46,7 +48,11 @@ internal sealed class FinalMigration(
     /// <summary>Whether the gateway writes to a version but not to its successor. Otherwise it needs no fence, because it
     /// acknowledges only writes that the successor has committed.</summary>
     public bool LosesGateway(ReleaseKey key, Version successor) =>
-        store.Find(key)?.Manifest.Gateway is not null && store.Find(key with { Version = successor })?.Manifest.Gateway is null;
+        store.Find(key)?.Manifest.Gateway is not null
+        && (
+            versions.View.TrafficOf(key.Application).IsSingle
+            || store.Find(key with { Version = successor })?.Manifest.Gateway is null
+        );
 
     /// <summary>Fences the version and runs its pending migration, or joins the one that an earlier daemon started. Returns when
     /// it has succeeded, or when an operator skips it.</summary>
@@ -76,6 +82,10 @@ internal sealed class FinalMigration(
             }
         }
     }
+
+    // Its migrate hook has changed a shared database, and there is nothing to copy.
+    private bool SharesData(ReleaseKey key) =>
+        versions.View.IsInSync(key) && store.Find(key)?.Manifest is { Strategy: ReleaseStrategy.Single, State.Count: 0 };
 
     private bool CanFence(ReleaseKey key, ReleaseKey successor) =>
         !versions.View.IsDefault(key) && versions.View.Serves(successor);

@@ -10,6 +10,7 @@ namespace VersionManager.ProxyService.Stopping;
 /// drains.</summary>
 internal sealed class VersionRollback(VersionTable versions, StopRunner stops, IGateways gateways, TimeProvider clock)
 {
+    private const int SingleDrainSeconds = 10;
     private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -41,7 +42,8 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
         )
         {
             var stop = new StopVersionRequest(
-                DrainSeconds: 0,
+                // No other version has these requests, so they get time to finish.
+                DrainSeconds: view.TrafficOf(from.Application).IsSingle ? SingleDrainSeconds : 0,
                 Obsolete: true,
                 RemoveState: false,
                 Force: false,

@@ -1,6 +1,6 @@
 namespace VersionManager.ProxyService.Traffic;
 
-/// <summary>The rules without a strategy: a version is promoted once it has caught up, and clients fall back if it
+/// <summary>The rules without a cutover: a version is promoted once it has caught up, and clients fall back if it
 /// exits.</summary>
 internal static class OverlapRules
 {
@@ -21,7 +21,11 @@ internal static class OverlapRules
     /// choice.</summary>
     public static Version? Fallback(TrafficRecord record, VersionFacts versions, Version? without = null)
     {
-        Version[] candidates = [.. Candidates(record, versions).Where(version => version != without)];
+        Version[] candidates =
+        [
+            .. Candidates(record, versions)
+                .Where(version => version != without && !SingleRules.AwaitsPromotion(record, version, versions)),
+        ];
         return candidates.Contains(record.Active)
             ? record.Active
             : candidates.Where(record.InSync.Contains).Max() ?? candidates.Max();

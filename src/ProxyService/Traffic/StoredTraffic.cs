@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace VersionManager.ProxyService.Traffic;
 
-/// <summary>The cutover fields of a <see cref="TrafficRecord"/> in <c>versions.json</c>.</summary>
+/// <summary>The strategy fields of a <see cref="TrafficRecord"/> in <c>versions.json</c>.</summary>
 internal sealed record StoredTraffic(
     long Generation,
     Standing Standing,
@@ -12,15 +12,16 @@ internal sealed record StoredTraffic(
     Cluster Cluster,
     PendingCutover? Pending,
     CutoverResult? Last,
-    Version? LastServed = null
+    Version? LastServed = null,
+    IReadOnlyList<Version>? SingleVersions = null
 )
 {
     /// <summary>Whether a record has anything to store here.</summary>
     public static bool IsNeeded(TrafficRecord record) =>
         RestrictsClients(record) || record.Generation > 0 || record.Cluster.Members.Count > 0;
 
-    /// <summary>Whether a daemon that ignored these fields could send clients to a stale version.</summary>
-    public static bool RestrictsClients(TrafficRecord record) => record.IsExclusive || !record.Stale.IsEmpty;
+    /// <summary>Whether a daemon that ignored these fields could send clients to the wrong version.</summary>
+    public static bool RestrictsClients(TrafficRecord record) => record.IsExclusive || record.IsSingle || !record.Stale.IsEmpty;
 
     public static StoredTraffic Of(TrafficRecord record) =>
         new(
@@ -32,7 +33,8 @@ internal sealed record StoredTraffic(
             record.Cluster,
             record.Pending,
             record.Last,
-            record.LastServed
+            record.LastServed,
+            [.. record.SingleVersions.Order()]
         );
 
     public TrafficRecord ToRecord() =>
@@ -47,5 +49,6 @@ internal sealed record StoredTraffic(
             Pending = Pending,
             Last = Last,
             LastServed = LastServed,
+            SingleVersions = [.. SingleVersions ?? []],
         };
 }

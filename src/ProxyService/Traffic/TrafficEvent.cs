@@ -13,7 +13,13 @@ internal abstract record TrafficEvent
     internal sealed record RecordLost : TrafficEvent;
 
     /// <summary>A version is healthy. <paramref name="Replaced"/> is one that served here until a peer retired it.</summary>
-    internal sealed record VersionStarted(Version Version, bool UsesCutover, bool IsClustered, Version? Replaced) : TrafficEvent;
+    internal sealed record VersionStarted(
+        Version Version,
+        bool UsesCutover,
+        bool IsClustered,
+        Version? Replaced,
+        bool IsSingle = false
+    ) : TrafficEvent;
 
     /// <summary>A version's guest is gone.</summary>
     internal sealed record VersionExited(Version Version) : TrafficEvent;

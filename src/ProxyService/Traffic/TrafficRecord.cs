@@ -24,6 +24,9 @@ internal sealed record TrafficRecord
     /// <summary>The versions with the cutover strategy, and whether each is clustered.</summary>
     public ImmutableDictionary<Version, bool> CutoverVersions { get; init; } = ImmutableDictionary<Version, bool>.Empty;
 
+    /// <summary>The versions with the single strategy, from their start until they are stopped.</summary>
+    public ImmutableHashSet<Version> SingleVersions { get; init; } = [];
+
     /// <summary>The targets of uncommitted cutovers, and how many automatic attempts each has left.</summary>
     public ImmutableDictionary<Version, int> AttemptsLeft { get; init; } = ImmutableDictionary<Version, int>.Empty;
 
@@ -53,6 +56,10 @@ internal sealed record TrafficRecord
 
     /// <summary>Whether clients move only by cutover.</summary>
     public bool IsExclusive => !CutoverVersions.IsEmpty || Pending is not null || Standing != Standing.Confirmed;
+
+    /// <summary>Whether the gateway sends each request to one version. Any version that asks for it decides, since a write
+    /// that goes to all would reach its database twice.</summary>
+    public bool IsSingle => !SingleVersions.IsEmpty && !IsExclusive;
 
     /// <summary>Whether all members switch together.</summary>
     public bool IsClustered => CutoverVersions.ContainsValue(true) || Standing is Standing.Suspended or Standing.Excluded;

@@ -24,8 +24,11 @@ internal static class TrafficRules
             ),
             _ => CutoverRules.Next(record, happened, versions),
         };
+        next = SingleRules.Track(next, happened, versions);
         if (!next.IsExclusive)
             next = OverlapRules.Next(next, happened, versions);
+        if (next.IsSingle)
+            next = next with { ReadWatermark = next.Active };
         bool ownerExited = happened is TrafficEvent.VersionExited exited && exited.Version == record.Owner;
         return next.Owner != record.Owner || ownerExited ? next with { Epoch = next.Epoch + 1, IsActivated = false } : next;
     }

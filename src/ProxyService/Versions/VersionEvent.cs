@@ -11,7 +11,8 @@ internal abstract record VersionEvent
     public virtual bool IsFact => true;
 
     /// <summary>The guest is healthy, and its ports are registered.</summary>
-    internal sealed record Started(DateTimeOffset At, bool UsesCutover = false, bool IsClustered = false) : VersionEvent;
+    internal sealed record Started(DateTimeOffset At, bool UsesCutover = false, bool IsClustered = false, bool IsSingle = false)
+        : VersionEvent;
 
     /// <summary>A daemon that has just started finds the guest running.</summary>
     internal sealed record Found : VersionEvent;

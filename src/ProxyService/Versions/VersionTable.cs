@@ -100,7 +100,8 @@ internal sealed class VersionTable : IReleaseVerdicts
             new VersionEvent.Started(
                 _clock.GetUtcNow(),
                 manifest?.Strategy == ReleaseStrategy.Cutover,
-                manifest?.Clustered == true
+                manifest?.Clustered == true,
+                manifest?.Strategy == ReleaseStrategy.Single
             )
         )
             is VersionState.Idle
@@ -213,7 +214,8 @@ internal sealed class VersionTable : IReleaseVerdicts
             throw new RefusalException(
                 ProblemCode.CutoverRequired,
                 $"{key} is active, and no other version has its latest writes.",
-                "Move its clients with Switch-AppVersion or Undo-AppUpgrade. To remove the application, stop its other versions first."
+                "Move its clients with Switch-AppVersion or Undo-AppUpgrade. "
+                    + "To remove the application, stop its other versions first."
             );
     }
 

@@ -148,7 +148,13 @@ internal sealed record VersionView(
             VersionEvent.Started started when state.ShallRun => next.WithRunning(key)
                 .After(
                     key.Application,
-                    new TrafficEvent.VersionStarted(key.Version, started.UsesCutover, started.IsClustered, Replaced(key))
+                    new TrafficEvent.VersionStarted(
+                        key.Version,
+                        started.UsesCutover,
+                        started.IsClustered,
+                        Replaced(key),
+                        started.IsSingle
+                    )
                 ),
             VersionEvent.MigrationChosen when IsDefault(key) => next.WithoutFence(key),
             VersionEvent.Found => next with { Running = next.Running.Add(key) },

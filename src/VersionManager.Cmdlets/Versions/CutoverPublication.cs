@@ -4,7 +4,7 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>The steps that all nodes complete before any of them gets a release that uses cutover features.</summary>
+/// <summary>The steps that all nodes complete before any of them gets a release that has a strategy or role hooks.</summary>
 internal sealed class CutoverPublication(ReleaseManifest release, NodeSurvey survey, PipelineOutput output)
 {
     /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>
@@ -41,8 +41,13 @@ internal sealed class CutoverPublication(ReleaseManifest release, NodeSurvey sur
     private async Task<NodeInfo> RequireSupportAsync(VmNode node, CancellationToken cancellation)
     {
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
-        string feature = release.Strategy is null ? "the activate and deactivate hooks" : "the cutover strategy";
-        new NodeCapabilities(node.Name, info).Require(Capability.Cutover, feature);
+        (string capability, string feature) = release.Strategy switch
+        {
+            ReleaseStrategy.Single => (Capability.SingleStrategy, "the single strategy"),
+            ReleaseStrategy.Cutover => (Capability.Cutover, "the cutover strategy"),
+            _ => (Capability.Cutover, "the activate and deactivate hooks"),
+        };
+        new NodeCapabilities(node.Name, info).Require(capability, feature);
         return info;
     }
 }

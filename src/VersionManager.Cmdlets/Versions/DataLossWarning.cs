@@ -49,6 +49,8 @@ internal sealed class DataLossWarning(PipelineOutput output, int throttle, Cance
             { State.Count: 0 } or { Strategy: ReleaseStrategy.Cutover } => null,
             { Hooks.Migrate: null } => "It has state but no migrate hook, so the older version's data is not copied. "
                 + "Add one with New-AppRelease -MigrateHook.",
+            { Strategy: ReleaseStrategy.Single } => "It has state, but the single strategy sends each write to one version. "
+                + "Updates and deletions that the migrate hook skips are lost.",
             { Gateway: null } => "It has state but no gateway, so open connections keep writing to the older version alone. "
                 + "Stop-AppVersion runs the migrate hook again, but updates and deletions that the hook skips are lost.",
             _ => null,

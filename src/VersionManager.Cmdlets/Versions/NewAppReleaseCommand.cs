@@ -155,8 +155,9 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public SwitchParameter Clustered { get; set; }
 
-    /// <summary>How clients move to this version. With Cutover, one version accepts clients at a time, and they are paused
-    /// while the last writes are copied. By default new connections move, and open ones stay with the older version.</summary>
+    /// <summary>How clients move to this version. With Single, each request goes to one version: choose it for a shared
+    /// database. With Cutover, clients are paused while the last writes are copied. By default new connections move, and the
+    /// gateway sends writes to every version.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public ReleaseStrategy? Strategy { get; set; }
 
@@ -200,6 +201,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
             ReleaseFolder release = recipe is null
                 ? Build(folder, null)
                 : RecipeCopy.Apply(recipe, folder, () => Build(folder, recipe));
+            if (release.Manifest is { Strategy: null, Gateway.Program: null })
+                WriteWarning(
+                    "Without a strategy, the gateway sends each write to every version. "
+                        + "If the versions share a database, use -Strategy Single. See docs/strategies.md."
+                );
             KnownFleet.Learn(Application, Version);
             WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
         }

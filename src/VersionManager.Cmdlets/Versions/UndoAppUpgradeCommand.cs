@@ -11,6 +11,7 @@ namespace VersionManager.Cmdlets;
 /// <remarks>
 /// One question shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not answer are reported and delay no other; they go back when they hear of the mark.
+/// With the single strategy, requests in flight get up to 10 s to finish.
 /// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
 /// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
 /// </remarks>

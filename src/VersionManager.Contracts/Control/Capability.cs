@@ -34,6 +34,9 @@ public static class Capability
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
+    /// <summary>Supports the startup and stop timeouts in <c>release.json</c>.</summary>
+    public const string ReleaseTimeouts = "release-timeouts";
+
     /// <summary>Supports <c>workingFolder</c> in <c>release.json</c>.</summary>
     public const string ReleaseWorkingFolder = "release-working-folder";
 
@@ -42,6 +45,9 @@ public static class Capability
 
     /// <summary>Stores and verifies the signatures of releases.</summary>
     public const string Signatures = "signatures";
+
+    /// <summary>Supports the single strategy.</summary>
+    public const string SingleStrategy = "single-strategy";
 
     /// <summary>Rolls a version back without making it permanently obsolete.</summary>
     public const string Withdraw = "withdraw";
@@ -59,9 +65,11 @@ public static class Capability
         ReleaseClustered,
         ReleaseHostPorts,
         ReleaseRoot,
+        ReleaseTimeouts,
         ReleaseWorkingFolder,
         Settings,
         Signatures,
+        SingleStrategy,
         Withdraw,
     ];
 }

@@ -27,6 +27,7 @@ Describe 'The data loss warning' -Tag Unit {
     It 'is given <Count> times for <Case>' -ForEach @(
         @{ Case = 'state but no migrate hook'; Count = 1; With = @{ State = '/data' } }
         @{ Case = 'state but no gateway'; Count = 1; With = @{ State = '/data'; MigrateHook = 'run' } }
+        @{ Case = 'the single strategy'; Count = 1; With = @{ State = '/data'; MigrateHook = 'run'; Strategy = 'Single' } }
         @{ Case = 'no state'; Count = 0; With = @{} }
         @{
             Case = 'a hook and a gateway'; Count = 0
@@ -43,6 +44,14 @@ Describe 'The data loss warning' -Tag Unit {
         foreach ($warning in $published + $synced) {
             $warning | Should -BeLike "web 2.0 will take clients from 1.0.*$Case*-Strategy Cutover or -Recipe*"
         }
+    }
+
+    It 'is given by New-AppRelease for a gateway without a strategy' {
+        $gateway = @{ listen = 'tcp/8080'; upstream = 8081 }
+        $null = New-AppRelease $folder web 2.0 run -Force -Gateway $gateway -WarningVariable without 3>$null
+        $null = New-AppRelease $folder web 2.0 run -Force -Gateway $gateway -Strategy Single -WarningVariable single
+        "$without" | Should -BeLike '*each write to every version*-Strategy Single*'
+        $single | Should -BeNullOrEmpty
     }
 
     It 'is not given if no clients move' {
