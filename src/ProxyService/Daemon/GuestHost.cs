@@ -75,16 +75,17 @@ internal sealed class GuestHost : IGuestHost
     public async Task<IReadOnlySet<ManagedPort>> ListeningAsync(
         ReleaseKey key,
         IReadOnlyCollection<ManagedPort> ports,
+        bool onLoopback,
         CancellationToken cancellation
     )
     {
         Guest guest = Require(key);
         if (guest is { Spec.Isolation: Isolation.Namespace } && guest.ToInfo().Pid is > 0 and var process)
-            return ListeningPorts.Find(process, ports);
+            return ListeningPorts.Find(process, ports, onLoopback);
         var command = GuestCommand.Run(ListeningPorts.Command(ports), ListeningPatience);
         // Not redacted: a short secret could match a port number.
         CommandResult result = await ExplainAsync(() => _guests.RunAsync(guest, command, cancellation));
-        return ListeningPorts.Parse(result.Output.Split('\n'));
+        return ListeningPorts.Parse(result.Output.Split('\n'), onLoopback);
     }
 
     /// <inheritdoc/>

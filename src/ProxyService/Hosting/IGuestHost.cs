@@ -48,11 +48,12 @@ internal interface IGuestHost
     /// started.</exception>
     Task<CommandResult> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation);
 
-    /// <summary>Those of the ports on which sockets in the guest take new flows.</summary>
+    /// <summary>Those of the ports on which the guest listens, either on a loopback address or on any other.</summary>
     /// <exception cref="RefusalException">There is no guest, or it ended meanwhile.</exception>
     Task<IReadOnlySet<ManagedPort>> ListeningAsync(
         ReleaseKey key,
         IReadOnlyCollection<ManagedPort> ports,
+        bool onLoopback,
         CancellationToken cancellation
     );
 

@@ -23,7 +23,8 @@ internal static class ListeningPorts
     /// <summary>Those of the ports that are found in the network of a process; none where it has ended.</summary>
     /// <param name="process">The process's number.</param>
     /// <param name="ports">The ports.</param>
-    public static IReadOnlySet<ManagedPort> Find(int process, IEnumerable<ManagedPort> ports)
+    /// <param name="onLoopback">Whether to find the sockets on loopback addresses in place of the others.</param>
+    public static IReadOnlySet<ManagedPort> Find(int process, IEnumerable<ManagedPort> ports, bool onLoopback = false)
     {
         var wanted = new Regex(Pattern(ports), RegexOptions.CultureInvariant);
         try
@@ -33,7 +34,8 @@ internal static class ListeningPorts
                     .Select(list => string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/net/{list}"))
                     .Where(File.Exists)
                     .SelectMany(File.ReadLines)
-                    .Where(line => wanted.IsMatch(line))
+                    .Where(line => wanted.IsMatch(line)),
+                onLoopback
             );
         }
         catch (IOException)
@@ -44,14 +46,14 @@ internal static class ListeningPorts
 
     /// <summary>The ports in lines that the command line printed. A socket of the loopback address takes no flows of
     /// others.</summary>
-    public static IReadOnlySet<ManagedPort> Parse(IEnumerable<string> lines)
+    public static IReadOnlySet<ManagedPort> Parse(IEnumerable<string> lines, bool onLoopback = false)
     {
         var ports = new HashSet<ManagedPort>();
         foreach (string line in lines)
         {
             // The number, the local address and port, the remote ones, the state.
             string[] words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries);
-            if (words.Length < 4 || words[1].Split(':') is not [string address, string port] || IsLoopback(address))
+            if (words.Length < 4 || words[1].Split(':') is not [string address, string port] || IsLoopback(address) != onLoopback)
                 continue;
             ports.Add(
                 new ManagedPort(
@@ -72,7 +74,9 @@ internal static class ListeningPorts
         return $"^ *[0-9]+: [0-9A-F]+:({numbers}) [0-9A-F]+:0000 ({Listens}|{IsUnconnected}) ";
     }
 
-    // 127.0.0.0/8 and ::1, whose 32-bit words the kernel prints in the order of this machine's bytes.
+    // 127.0.0.0/8 (also mapped to IPv6) and ::1, whose 32-bit words the kernel prints in the order of this machine's bytes.
     private static bool IsLoopback(string address) =>
-        address.Length == 8 ? address.EndsWith("7F", StringComparison.Ordinal) : address == "00000000000000000000000001000000";
+        address.Length == 8 || address.StartsWith("0000000000000000FFFF0000", StringComparison.Ordinal)
+            ? address.EndsWith("7F", StringComparison.Ordinal)
+            : address == "00000000000000000000000001000000";
 }

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Upgrades;
@@ -16,6 +17,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
     /// <param name="key">The version.</param>
     /// <param name="ports">Its managed ports.</param>
     /// <param name="hasHealthHook">Whether a health hook decides, after the wait, when clients may come.</param>
+    /// <param name="timeout">The release's startup timeout. With one, at least one port must open.</param>
     /// <param name="reachable">Called once, when the application listens at some of the ports and not yet at every one.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <returns>The ports at which nothing listens yet.</returns>
@@ -24,6 +26,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         ReleaseKey key,
         IReadOnlyCollection<ManagedPort> ports,
         bool hasHealthHook,
+        TimeSpan? timeout,
         Action reachable,
         CancellationToken cancellation
     )
@@ -34,7 +37,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         long? first = null;
         for (TimeSpan pause = FirstPause; ; pause = Longer(pause))
         {
-            IReadOnlySet<ManagedPort> listening = await guests.ListeningAsync(key, ports, cancellation);
+            IReadOnlySet<ManagedPort> listening = await guests.ListeningAsync(key, ports, onLoopback: false, cancellation);
             ManagedPort[] silent = [.. ports.Where(port => !listening.Contains(port))];
             if (silent.Length == 0)
                 return silent;
@@ -47,8 +50,9 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
             IReadOnlySet<ManagedPort> served = await ServedAsync(key, ports, cancellation);
             ManagedPort[] lost = [.. silent.Where(served.Contains)];
             bool mayLose = hasHealthHook && listening.Overlaps(served);
-            if (lost.Length > 0 && !mayLose && clock.GetElapsedTime(began) >= options.ListenDeadline)
+            if (lost.Length > 0 && !mayLose && clock.GetElapsedTime(began) >= (timeout ?? options.ListenDeadline))
             {
+                await RejectLoopbackAsync(key, lost, cancellation);
                 throw new RefusalException(
                     ProblemCode.GuestFailed,
                     $"{key} does not listen at {string.Join(", ", lost)}, where the default version does: its clients would be refused.",
@@ -57,11 +61,67 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
                 );
             }
             TimeSpan patience = lost.Length == 0 ? options.PortPatience : options.LostPortPatience;
-            if ((lost.Length == 0 || mayLose) && clock.GetElapsedTime(first ?? began) >= patience)
+            if (first is null && clock.GetElapsedTime(began) >= timeout)
+            {
+                await RejectLoopbackAsync(key, silent, cancellation);
+                throw NotListening(key, silent, timeout.Value);
+            }
+            bool mustOpenOne = first is null && timeout is not null;
+            if (!mustOpenOne && (lost.Length == 0 || mayLose) && clock.GetElapsedTime(first ?? began) >= patience)
                 return silent;
             await Task.Delay(pause, clock, cancellation);
         }
     }
+
+    /// <summary>Waits until the application listens on the ports that the HTTP gateway connects to.</summary>
+    /// <param name="release">The release.</param>
+    /// <param name="began">The timestamp of the application's start.</param>
+    /// <param name="timeout">The release's startup timeout.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    /// <exception cref="RefusalException">It does not listen in time, or only on loopback.</exception>
+    public async Task WaitForUpstreamAsync(Release release, long began, TimeSpan? timeout, CancellationToken cancellation)
+    {
+        if (release.Manifest.Gateway is not { Program: null } gateway)
+            return;
+        HashSet<ManagedPort> closed = [new(TransportProtocol.Tcp, gateway.Upstream)];
+        if (gateway.Translator is { } translator)
+            closed.Add(new ManagedPort(TransportProtocol.Tcp, translator.Upstream));
+        TimeSpan limit = timeout ?? options.ListenDeadline;
+        for (TimeSpan pause = FirstPause; ; pause = Longer(pause))
+        {
+            closed.ExceptWith(await guests.ListeningAsync(release.Key, closed, onLoopback: false, cancellation));
+            if (closed.Count == 0)
+                return;
+            TimeSpan elapsed = clock.GetElapsedTime(began);
+            // Some start scripts first run a temporary server on loopback.
+            if (elapsed >= (timeout ?? options.PortPatience))
+                await RejectLoopbackAsync(release.Key, closed, cancellation);
+            if (elapsed >= limit)
+                throw NotListening(release.Key, closed, limit);
+            await Task.Delay(pause, clock, cancellation);
+        }
+    }
+
+    private async Task RejectLoopbackAsync(
+        ReleaseKey key,
+        IReadOnlyCollection<ManagedPort> closed,
+        CancellationToken cancellation
+    )
+    {
+        if (await guests.ListeningAsync(key, closed, onLoopback: true, cancellation) is { Count: > 0 } local)
+            throw new RefusalException(
+                ProblemCode.GuestFailed,
+                $"{key} listens on {string.Join(", ", local)} only at a loopback address (127.0.0.1 or ::1).",
+                "Clients and the gateway connect from outside the guest. Make the application listen on 0.0.0.0."
+            );
+    }
+
+    private static RefusalException NotListening(ReleaseKey key, IEnumerable<ManagedPort> ports, TimeSpan timeout) =>
+        new(
+            ProblemCode.GuestFailed,
+            $"{key} does not listen on {string.Join(", ", ports)} after {timeout.TotalSeconds:0} s.",
+            "Check the port and Get-VmLog. If the application starts slowly, use New-AppRelease -StartupTimeoutSec."
+        );
 
     /// <summary>The ports at which clients are answered now, by the default version.</summary>
     private async Task<IReadOnlySet<ManagedPort>> ServedAsync(
@@ -77,7 +137,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         try
         {
             return view.Running.Contains(current)
-                ? await guests.ListeningAsync(current, ports, cancellation)
+                ? await guests.ListeningAsync(current, ports, onLoopback: false, cancellation)
                 : new HashSet<ManagedPort>();
         }
         catch (RefusalException)

@@ -25,17 +25,28 @@ internal sealed class RegisterStep(
 
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
+        long began = clock.GetTimestamp();
+        TimeSpan? timeout = options.StartupTimeout(context.Release!, context.Attempt);
         IReadOnlyCollection<ManagedPort> silent = await listening.WaitAsync(
             context.Key,
             [.. context.Release!.Manifest.Ports.Select(ManagedPort.Parse)],
             context.Release.Manifest.Hooks.Health is not null,
+            timeout,
             () => versions.SetJoining(context.Key, context.Release!.Manifest.Clustered),
             cancellation
         );
+        if (context.Release.Manifest is { Hooks.Health: not null } or { Gateway: not null })
+            versions.SetJoining(context.Key, context.Release.Manifest.Clustered);
+        await listening.WaitForUpstreamAsync(context.Release, began, timeout, cancellation);
         if (context.Release.Manifest.Hooks.Health is { } health)
         {
-            versions.SetJoining(context.Key, context.Release.Manifest.Clustered);
-            await WaitForHealthAsync(context, health, cancellation);
+            TimeSpan? left = timeout - clock.GetElapsedTime(began);
+            await WaitForHealthAsync(
+                context,
+                health,
+                left ?? options.HealthPatience(context.Attempt, context.Release.HasServed),
+                cancellation
+            );
         }
         if (
             guests.All.FirstOrDefault(g => g.Application == context.Key.Application && g.Version == context.Key.Version)
@@ -73,21 +84,26 @@ internal sealed class RegisterStep(
         return silent.Count == 0 ? registered : $"{registered}; nothing listens at {string.Join(", ", silent)} yet";
     }
 
-    private async Task WaitForHealthAsync(UpgradeContext context, IReadOnlyList<string> health, CancellationToken cancellation)
+    private async Task WaitForHealthAsync(
+        UpgradeContext context,
+        IReadOnlyList<string> health,
+        TimeSpan timeout,
+        CancellationToken cancellation
+    )
     {
-        using var late = new CancellationTokenSource(options.HealthPatience(context.Attempt, context.Release!.HasServed), clock);
+        long began = clock.GetTimestamp();
         var command = GuestCommand.Run(health, options.HealthTimeout);
         while (true)
         {
             CommandResult result = await guests.RunAsync(context.Key, command, cancellation);
             if (result.Succeeded)
                 return;
-            if (late.IsCancellationRequested)
+            if (clock.GetElapsedTime(began) >= timeout)
             {
                 throw new RefusalException(
                     ProblemCode.HookFailed,
                     $"The health hook of {context.Key} still fails, with exit status {result.ExitCode}: {HookOutput.LastLine(result)}",
-                    "See why the application is not healthy; the hook succeeds (exit status 0) once it serves."
+                    "See Get-VmLog. If the application starts slowly, use New-AppRelease -StartupTimeoutSec."
                 );
             }
             await Task.Delay(options.HealthInterval, clock, cancellation);

@@ -193,10 +193,11 @@ internal sealed class UpgradeOperation(
     private async Task TakeBackAsync()
     {
         parts.Versions.SetNotJoining(Key);
-        using var late = new CancellationTokenSource(parts.Options.StopGrace + UndoPatience, parts.Clock);
+        TimeSpan grace = parts.Options.StopTimeout(parts.Store.Find(Key));
+        using var late = new CancellationTokenSource(grace + UndoPatience, parts.Clock);
         try
         {
-            await parts.Guests.StopAsync(Key, parts.Options.StopGrace, late.Token);
+            await parts.Guests.StopAsync(Key, grace, late.Token);
         }
         finally
         {

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Upgrades;
 
@@ -74,13 +75,17 @@ internal sealed record UpgradeOptions
     /// <param name="attempt">The attempt, 1 for the first.</param>
     /// <param name="hasServed">Whether the version has served before. Then it may have much to recover, or wait for peers that
     /// come back: each attempt gives it twice the time of the one before.</param>
-    public TimeSpan HealthPatience(int attempt, bool hasServed) =>
-        TimeSpan.FromTicks(
-            Math.Min(
-                MaximalHealthPatience.Ticks,
-                (StepDeadline - HealthTimeout).Ticks << (hasServed ? Math.Clamp(attempt - 1, 0, 20) : 0)
-            )
-        );
+    public TimeSpan HealthPatience(int attempt, bool hasServed) => Doubled(StepDeadline - HealthTimeout, attempt, hasServed);
+
+    /// <summary>The release's own startup timeout, which grows in the same way; null if it has none.</summary>
+    public TimeSpan? StartupTimeout(Release release, int attempt) =>
+        release.Manifest.StartupTimeoutSeconds is { } seconds
+            ? Doubled(TimeSpan.FromSeconds(seconds), attempt, release.HasServed)
+            : null;
+
+    /// <summary>How long a release's application may take to exit.</summary>
+    public TimeSpan StopTimeout(Release? release) =>
+        release?.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : StopGrace;
 
     /// <summary>How long a step may take.</summary>
     public TimeSpan Deadline(UpgradeStep step) =>
@@ -94,4 +99,9 @@ internal sealed record UpgradeOptions
             UpgradeStep.Migrate => Timeout.InfiniteTimeSpan,
             _ => StepDeadline,
         };
+
+    private TimeSpan Doubled(TimeSpan first, int attempt, bool hasServed) =>
+        TimeSpan.FromTicks(
+            Math.Min(MaximalHealthPatience.Ticks, first.Ticks << (hasServed ? Math.Clamp(attempt - 1, 0, 20) : 0))
+        );
 }

@@ -10,6 +10,18 @@ public sealed partial class NewAppReleaseCommand
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? HealthHook { get; set; }
 
+    /// <summary>How long the application may take to listen and become healthy, in seconds, 1 to 3600. By default it has five
+    /// minutes to listen, and then 50 seconds to become healthy.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateRange(1, ReleaseChecks.LongestTimeoutSeconds)]
+    public int? StartupTimeoutSec { get; set; }
+
+    /// <summary>How long the application may take to exit before it is killed, in seconds, 0 to 3600. The default is the node's
+    /// stopGraceSeconds.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateRange(0, ReleaseChecks.LongestTimeoutSeconds)]
+    public int? StopTimeoutSec { get; set; }
+
     /// <summary>A command line that copies state from an older version.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? MigrateHook { get; set; }

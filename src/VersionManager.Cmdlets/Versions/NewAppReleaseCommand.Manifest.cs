@@ -29,6 +29,8 @@ public sealed partial class NewAppReleaseCommand
             Memory = Memory ?? defaults?.Memory,
             Clustered = clustered,
             Strategy = Strategy ?? defaults?.Strategy,
+            StartupTimeoutSeconds = StartupTimeoutSec,
+            StopTimeoutSeconds = StopTimeoutSec,
             Hooks = Hooks(defaults?.Hooks),
             Migration = Migration(defaults?.Migration ?? new ReleaseMigration(), clustered),
             Gateway = Gateway is null ? null : GatewayFields.Read(PlainValue.Of(Gateway)),

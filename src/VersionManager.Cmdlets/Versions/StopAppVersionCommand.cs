@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -204,6 +205,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     )
     {
         TimeSpan limit = TimeSpan.FromSeconds(DrainSec) + Patience;
+        TimeSpan? stopTimeout = null;
         NodeException Late() =>
             new(
                 NodeErrorKind.TimedOut,
@@ -236,6 +238,11 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
                         migration?.Progress
                     );
                 }
+                else if (ending.Elapsed > limit && stopTimeout is null)
+                {
+                    stopTimeout = await StopTimeoutAsync(node, application, version, cancellation).ConfigureAwait(false);
+                    limit += stopTimeout.Value;
+                }
                 else if (ending.Elapsed > limit)
                 {
                     throw Late();
@@ -253,6 +260,25 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             Late,
             cancellation
         );
+    }
+
+    private static async Task<TimeSpan> StopTimeoutAsync(
+        VmNode node,
+        string application,
+        Version version,
+        CancellationToken cancellation
+    )
+    {
+        try
+        {
+            byte[] manifest = await node.Client.GetManifestAsync(application, version, cancellation).ConfigureAwait(false);
+            return TimeSpan.FromSeconds(ReleaseManifestReader.Read(manifest).StopTimeoutSeconds ?? 0);
+        }
+        catch (ProblemException)
+        {
+            // The node removes the release once the application has exited.
+            return TimeSpan.Zero;
+        }
     }
 
     private string Plan(TrafficSurvey survey, Version version) =>

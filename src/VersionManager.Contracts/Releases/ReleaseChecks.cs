@@ -3,6 +3,9 @@ namespace VersionManager.Contracts.Releases;
 /// <summary>The rules between the fields of a release, checked once each field is valid by itself.</summary>
 public static class ReleaseChecks
 {
+    /// <summary>The longest startup or stop timeout.</summary>
+    public const int LongestTimeoutSeconds = 3600;
+
     /// <summary>Every fault of <paramref name="manifest"/>, by <see cref="ReleaseRules"/> and between its fields; empty when it
     /// is valid.</summary>
     public static IReadOnlyList<ReleaseFault> Find(ReleaseManifest manifest)
@@ -50,6 +53,8 @@ public static class ReleaseChecks
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
         foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
             Hook("hooks." + name, command);
+        Check("startupTimeoutSeconds", Timeout(manifest.StartupTimeoutSeconds, shortest: 1));
+        Check("stopTimeoutSeconds", Timeout(manifest.StopTimeoutSeconds, shortest: 0));
         faults.AddRange(StrategyField.Find(manifest));
         if (manifest.Migration is { } migration)
             faults.AddRange(MigrationSection.Find(migration, manifest));
@@ -131,6 +136,11 @@ public static class ReleaseChecks
             }
         }
     }
+
+    private static string? Timeout(long? seconds, int shortest) =>
+        seconds < shortest || seconds > LongestTimeoutSeconds
+            ? $"is {seconds}. Write a whole number from {shortest} to {LongestTimeoutSeconds}."
+            : null;
 
     private static string? Prefix(string name, string? message) => message is null ? null : $"'{name}' {message}";
 }

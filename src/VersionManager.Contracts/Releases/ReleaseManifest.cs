@@ -88,6 +88,12 @@ public sealed record ReleaseManifest
     /// <summary>How clients move to this version; absent if new connections move while both versions accept clients.</summary>
     public ReleaseStrategy? Strategy { get; init; }
 
+    /// <summary>How long the application may take to listen and become healthy, 1 to 3600; absent for the defaults.</summary>
+    public long? StartupTimeoutSeconds { get; init; }
+
+    /// <summary>How long the application may take to exit before it is killed, 0 to 3600; absent for the node's.</summary>
+    public long? StopTimeoutSeconds { get; init; }
+
     /// <summary>The command lines that the daemon runs at certain points of the version's life.</summary>
     [AllowNull]
     public ReleaseHooks Hooks

@@ -50,6 +50,10 @@ public static class ReleaseManifestWriter
                 json.WriteBoolean("clustered", true);
             if (manifest.Strategy is { } strategy)
                 json.WriteString("strategy", strategy == ReleaseStrategy.Single ? "single" : "cutover");
+            if (manifest.StartupTimeoutSeconds is { } startup)
+                json.WriteNumber("startupTimeoutSeconds", startup);
+            if (manifest.StopTimeoutSeconds is { } stop)
+                json.WriteNumber("stopTimeoutSeconds", stop);
             json.WriteStartObject("hooks");
             foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
                 Strings(json, name, command);

@@ -52,6 +52,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
             capabilities.Require(Capability.ReleaseRoot, "'root' in release.json");
         if (release.Manifest.WorkingFolder is not null)
             capabilities.Require(Capability.ReleaseWorkingFolder, "'workingFolder' in release.json");
+        if ((release.Manifest.StartupTimeoutSeconds ?? release.Manifest.StopTimeoutSeconds) is not null)
+            capabilities.Require(Capability.ReleaseTimeouts, "startup and stop timeouts in release.json");
         if (release.Manifest.HostPorts.Count > 0)
             capabilities.Require(Capability.ReleaseHostPorts, "'hostPorts' in release.json");
         if (release.Manifest.Clustered)

@@ -43,6 +43,10 @@ internal sealed class FakeGuestHost : IGuestHost
     public string Logs { get; set; } = "";
 
     /// <summary>The number of boots.</summary>
+    public bool ListensOnLoopback { get; set; }
+
+    public TimeSpan LastStopGrace { get; private set; }
+
     public int Boots { get; private set; }
 
     public List<ReleaseKey> StateRemoved { get; } = [];
@@ -136,8 +140,12 @@ internal sealed class FakeGuestHost : IGuestHost
     public Task<IReadOnlySet<ManagedPort>> ListeningAsync(
         ReleaseKey key,
         IReadOnlyCollection<ManagedPort> ports,
+        bool onLoopback,
         CancellationToken cancellation
-    ) => Task.FromResult<IReadOnlySet<ManagedPort>>(ports.Where(port => Listens(key, port)).ToHashSet());
+    ) =>
+        Task.FromResult<IReadOnlySet<ManagedPort>>(
+            ports.Where(port => onLoopback ? ListensOnLoopback : Listens(key, port)).ToHashSet()
+        );
 
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         Commands.EndAsync(key, name);
@@ -156,6 +164,7 @@ internal sealed class FakeGuestHost : IGuestHost
 
     public Task StopAsync(ReleaseKey key, TimeSpan grace, CancellationToken cancellation)
     {
+        LastStopGrace = grace;
         Change(guests => guests.RemoveAll(guest => guest.Application == key.Application && guest.Version == key.Version));
         return Task.CompletedTask;
     }

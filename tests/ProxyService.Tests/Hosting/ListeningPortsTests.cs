@@ -34,8 +34,10 @@ public sealed class ListeningPortsTests
             ListeningPorts.Parse(guest.Run(command[0], command[1..]).Split('\n')),
             ListeningPorts.Find(process.Id, asked),
         ];
+        IReadOnlySet<ManagedPort> loopback = ListeningPorts.Find(process.Id, asked, onLoopback: true);
         process.Kill();
 
+        Assert.Equal([Tcp(7001), Tcp(7003)], loopback.OrderBy(port => port.Port));
         foreach (IReadOnlySet<ManagedPort> found in answers)
             Assert.Equal([Tcp(7000), Udp(7000), Tcp(7002)], found.OrderBy(port => port.Port).ThenBy(port => port.Protocol));
     }
