@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace VersionManager.Contracts.Releases;
 
 /// <summary>The signature of a release: that of the publisher over the bytes of <c>release.json</c>, which name every file by its
@@ -20,10 +18,18 @@ public static class ReleaseSignature
 
     private const string End = "-----END SSH SIGNATURE-----";
 
+    /// <summary>The content of a signature file as OpenSSH reads it: ASCII with LF line endings.</summary>
+    /// <remarks>
+    /// Windows PowerShell's <c>&gt;&gt;</c> appends UTF-16 to an ASCII file, so one file may mix encodings. Signatures are ASCII,
+    /// which is what remains of every encoding without its zero bytes and byte order marks.
+    /// </remarks>
+    public static string Normalize(ReadOnlySpan<byte> signatures) =>
+        TextFile.DecodeTrimmed(Array.FindAll(signatures.ToArray(), value => value is > 0 and < 0x80));
+
     /// <summary>Each publisher's signature; the whole text where it is none.</summary>
     public static IReadOnlyList<string> Split(ReadOnlySpan<byte> signatures)
     {
-        string text = Encoding.Latin1.GetString(signatures);
+        string text = Normalize(signatures);
         string[] all = [.. text.Split(End).SkipLast(1).Select(signature => signature.TrimStart() + End + "\n")];
         return all.Length > 0 ? all : [text];
     }

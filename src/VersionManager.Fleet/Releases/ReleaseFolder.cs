@@ -37,12 +37,11 @@ internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte
         string signature = System.IO.Path.Combine(path, ReleaseSignature.FileName);
         try
         {
-            return new ReleaseFolder(
-                path,
-                ReleaseManifestReader.Read(bytes),
-                bytes,
-                File.Exists(signature) ? File.ReadAllBytes(signature) : null
-            );
+            ReleaseManifest manifest = ReleaseManifestReader.Read(bytes);
+            if (!File.Exists(signature))
+                return new ReleaseFolder(path, manifest, bytes, null);
+            (byte[] signed, byte[] signatures) = SignedBytes.Restore(bytes, File.ReadAllBytes(signature));
+            return new ReleaseFolder(path, manifest, signed, signatures);
         }
         catch (ReleaseFormatException error)
         {

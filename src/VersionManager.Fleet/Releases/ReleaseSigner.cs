@@ -1,21 +1,13 @@
-using System.ComponentModel;
-using System.Diagnostics;
-using VersionManager.Contracts.Releases;
+using System.Text;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Releases;
 
 /// <summary>Signs manifests with an SSH key, by OpenSSH's <c>ssh-keygen</c> on this machine.</summary>
 /// <param name="keyFile">A private key; or a public key whose private half an SSH agent has.</param>
-/// <param name="tool">The program.</param>
-internal sealed class ReleaseSigner(string keyFile, string tool = "ssh-keygen")
+internal sealed class ReleaseSigner(string keyFile)
 {
-    // ssh-keygen would ask for a passphrase at the terminal, where nobody may be. It asks this program instead, which has none.
-    private static readonly (string Name, string Value)[] NoQuestions =
-    [
-        ("SSH_ASKPASS_REQUIRE", "force"),
-        ("SSH_ASKPASS", "/bin/false"),
-        ("LC_ALL", "C"),
-    ];
+    private const int MaximalKeyLength = 1 << 20;
 
     /// <summary>The signature of a manifest's bytes. It may take until somebody touches the hardware that has the key.</summary>
     /// <exception cref="ReleaseException">The key cannot sign, or this machine has no <c>ssh-keygen</c>.</exception>
@@ -23,51 +15,46 @@ internal sealed class ReleaseSigner(string keyFile, string tool = "ssh-keygen")
     {
         if (!File.Exists(keyFile))
             throw Failed("There is no such file.");
-        using Process process = Start();
-        using CancellationTokenRegistration cancelled = cancellation.Register(process.Kill);
-        using MemoryStream signature = new();
-        Task<string> error = process.StandardError.ReadToEndAsync(CancellationToken.None);
-        try
-        {
-            process.StandardInput.BaseStream.Write(manifest);
-            process.StandardInput.Close();
-        }
-        catch (IOException)
-        {
-            // It ended before it read everything, and says why.
-        }
-        process.StandardOutput.BaseStream.CopyTo(signature);
-        process.WaitForExit();
-        cancellation.ThrowIfCancellationRequested();
-        return process.ExitCode == 0 ? signature.ToArray() : throw Failed(Explain(error.GetAwaiter().GetResult()));
+        (bool succeeded, byte[] signature, string error) = SshKeygen.Run(["sign", "-f", keyFile], manifest, cancellation);
+        if (!succeeded && KeyPair().Any(file => !Normalized(file).SequenceEqual(File.ReadAllBytes(file))))
+            (succeeded, signature, error) = SignWithNormalizedCopy(manifest, cancellation);
+        return succeeded ? signature : throw Failed(Explain(error));
     }
 
-    private Process Start()
+    // ssh-keygen rejects a key with CRLF, a byte order mark or no final line feed, and cannot read one from a pipe.
+    private (bool, byte[], string) SignWithNormalizedCopy(byte[] manifest, CancellationToken cancellation)
     {
-        ProcessStartInfo start = new(tool)
-        {
-            ArgumentList = { "-Y", "sign", "-f", keyFile, "-n", ReleaseSignature.Namespace },
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            UseShellExecute = false,
-        };
-        foreach ((string name, string value) in NoQuestions)
-            start.Environment[name] = value;
+        // Only this user can enter the folder.
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("vm-sign-");
         try
         {
-            return Process.Start(start)!;
+            foreach (string file in KeyPair())
+            {
+                File.WriteAllBytes(CopyOf(file), Normalized(file));
+                // ssh-keygen must still reject a key whose original others can read.
+                if (!OperatingSystem.IsWindows())
+                    File.SetUnixFileMode(CopyOf(file), File.GetUnixFileMode(file));
+            }
+            return SshKeygen.Run(["sign", "-f", CopyOf(keyFile)], manifest, cancellation);
         }
-        catch (Win32Exception error)
+        finally
         {
-            throw new ReleaseException(
-                ReleaseErrorKind.SigningToolMissing,
-                tool,
-                $"'{tool}', which signs releases, cannot be started ({error.Message}). Install OpenSSH's client, which Linux, macOS and Windows have as a package or feature.",
-                error
-            );
+            folder.Delete(recursive: true);
         }
+
+        string CopyOf(string file) => Path.Combine(folder.FullName, Path.GetFileName(file));
     }
+
+    /// <summary>The key file and its other half, which ssh-keygen looks for beside it.</summary>
+    private IEnumerable<string> KeyPair()
+    {
+        string other = Path.GetExtension(keyFile) == ".pub" ? Path.ChangeExtension(keyFile, null) : keyFile + ".pub";
+        return new[] { keyFile, other }.Where(file =>
+            new FileInfo(file) is { Exists: true, Length: > 0 and <= MaximalKeyLength }
+        );
+    }
+
+    private static byte[] Normalized(string file) => Encoding.UTF8.GetBytes(TextFile.DecodeTrimmed(File.ReadAllBytes(file)));
 
     private static string Explain(string said)
     {
