@@ -1,7 +1,7 @@
 namespace VersionManager.Contracts.Releases;
 
 /// <summary>Suggests the intended name for a misspelt one.</summary>
-internal static class NearestName
+public static class NearestName
 {
     /// <summary>A sentence that suggests the nearest of <paramref name="known"/>, or lists all when none is near.</summary>
     public static string Hint(string name, string[] known)

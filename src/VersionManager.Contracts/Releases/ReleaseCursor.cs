@@ -81,12 +81,14 @@ internal sealed class ReleaseCursor
             return null;
         }
         var values = new List<string>();
+        int index = 0;
         foreach (JsonElement item in element.EnumerateArray())
         {
             if (item.ValueKind == JsonValueKind.String)
                 values.Add(item.GetString()!);
             else
-                Wrong($"{at}[{values.Count}]", item, "a string in double quotes");
+                Wrong($"{at}[{index}]", item, "a string in double quotes");
+            index++;
         }
         return [.. values];
     }

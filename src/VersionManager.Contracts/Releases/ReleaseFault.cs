@@ -6,8 +6,11 @@ namespace VersionManager.Contracts.Releases;
 /// <param name="Message">What is wrong, and what to write instead.</param>
 public sealed record ReleaseFault(string Field, string Message)
 {
+    /// <summary>The line in the file, from 1; null if the manifest was not read from a file, or no line applies.</summary>
+    public int? Line { get; init; }
+
     /// <inheritdoc/>
-    public override string ToString() => Field.Length == 0 ? Message : $"{Field}: {Message}";
+    public override string ToString() => JsonError.Describe(Line, Field, Message);
 }
 
 /// <summary>A <c>release.json</c> breaks the format. The exception has every fault, so that all can be fixed at once.</summary>

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Recipes;
@@ -32,8 +33,10 @@ internal sealed class RecipeCatalog(string folder)
         RecipeFile[] files = [.. RecipeFile.ReadAll(source).Where(file => file.Name != DefaultsName)];
         try
         {
-            JsonObject fields =
-                JsonNode.Parse(File.ReadAllText(path)) as JsonObject ?? throw new JsonException("It must be a JSON object.");
+            ReadOnlySpan<byte> json = TextFile.ToUtf8(File.ReadAllBytes(path)).Span;
+            if (JsonSyntax.FindError(json) is { } syntax)
+                throw new JsonException(syntax.ToString());
+            JsonObject fields = JsonNode.Parse(json) as JsonObject ?? throw new JsonException("It must be a JSON object.");
             ReleaseManifest defaults = ReadAsRelease(fields, files);
             return new Recipe(defaults, fields.ContainsKey("user") ? defaults.User : null, files);
         }
@@ -62,7 +65,15 @@ internal sealed class RecipeCatalog(string folder)
         fields["application"] = "recipe";
         fields["version"] = "1.0";
         fields["files"] = new JsonArray([.. files.Select(EntryOf)]);
-        return ReleaseManifestReader.Read(Encoding.UTF8.GetBytes(fields.ToJsonString()));
+        try
+        {
+            return ReleaseManifestReader.Read(Encoding.UTF8.GetBytes(fields.ToJsonString()));
+        }
+        catch (ReleaseFormatException error)
+        {
+            // The lines are those of the generated document.
+            throw new ReleaseFormatException([.. error.Faults.Select(fault => fault with { Line = null })]);
+        }
     }
 
     private static JsonObject EntryOf(RecipeFile file) =>
