@@ -27,7 +27,7 @@ internal static class Requests
             throw new RefusalException(
                 ProblemCode.InvalidRequest,
                 $"The body is not what this path takes: {(e.Path is null ? "it is not JSON" : "at " + e.Path)}.",
-                "Write a JSON object; docs/control-api.md describes it.",
+                (e.InnerException as ReleaseFormatException)?.Message ?? "Write a JSON object; docs/control-api.md describes it.",
                 e
             );
         }

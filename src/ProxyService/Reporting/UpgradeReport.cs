@@ -44,8 +44,14 @@ internal sealed class UpgradeReport
     )
     {
         UpgradeList list = await _upgrades.WatchAsync(application, version, after, wait, cancellation);
-        return list with { Items = [.. list.Items.Select(Describe)] };
+        return list with { Items = [.. list.Items.Select(WithLabel).Select(Describe)] };
     }
+
+    private UpgradeInfo WithLabel(UpgradeInfo upgrade) =>
+        upgrade with
+        {
+            Label = _store.Find(new ReleaseKey(upgrade.Application, upgrade.Version))?.Manifest.Label,
+        };
 
     private UpgradeInfo Describe(UpgradeInfo upgrade)
     {

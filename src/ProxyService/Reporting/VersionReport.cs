@@ -45,7 +45,10 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
             MigratingTo: life.PendingMigration?.Version,
             IsCurrent: view.IsInSync(key),
             Role: life.ShallRun || view.IsDefault(key) ? view.TrafficOf(key.Application).RoleOf(key.Version) : null
-        );
+        )
+        {
+            Label = release?.Manifest.Label,
+        };
     }
 
     private static (AppVersionState State, string? Reason, DateTimeOffset Since) State(

@@ -3,10 +3,13 @@ using System.Globalization;
 using System.Management.Automation;
 using System.Management.Automation.Language;
 using System.Management.Automation.Runspaces;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Cmdlets;
 
 /// <summary>
+/// Converts an argument such as <c>1.2.3</c> or <c>v1.2.3</c> to a version.
 /// Refuses a version that has become a number: PowerShell reads 1.10 without quotes as 1.1, which is another version. A number
 /// that the command itself spells out, as in <c>-Version 1.10</c>, is taken as it is written.
 /// </summary>
@@ -23,10 +26,22 @@ internal sealed class VersionTransformationAttribute : ArgumentTransformationAtt
         (item is PSObject wrapped ? wrapped.BaseObject : item) switch
         {
             int and >= 0 and int whole => new Version(whole, 0),
-            double number => Written(number, LanguagePrimitives.ConvertTo<string>(item)),
+            double number => Parse(Written(number, LanguagePrimitives.ConvertTo<string>(item))),
+            // PowerShell reads some commit hashes as numbers, such as 123456d.
+            string { Length: > 0 } or long or decimal => Parse(LanguagePrimitives.ConvertTo<string>(item).Trim()),
             float number => throw Refusal(number.ToString(CultureInfo.InvariantCulture)),
             _ => item,
         };
+
+    private static Version Parse(string text)
+    {
+        if (VersionText.TryParse(text, out Version? version))
+            return version;
+        // v2 is 2.0, as the number 2 is.
+        return text is ['v' or 'V', ..] && VersionText.TryParse(text + ".0", out version)
+            ? version
+            : throw new ArgumentTransformationMetadataException(ReleaseRules.NotAVersion(text));
+    }
 
     /// <summary>The number as the command spells it.</summary>
     /// <param name="number">The number.</param>

@@ -15,6 +15,7 @@ public sealed partial class NewAppReleaseCommand
         {
             Application = Application,
             Version = Version,
+            Label = string.IsNullOrEmpty(Label) ? null : Label,
             Predecessor = Predecessor,
             Start = Start is { Length: > 0 } ? Start : defaults?.Start ?? [],
             User = User ?? defaults?.User,

@@ -62,7 +62,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ValidateNotNullOrEmpty]
     public string Application { get; set; } = "";
 
-    /// <summary>The version, such as <c>2.0</c>.</summary>
+    /// <summary>The version, such as <c>2.0</c> or <c>v1.2.3</c>.</summary>
     [Parameter(Mandatory = true, Position = 2, ValueFromPipelineByPropertyName = true)]
     [VersionTransformation]
     public Version Version { get; set; } = new();
@@ -93,6 +93,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ArgumentCompleter(typeof(RecipeCompleter))]
     [ValidateNotNullOrEmpty]
     public string? Recipe { get; set; }
+
+    /// <summary>Free text that views show beside the version, such as <c>1.2.3-rc1</c> or a commit hash: one line of at most
+    /// 128 characters. Only the version identifies and orders releases.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string? Label { get; set; }
 
     /// <summary>The predecessor: the version before this one.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]

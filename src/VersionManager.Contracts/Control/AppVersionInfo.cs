@@ -60,7 +60,11 @@ public record AppVersionInfo(
     Version? MigratingTo = null,
     bool IsCurrent = false,
     TrafficRole? Role = null
-);
+)
+{
+    /// <summary>The release's label; null if it has none.</summary>
+    public string? Label { get; init; }
+}
 
 /// <summary>Tells a node that a version exists: <c>POST /v1/upgrades</c>, as a version header would.</summary>
 /// <param name="Application">The application's name.</param>

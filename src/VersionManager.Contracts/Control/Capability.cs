@@ -31,6 +31,9 @@ public static class Capability
     /// <summary>Supports <c>hostPorts</c> in <c>release.json</c>.</summary>
     public const string ReleaseHostPorts = "release-host-ports";
 
+    /// <summary>Supports <c>label</c> in <c>release.json</c>.</summary>
+    public const string ReleaseLabel = "release-label";
+
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
@@ -64,6 +67,7 @@ public static class Capability
         GuestLogs,
         ReleaseClustered,
         ReleaseHostPorts,
+        ReleaseLabel,
         ReleaseRoot,
         ReleaseTimeouts,
         ReleaseWorkingFolder,

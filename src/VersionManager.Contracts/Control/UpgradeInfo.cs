@@ -90,7 +90,11 @@ public record UpgradeInfo(
     IReadOnlyList<string>? Candidates = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsOperator = false,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsRestart = false
-);
+)
+{
+    /// <summary>The release's label; null if it has none, or the node does not have the release yet.</summary>
+    public string? Label { get; init; }
+}
 
 /// <summary>Answers a long poll of upgrades.</summary>
 /// <param name="Sequence">The sequence to ask again with: <c>?after=Sequence&amp;wait=SECONDS</c> is answered when something has

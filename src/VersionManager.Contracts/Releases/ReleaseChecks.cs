@@ -19,6 +19,8 @@ public static class ReleaseChecks
 
         Check("application", ReleaseRules.Application(manifest.Application));
         Check("version", ReleaseRules.Version(manifest.Version.ToString(), out _));
+        if (manifest.Label is { } label)
+            Check("label", ReleaseRules.Label(label));
         if (manifest.Predecessor is { } predecessor)
             Check("predecessor", ReleaseRules.Predecessor(predecessor, manifest.Version));
         Check("start", ReleaseRules.Command(manifest.Start) ?? Program(manifest, manifest.Start));

@@ -12,6 +12,9 @@ public sealed record ReleaseManifest
     /// <summary>Two to four components, each 0 to <see cref="VersionCode.MaximalComponent"/>.</summary>
     public required Version Version { get; init; }
 
+    /// <summary>Free text shown beside the version, such as a commit hash. It does not identify or order releases.</summary>
+    public string? Label { get; init; }
+
     /// <summary>The version before this one; lower than <see cref="Version"/>.</summary>
     public Version? Predecessor { get; init; }
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Unicode;
 
 namespace VersionManager.Contracts.Releases;
 
@@ -20,6 +19,7 @@ public static class ReleaseManifestReader
         "$schema",
         "application",
         "version",
+        "label",
         "predecessor",
         "start",
         "user",
@@ -47,7 +47,7 @@ public static class ReleaseManifestReader
 
     private static readonly string[] FileFields = ["path", "mode", "size", "sha256"];
 
-    /// <summary>Reads the bytes of a <c>release.json</c> (UTF-8, or any Unicode encoding with a byte order mark).</summary>
+    /// <summary>Reads the bytes of a <c>release.json</c> in UTF-8, UTF-16 or UTF-32.</summary>
     /// <exception cref="ReleaseFormatException">It breaks the format; the exception lists every fault.</exception>
     public static ReleaseManifest Read(ReadOnlyMemory<byte> utf8)
     {
@@ -59,32 +59,14 @@ public static class ReleaseManifestReader
                 ),
             ]);
         utf8 = TextFile.ToUtf8(utf8);
-        JsonDocument document;
-        try
-        {
-            document = JsonDocument.Parse(utf8, new JsonDocumentOptions { MaxDepth = 8 });
-        }
-        catch (JsonException e)
-        {
-            throw new ReleaseFormatException([
-                new ReleaseFault(
-                    "",
-                    $"The document is not JSON (line {e.LineNumber + 1}, byte {e.BytePositionInLine}). Write one JSON object as docs/release-format.md describes."
-                ),
-            ]);
-        }
-        using (document)
-        {
-            if (!IsText(utf8.Span))
-                throw new ReleaseFormatException([
-                    new ReleaseFault("", "The document has bytes or escapes that are no characters. Write it in UTF-8."),
-                ]);
-            var cursor = new ReleaseCursor();
-            ReleaseManifest? manifest = Map(cursor, document.RootElement);
-            if (manifest is not null && cursor.Faults.Count == 0)
-                cursor.Faults.AddRange(ReleaseChecks.Find(manifest).Take(MaximalFaults));
-            return cursor.Faults.Count == 0 ? manifest! : throw new ReleaseFormatException(cursor.Faults);
-        }
+        if (JsonSyntax.FindError(utf8.Span) is { } error)
+            throw new ReleaseFormatException([new ReleaseFault(error.Field, error.Message) { Line = error.Line }]);
+        using var document = JsonDocument.Parse(utf8);
+        var cursor = new ReleaseCursor();
+        ReleaseManifest? manifest = Map(cursor, document.RootElement);
+        if (manifest is not null && cursor.Faults.Count == 0)
+            cursor.Faults.AddRange(ReleaseChecks.Find(manifest));
+        return cursor.Faults.Count == 0 ? manifest! : throw WithLines([.. cursor.Faults.Take(MaximalFaults)], utf8);
     }
 
     /// <summary>Reads a <c>gateway</c> section by itself, without the checks against the rest of a release.</summary>
@@ -96,26 +78,10 @@ public static class ReleaseManifestReader
         return cursor.Faults.Count == 0 ? gateway! : throw new ReleaseFormatException(cursor.Faults);
     }
 
-    /// <summary>Whether every string can be read. JSON may have halves of a character as escapes.</summary>
-    private static bool IsText(ReadOnlySpan<byte> json)
+    private static ReleaseFormatException WithLines(ReleaseFault[] faults, ReadOnlyMemory<byte> json)
     {
-        if (!Utf8.IsValid(json))
-            return false;
-        var reader = new Utf8JsonReader(json);
-        while (reader.Read())
-        {
-            if (!reader.ValueIsEscaped)
-                continue;
-            try
-            {
-                reader.GetString();
-            }
-            catch (InvalidOperationException)
-            {
-                return false;
-            }
-        }
-        return true;
+        var lines = new JsonFieldLines(json, faults.Select(fault => fault.Field));
+        return new ReleaseFormatException([.. faults.Select(fault => fault with { Line = lines.Of(fault.Field) })]);
     }
 
     private static ReleaseManifest? Map(ReleaseCursor cursor, JsonElement root)
@@ -134,6 +100,7 @@ public static class ReleaseManifestReader
         {
             Application = application ?? "",
             Version = version ?? new Version(0, 0),
+            Label = cursor.String(fields, "label"),
             Predecessor = predecessor,
             Start = cursor.Strings(fields, "start") ?? [],
             User = cursor.String(fields, "user") ?? "root",

@@ -26,6 +26,8 @@ public static class ReleaseManifestWriter
             json.WriteStartObject();
             json.WriteString("application", manifest.Application);
             json.WriteString("version", manifest.Version.ToString());
+            if (manifest.Label is { } label)
+                json.WriteString("label", label);
             if (manifest.Predecessor is { } predecessor)
                 json.WriteString("predecessor", predecessor.ToString());
             Strings(json, "start", manifest.Start);

@@ -8,6 +8,9 @@ namespace VersionManager.Contracts.Releases;
 /// </summary>
 public static class ReleaseRules
 {
+    /// <summary>The longest label, in characters.</summary>
+    public const int MaximalLabelLength = 128;
+
     /// <summary>The longest name of an application or a user.</summary>
     public const int MaximalNameLength = 32;
 
@@ -30,15 +33,31 @@ public static class ReleaseRules
             : $"'{Shorten(value)}' is not an application's name. Write lower-case letters, digits and hyphens, beginning with a letter, "
                 + $"at most {MaximalNameLength} characters, such as \"source-router\".";
 
-    /// <summary>Reads a version of two to four components in its shortest form.</summary>
+    /// <summary>Reads a version of two to four components in its shortest form, with an optional leading <c>v</c>.</summary>
     public static string? Version(string text, out Version? version)
     {
-        if (System.Version.TryParse(text, out version) && VersionCode.Fits(version) && version.ToString() == text)
+        if (
+            VersionText.TryParse(text, out version)
+            && VersionCode.Fits(version)
+            && version.ToString() == VersionText.WithoutPrefix(text)
+        )
             return null;
         version = null;
-        return $"'{Shorten(text)}' is not a version. Write two to four numbers from 0 to {VersionCode.MaximalComponent} with dots "
-            + "between and no leading zeros, such as \"1.0\" or \"2.3.1\".";
+        return NotAVersion(text);
     }
+
+    /// <summary>The error message for text that is not a version.</summary>
+    public static string NotAVersion(string text) =>
+        $"'{TerminalText.EscapeLine(Shorten(text))}' is not a version. Write two to four numbers from 0 to {VersionCode.MaximalComponent} "
+        + "with dots between and no leading zeros, such as \"1.0\" or \"v2.3.1\". A pre-release name or a commit hash "
+        + "belongs in the release's label: New-AppRelease -Label, or \"label\" in release.json.";
+
+    /// <summary>A label: one line of free text.</summary>
+    public static string? Label(string value) =>
+        value.EnumerateRunes().Count() is > 0 and <= MaximalLabelLength && !TerminalText.HasControls(value)
+            ? null
+            : $"'{Shorten(value)}' is not a label. Write one line of 1 to {MaximalLabelLength} characters without control "
+                + "characters, such as \"1.2.3-rc1\".";
 
     /// <summary>A predecessor, which must be lower than the version.</summary>
     public static string? Predecessor(Version predecessor, Version version) =>

@@ -21,6 +21,9 @@ public sealed record AppRelease(
     bool IsSigned
 )
 {
+    /// <summary>The release's label; null if it has none.</summary>
+    public string? Label { get; init; }
+
     internal static AppRelease Of(ReleaseManifest manifest, string path, bool isSigned) =>
         new(
             manifest.Application,
@@ -30,5 +33,8 @@ public sealed record AppRelease(
             manifest.Files.Sum(f => f.Size),
             path,
             isSigned
-        );
+        )
+        {
+            Label = manifest.Label,
+        };
 }

@@ -16,4 +16,8 @@ public sealed record PublishedRelease(
     long BytesSent,
     int FilesShared,
     bool Started
-);
+)
+{
+    /// <summary>The release's label; null if it has none.</summary>
+    public string? Label { get; init; }
+}

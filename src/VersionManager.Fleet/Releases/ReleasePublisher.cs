@@ -41,13 +41,18 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
         }
         await node.Client.CommitReleaseAsync(application, version, start, cancellation).ConfigureAwait(false);
         int distinct = release.Manifest.Files.Select(f => f.Sha256).Distinct().Count();
-        return new PublishedRelease(node.Name, application, version, missing.Count, total, distinct - missing.Count, start);
+        return new PublishedRelease(node.Name, application, version, missing.Count, total, distinct - missing.Count, start)
+        {
+            Label = release.Manifest.Label,
+        };
     }
 
     private void RequireFeatures(NodeCapabilities capabilities)
     {
         if (release.Signature is not null)
             capabilities.Require(Capability.Signatures, "signed releases");
+        if (release.Manifest.Label is not null)
+            capabilities.Require(Capability.ReleaseLabel, "'label' in release.json");
         if (release.Manifest.Root is not null)
             capabilities.Require(Capability.ReleaseRoot, "'root' in release.json");
         if (release.Manifest.WorkingFolder is not null)

@@ -73,7 +73,9 @@ public sealed class ReleaseFormatSnapshotTests
         JsonNode schema = JsonNode.Parse(File.ReadAllText(Path.Combine(Root(), "docs", "release.schema.json")))!;
         IEnumerable<string> written = JsonDocument.Parse(Written).RootElement.EnumerateObject().Select(member => member.Name);
         Assert.Equal(
-            written.Concat(["$schema", "gateway", "hostPorts", "migration", "root", "strategy", "workingFolder"]).Order(),
+            written
+                .Concat(["$schema", "gateway", "hostPorts", "label", "migration", "root", "strategy", "workingFolder"])
+                .Order(),
             schema["properties"]!.AsObject().Select(member => member.Key).Order()
         );
         Assert.Equal(
