@@ -54,7 +54,10 @@ internal sealed class ConfinedRsync : IAsyncDisposable
             ],
             Program = ToolRunner.Find("rsync"),
             Arguments = ["rsync", .. arguments],
-            Environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "LC_ALL=C"],
+            // RSYNC_OLD_ARGS stops rsync from matching each received name against all requested ones as patterns, which takes
+            // quadratic time and rejects names such as a\[b]. Only files that match the manifest leave the target folder.
+            // Unlike --trust-sender, the variable is harmless to an rsync that predates the check.
+            Environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "HOME=/", "LC_ALL=C", "RSYNC_OLD_ARGS=1"],
             EnterRoot = true,
             Identity = [id, group],
         };
@@ -100,7 +103,7 @@ internal sealed class ConfinedRsync : IAsyncDisposable
         Directory.Delete(_mountPoint);
     }
 
-    /// <summary>Gives the files to a user. No release has links: by one that rsync left, a file would get elsewhere.</summary>
+    /// <summary>Gives the files to a user. Links are never transferred, so any that rsync left are deleted.</summary>
     private static void Give(DirectoryInfo folder, uint user, uint group)
     {
         foreach (FileSystemInfo entry in folder.EnumerateFileSystemInfos("*", Everything))

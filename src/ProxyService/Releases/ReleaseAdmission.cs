@@ -78,8 +78,13 @@ internal sealed class ReleaseAdmission(
     public async Task<RefusalException?> FindFaultAsync(Release release, CancellationToken cancellation)
     {
         IReadOnlyList<TreeFault> faults = await TreeVerifier.FindFaultsAsync(release.Tree, release.Manifest, cancellation);
+        HashSet<string> emptyFolders = [.. release.Manifest.EmptyFolders];
+        TreeFault[] damage = [.. faults.Where(fault => !fault.IsMissing || !emptyFolders.Contains(fault.Path))];
+        if (damage.Length > 0)
+            return Tampered(release.Key, "this node", damage);
+        // A 0.1.0 daemon stored the release without its empty folders.
         if (faults.Count > 0)
-            return Tampered(release.Key, "this node", faults);
+            TreeFolders.Create(release.Tree, release.Manifest);
         return await publishers.FindFaultAsync(release.Key, SignedManifest.Read(release.Folder), cancellation) is { } fault
             ? Noted(release.Key, "this node", fault)
             : null;

@@ -58,7 +58,7 @@ internal sealed class ReleaseStore
     {
         var key = new ReleaseKey(manifest.Application, manifest.Version);
         string target = key.Below(_folder.Releases);
-        TreeFolders.Seal(prepared);
+        TreeFolders.Seal(prepared, manifest);
         var release = new Release(manifest, target, SignedManifest.Read(prepared).Digest);
         // The same release, published again because its files were damaged.
         if (release.HasServed)

@@ -107,10 +107,11 @@ internal sealed class ReleaseSync(
             {
                 // Another source may have a good file: this one's bytes must not be in its way.
                 partial.Forget(missing);
+                HashSet<string> missed = [.. missing.Select(file => file.Path)];
                 throw admission.Tampered(
                     plan.Key,
                     plan.Source,
-                    [.. faults.Select(fault => missing.Any(file => file.Path == fault.Path) ? Missed(fault) : fault)]
+                    [.. faults.Select(fault => missed.Contains(fault.Path) ? Missed(fault) : fault)]
                 );
             }
             admission.Check(plan.Manifest);
@@ -189,20 +190,31 @@ internal sealed class ReleaseSync(
         missing = await partial.CollectAsync(missing, cancellation);
         if (missing.Count == 0)
             return [];
-        await fetcher.FetchAsync(
-            new FetchRequest(
-                plan.Source,
-                plan.Key,
-                [.. missing.Select(file => "tree/" + file.Path)],
-                partial.Folder,
-                store.Newest(plan.Key.Application, plan.Key.Version)?.Folder,
-                Resumes: true,
-                FetchBounds.Of(missing),
-                terms
-            ),
-            cancellation
-        );
+        foreach (IGrouping<string?, ReleaseFile> files in ByBasis(plan.Key, missing))
+        {
+            await fetcher.FetchAsync(
+                new FetchRequest(
+                    plan.Source,
+                    plan.Key,
+                    [.. files.Select(file => "tree/" + file.Path)],
+                    partial.Folder,
+                    Basis: files.Key,
+                    Resumes: true,
+                    FetchBounds.Of([.. files]),
+                    terms
+                ),
+                cancellation
+            );
+        }
         return await partial.CollectAsync(missing, cancellation);
+    }
+
+    /// <summary>Groups files by the release folder that rsync compares them with: none where it would follow a link.</summary>
+    private ILookup<string?, ReleaseFile> ByBasis(ReleaseKey key, IReadOnlyList<ReleaseFile> files)
+    {
+        Release? basis = store.Newest(key.Application, key.Version);
+        TreeIndex? index = basis is null ? null : new TreeIndex(basis.Manifest);
+        return files.ToLookup(file => index?.CrossesLink(file.Path) == true ? null : basis?.Folder);
     }
 
     private static TreeFault Missed(TreeFault missing) =>
@@ -215,11 +227,12 @@ internal sealed class ReleaseSync(
     {
         foreach (TreeFault fault in await TreeVerifier.FindFaultsAsync(tree, manifest, cancellation))
         {
+            if (fault.IsMissing)
+                continue;
             string path = Path.Combine(tree, fault.Path);
-            if (Directory.Exists(path) && new DirectoryInfo(path).LinkTarget is null)
+            if (new DirectoryInfo(path) is { LinkTarget: null, Exists: true })
                 Directory.Delete(path, recursive: true);
-            else if (Directory.Exists(Path.GetDirectoryName(path)))
-                // Before the first attempt not even the folders exist, and deleting a file in a missing folder is an error.
+            else
                 File.Delete(path);
         }
     }

@@ -28,6 +28,7 @@ internal sealed class ReleaseUploads(
 )
 {
     private readonly KeyedLock<ReleaseKey> _locks = new();
+    private readonly StagedFiles _staged = new();
 
     /// <summary>Begins or resumes an upload; returns the missing files.</summary>
     public async Task<ReleaseUpload> BeginAsync(SignedManifest signed, CancellationToken cancellation)
@@ -52,6 +53,7 @@ internal sealed class ReleaseUploads(
         }
         string staging = key.Below(folder.Uploads);
         Stage(staging, signed);
+        _staged.Forget();
         var shared = new SharedContent(store.All.Values.Where(r => r.Manifest.Application == key.Application));
         var missing = new List<string>();
         long room = DiskRoom.Unpacked(manifest);
@@ -76,9 +78,7 @@ internal sealed class ReleaseUploads(
     public async Task ReceiveAsync(ReleaseKey key, Stream content, CancellationToken cancellation)
     {
         string staging = key.Below(folder.Uploads);
-        Dictionary<string, ReleaseFile> files = Staged(key, staging)
-            .Files.DistinctBy(file => file.Sha256)
-            .ToDictionary(file => file.Sha256, StringComparer.Ordinal);
+        IReadOnlyDictionary<string, ReleaseFile> files = _staged.Of(key, staging);
         byte[] digest = new byte[SHA256.HashSizeInBytes];
         try
         {
@@ -125,7 +125,7 @@ internal sealed class ReleaseUploads(
     {
         string staging = key.Below(folder.Uploads);
         ReleaseFile file =
-            Staged(key, staging).Files.FirstOrDefault(file => file.Sha256 == sha256)
+            _staged.Of(key, staging).GetValueOrDefault(sha256)
             ?? throw new RefusalException(
                 ProblemCode.InvalidRequest,
                 $"The manifest of {key} has no file with the SHA-256 '{sha256}'.",
@@ -205,6 +205,7 @@ internal sealed class ReleaseUploads(
         string staging = key.Below(folder.Uploads);
         if (!Directory.Exists(staging))
             return store.Require(key);
+        _staged.Forget();
         var signed = SignedManifest.Read(staging);
         ReleaseManifest manifest = await admission.AdmitAsync(signed, key, source: null, cancellation);
         string prepared = Path.Combine(staging, "prepared");
@@ -307,18 +308,6 @@ internal sealed class ReleaseUploads(
             Directory.Delete(staging, recursive: true);
         Directory.CreateDirectory(Path.Combine(staging, "blobs"));
         signed.Write(staging);
-    }
-
-    private static ReleaseManifest Staged(ReleaseKey key, string staging)
-    {
-        string manifest = Path.Combine(staging, WellKnown.ManifestName);
-        return File.Exists(manifest)
-            ? ReleaseManifestReader.Read(File.ReadAllBytes(manifest))
-            : throw new RefusalException(
-                ProblemCode.ReleaseNotFound,
-                $"No upload of {key} is under way.",
-                "Send its release.json with POST /v1/releases first."
-            );
     }
 
     /// <summary>Whether the published release is another one than that which the node has.</summary>

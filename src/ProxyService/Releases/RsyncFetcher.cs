@@ -71,6 +71,8 @@ internal sealed class RsyncFetcher(
             "--files-from=-",
             "--from0",
             "--perms",
+            // An interrupted fetch of a since corrected release may have left a folder where a file now belongs.
+            "--force",
             "--no-motd",
             "--quiet",
             // Times are not preserved, so equal size and time mean nothing: always compare content.

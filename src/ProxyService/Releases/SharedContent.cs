@@ -9,7 +9,8 @@ namespace VersionManager.ProxyService.Releases;
 /// </summary>
 internal sealed class SharedContent
 {
-    private readonly Dictionary<string, List<(string Mode, string Path)>> _byDigest = new(StringComparer.Ordinal);
+    // The latest place is on top: a file that was just sent is good, where an older release's may be damaged.
+    private readonly Dictionary<(string Sha256, string? Mode), Stack<string>> _places = [];
 
     /// <summary>The files of <paramref name="releases"/>.</summary>
     public SharedContent(IEnumerable<Release> releases)
@@ -24,10 +25,8 @@ internal sealed class SharedContent
     /// <summary>Adds a file.</summary>
     public void Add(ReleaseFile file, string path)
     {
-        if (!_byDigest.TryGetValue(file.Sha256, out List<(string, string)>? places))
-            _byDigest.Add(file.Sha256, places = []);
-        // The latest first: a file that was just sent is good, where an older release's may be damaged.
-        places.Insert(0, (file.Mode, path));
+        Push((file.Sha256, file.Mode), path);
+        Push((file.Sha256, Mode: null), path);
     }
 
     /// <summary>Puts a file with that content and mode at <paramref name="target"/>, whose folder exists; false when there is
@@ -35,25 +34,35 @@ internal sealed class SharedContent
     /// <remarks>A linked file's content is not read: the whole tree is verified before it runs.</remarks>
     public bool TryPlace(ReleaseFile file, string target)
     {
-        List<(string Mode, string Path)> places = _byDigest.GetValueOrDefault(file.Sha256, []);
-        foreach ((string mode, string path) in places)
-        {
-            if (
-                mode == file.Mode
-                && new FileInfo(path) is { Exists: true } info
-                && info.Length == file.Size
-                && FileSystemCalls.TryLink(path, target)
-            )
-                return true;
-        }
-        foreach ((_, string path) in places)
-        {
-            if (new FileInfo(path) is not { Exists: true } info || info.Length != file.Size)
-                continue;
-            File.Copy(path, target);
-            File.SetUnixFileMode(target, FileModes.Of(file));
+        if (Find(file, file.Mode) is { } equal && FileSystemCalls.TryLink(equal, target))
             return true;
+        if (Find(file, mode: null) is not { } source)
+            return false;
+        File.Copy(source, target);
+        File.SetUnixFileMode(target, FileModes.Of(file));
+        // Further files link to the copy: the source has another mode, or as many links as the file system allows.
+        Add(file, target);
+        return true;
+    }
+
+    private void Push((string Sha256, string? Mode) key, string path)
+    {
+        if (!_places.TryGetValue(key, out Stack<string>? paths))
+            _places.Add(key, paths = new Stack<string>(capacity: 1));
+        paths.Push(path);
+    }
+
+    /// <summary>A file with that content and, unless it is null, that mode. Unusable files are examined only once.</summary>
+    private string? Find(ReleaseFile file, string? mode)
+    {
+        if (!_places.TryGetValue((file.Sha256, mode), out Stack<string>? paths))
+            return null;
+        while (paths.TryPeek(out string? path))
+        {
+            if (new FileInfo(path) is { LinkTarget: null, Exists: true } info && info.Length == file.Size)
+                return path;
+            paths.Pop();
         }
-        return false;
+        return null;
     }
 }

@@ -3,7 +3,7 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.ProxyService.Releases;
 
-/// <summary>The folders of a tree, which every user of a guest may enter.</summary>
+/// <summary>The folders and links of a tree. They are created from the manifest, never transferred.</summary>
 internal static class TreeFolders
 {
     private const UnixFileMode Readable =
@@ -17,21 +17,25 @@ internal static class TreeFolders
 
     private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0 };
 
-    /// <summary>Creates the folders of the files of <paramref name="manifest"/>.</summary>
+    /// <summary>Creates the missing folders and links. The tree must contain nothing that differs from the manifest.</summary>
     public static void Create(string tree, ReleaseManifest manifest)
     {
         Make(tree);
-        foreach (string? folder in manifest.Files.Select(file => Path.GetDirectoryName(file.Path)).Distinct())
+        foreach (string folder in TreeIndex.FoldersOf(manifest))
+            Make(Path.Combine(tree, folder));
+        foreach (ReleaseLink link in manifest.Links)
         {
-            if (!string.IsNullOrEmpty(folder))
-                Make(Path.Combine(tree, folder));
+            var entry = new FileInfo(Path.Combine(tree, link.Path));
+            if (entry.LinkTarget is null)
+                entry.CreateAsSymbolicLink(link.Target);
         }
     }
 
     /// <summary>Makes of a folder in which a release was assembled one that guests may have below them: with nothing else in it,
     /// and no folder that anybody but root may write to, whatever another node sent.</summary>
     /// <param name="folder">A folder with <c>release.json</c>, its signature if it has one, and a verified <c>tree</c>.</param>
-    public static void Seal(string folder)
+    /// <param name="manifest">The release's manifest.</param>
+    public static void Seal(string folder, ReleaseManifest manifest)
     {
         foreach (FileSystemInfo entry in new DirectoryInfo(folder).EnumerateFileSystemInfos("*", Everything))
         {
@@ -47,8 +51,8 @@ internal static class TreeFolders
         File.SetUnixFileMode(Path.Combine(folder, WellKnown.ManifestName), UnixFileMode.UserRead | UnixFileMode.UserWrite);
         string tree = Path.Combine(folder, "tree");
         File.SetUnixFileMode(tree, Readable);
-        foreach (string below in Directory.EnumerateDirectories(tree, "*", SearchOption.AllDirectories))
-            File.SetUnixFileMode(below, Readable);
+        foreach (string below in TreeIndex.FoldersOf(manifest))
+            File.SetUnixFileMode(Path.Combine(tree, below), Readable);
     }
 
     private static void Make(string folder)

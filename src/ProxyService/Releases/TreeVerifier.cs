@@ -2,9 +2,11 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.ProxyService.Releases;
 
-/// <summary>Compares a tree with its manifest: every file's type, mode, size and SHA-256, and nothing else in it.</summary>
+/// <summary>Compares a tree with its manifest. It descends only into real folders, so it reads nothing through a link.</summary>
 internal static class TreeVerifier
 {
+    private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0 };
+
     /// <summary>Every difference between <paramref name="tree"/> and <paramref name="manifest"/>; empty when they
     /// agree.</summary>
     public static async Task<IReadOnlyList<TreeFault>> FindFaultsAsync(
@@ -14,16 +16,35 @@ internal static class TreeVerifier
     )
     {
         var faults = new List<TreeFault>();
-        HashSet<string> unexpected = List(tree, manifest, faults);
-        foreach (ReleaseFile file in manifest.Files)
+        var index = new TreeIndex(manifest);
+        IReadOnlySet<string> folders = TreeIndex.FoldersOf(manifest);
+        HashSet<string> missing = [.. TreeIndex.PathsOf(manifest)];
+        var pending = new Stack<string>(Directory.Exists(tree) ? [""] : []);
+        while (pending.TryPop(out string? prefix))
         {
-            cancellation.ThrowIfCancellationRequested();
-            unexpected.Remove(file.Path);
-            if (await CheckAsync(Path.Combine(tree, file.Path), file, cancellation) is { } fault)
-                faults.Add(new TreeFault(file.Path, fault));
+            var folder = new DirectoryInfo(Path.Combine(tree, prefix));
+            foreach (FileSystemInfo entry in folder.EnumerateFileSystemInfos("*", Everything))
+            {
+                cancellation.ThrowIfCancellationRequested();
+                string path = prefix + entry.Name;
+                missing.Remove(path);
+                if (entry is DirectoryInfo { LinkTarget: null } && folders.Contains(path))
+                    pending.Push(path + "/");
+                else if (await CheckEntryAsync(entry, path) is { } fault)
+                    faults.Add(new TreeFault(path, fault));
+            }
         }
-        faults.AddRange(unexpected.Select(path => new TreeFault(path, "is not in the manifest")));
-        return faults;
+        faults.AddRange(missing.Select(path => new TreeFault(path, "is missing") { IsMissing = true }));
+        return [.. faults.OrderBy(fault => fault.Path, StringComparer.Ordinal)];
+
+        async Task<string?> CheckEntryAsync(FileSystemInfo entry, string path)
+        {
+            if (index.Files.TryGetValue(path, out ReleaseFile? file))
+                return await CheckAsync(entry.FullName, file, cancellation);
+            if (index.Links.TryGetValue(path, out string? target))
+                return entry.LinkTarget == target ? null : $"is not a symbolic link to '{target}'";
+            return folders.Contains(path) ? "is not a folder" : "is not in the manifest";
+        }
     }
 
     /// <summary>How one file differs from the manifest; null when it does not.</summary>
@@ -41,42 +62,5 @@ internal static class TreeVerifier
         if (info.UnixFileMode != FileModes.Of(file))
             return $"has mode {FileModes.Text(info.UnixFileMode)} instead of {file.Mode}";
         return await FileDigest.ComputeAsync(path, cancellation) == file.Sha256 ? null : "does not have the manifest's SHA-256";
-    }
-
-    private static HashSet<string> List(string tree, ReleaseManifest manifest, List<TreeFault> faults)
-    {
-        var folders = new HashSet<string>(StringComparer.Ordinal);
-        foreach (ReleaseFile file in manifest.Files)
-        {
-            for (
-                int slash = file.Path.IndexOf('/', StringComparison.Ordinal);
-                slash > 0;
-                slash = file.Path.IndexOf('/', slash + 1)
-            )
-                folders.Add(file.Path[..slash]);
-        }
-        var found = new HashSet<string>(StringComparer.Ordinal);
-        if (!Directory.Exists(tree))
-            return found;
-        var pending = new Stack<string>([tree]);
-        while (pending.TryPop(out string? folder))
-        {
-            foreach (
-                FileSystemInfo entry in new DirectoryInfo(folder).EnumerateFileSystemInfos(
-                    "*",
-                    new EnumerationOptions { AttributesToSkip = 0 }
-                )
-            )
-            {
-                string path = Path.GetRelativePath(tree, entry.FullName);
-                if (entry is not DirectoryInfo || entry.LinkTarget is not null)
-                    found.Add(path);
-                else if (folders.Contains(path))
-                    pending.Push(entry.FullName);
-                else
-                    faults.Add(new TreeFault(path, "is a folder without files of the manifest"));
-            }
-        }
-        return found;
     }
 }

@@ -105,7 +105,7 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
             node,
             async (target, output, cancellation) =>
             {
-                ReleasePublisher publisher = new(release);
+                ReleasePublisher publisher = new(release, output.WriteWarning);
                 TransferText text = new($"Sending {NameOf(release)}");
                 output.Write(
                     await publisher

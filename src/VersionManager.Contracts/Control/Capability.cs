@@ -34,6 +34,9 @@ public static class Capability
     /// <summary>Supports <c>label</c> in <c>release.json</c>.</summary>
     public const string ReleaseLabel = "release-label";
 
+    /// <summary>Supports symbolic links and empty folders in releases.</summary>
+    public const string ReleaseLinks = "release-links";
+
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
@@ -68,6 +71,7 @@ public static class Capability
         ReleaseClustered,
         ReleaseHostPorts,
         ReleaseLabel,
+        ReleaseLinks,
         ReleaseRoot,
         ReleaseTimeouts,
         ReleaseWorkingFolder,

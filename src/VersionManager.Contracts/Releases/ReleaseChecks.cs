@@ -11,6 +11,7 @@ public static class ReleaseChecks
     public static IReadOnlyList<ReleaseFault> Find(ReleaseManifest manifest)
     {
         var faults = new List<ReleaseFault>();
+        var tree = new TreeChecks(manifest);
         void Check(string field, string? message)
         {
             if (message is not null)
@@ -23,7 +24,7 @@ public static class ReleaseChecks
             Check("label", ReleaseRules.Label(label));
         if (manifest.Predecessor is { } predecessor)
             Check("predecessor", ReleaseRules.Predecessor(predecessor, manifest.Version));
-        Check("start", ReleaseRules.Command(manifest.Start) ?? Program(manifest, manifest.Start));
+        Check("start", ReleaseRules.Command(manifest.Start) ?? tree.Program(manifest.Start[0]));
         Check("user", ReleaseRules.User(manifest.User));
         foreach (KeyValuePair<string, string> variable in manifest.Environment)
             Check(
@@ -62,41 +63,24 @@ public static class ReleaseChecks
             faults.AddRange(MigrationSection.Find(migration, manifest));
         if (manifest.Gateway is { } gateway)
             faults.AddRange(GatewayChecks.Find(gateway, manifest.Ports));
-        Files(manifest.Files, Check);
+        tree.Entries(Check);
         return faults;
 
         void Hook(string field, IReadOnlyList<string>? command)
         {
             if (command is not null)
-                Check(field, ReleaseRules.Command(command) ?? Program(manifest, command));
+                Check(field, ReleaseRules.Command(command) ?? tree.Program(command[0]));
         }
     }
 
     private static string? Root(ReleaseManifest manifest, string root) =>
-        manifest.Files.All(file => file.Path != root)
+        manifest.Links.Any(link => ReleaseRules.Covers(link.Path, root))
+            ? $"'{root}' is reached by a symbolic link, which nodes do not follow. Write the archive's real path in the release."
+        : manifest.Files.All(file => file.Path != root)
             ? $"'{root}' is not among the files. Put the archive into the release's folder, and write its path there."
         : manifest.Isolation == Isolation.Uml
             ? "needs the isolation 'namespace': guests with 'uml' have their node's root. Change 'isolation', or leave it out."
         : null;
-
-    /// <summary>A program that is in the tree must be one of its files, and executable.</summary>
-    private static string? Program(ReleaseManifest manifest, IReadOnlyList<string> command)
-    {
-        string program = command[0],
-            prefix = manifest.Path + "/";
-        if (program.StartsWith(prefix, StringComparison.Ordinal))
-            program = program[prefix.Length..];
-        else if (program[0] == '/')
-            return null;
-        else if (program.StartsWith("./", StringComparison.Ordinal))
-            program = program[2..];
-        ReleaseFile? file = manifest.Files.FirstOrDefault(candidate => candidate.Path == program);
-        if (file is null)
-            return $"'{command[0]}' is not among the files. Write a program of the tree, relative to its root, or the absolute path of one that every node has.";
-        return file.Mode.Length == 4 && file.Mode.Skip(1).Any(digit => ((digit - '0') & 1) != 0)
-            ? null
-            : $"'{command[0]}' is not executable: its mode is {file.Mode}. Set it with chmod +x and make the release again.";
-    }
 
     private static void Each(
         string field,
@@ -111,32 +95,6 @@ public static class ReleaseChecks
                 $"{field}[{i}]",
                 rule(values[i]) ?? (seen.Add(values[i]) ? null : $"'{values[i]}' is listed twice. List it once.")
             );
-    }
-
-    private static void Files(IReadOnlyList<ReleaseFile> files, Action<string, string?> check)
-    {
-        var paths = new HashSet<string>(StringComparer.Ordinal);
-        for (int i = 0; i < files.Count; i++)
-        {
-            ReleaseFile file = files[i];
-            check(
-                $"files[{i}].path",
-                ReleaseRules.FilePath(file.Path)
-                    ?? (paths.Add(file.Path) ? null : $"'{file.Path}' is listed twice. List it once.")
-            );
-            check($"files[{i}].mode", ReleaseRules.FileMode(file.Mode));
-            check($"files[{i}].size", ReleaseRules.FileSize(file.Size));
-            check($"files[{i}].sha256", ReleaseRules.Sha256(file.Sha256));
-        }
-        for (int i = 0; i < files.Count; i++)
-        {
-            string path = files[i].Path;
-            for (int slash = path.IndexOf('/'); slash > 0; slash = path.IndexOf('/', slash + 1))
-            {
-                if (paths.Contains(path[..slash]))
-                    check($"files[{i}].path", $"'{path}' lies in '{path[..slash]}', which is a file itself. Remove one of them.");
-            }
-        }
     }
 
     private static string? Timeout(long? seconds, int shortest) =>

@@ -120,6 +120,22 @@ public sealed record ReleaseManifest
         init => field = value ?? field;
     } = [];
 
+    /// <summary>The symbolic links of the tree.</summary>
+    [AllowNull]
+    public IReadOnlyList<ReleaseLink> Links
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
+
+    /// <summary>The paths of the tree's empty folders. Other folders are implied by their content.</summary>
+    [AllowNull]
+    public IReadOnlyList<string> EmptyFolders
+    {
+        get;
+        init => field = value ?? field;
+    } = [];
+
     /// <summary>After this instant no node installs the release; absent for never.</summary>
     public DateTimeOffset? Expires { get; init; }
 }

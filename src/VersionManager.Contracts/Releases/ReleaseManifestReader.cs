@@ -8,11 +8,11 @@ public static class ReleaseManifestReader
     /// <summary>The largest <c>release.json</c> that is read, in bytes.</summary>
     public const int MaximalLength = 32 << 20;
 
-    /// <summary>The most files that a release may have.</summary>
+    /// <summary>The most files that a release may have. Links and empty folders each have the same limit.</summary>
     public const int MaximalFiles = 100_000;
 
     // A document can have a fault in every few of its bytes, and each has a text.
-    private const int MaximalFaults = 100;
+    internal const int MaximalFaults = 100;
 
     private static readonly string[] Fields =
     [
@@ -40,12 +40,11 @@ public static class ReleaseManifestReader
         "migration",
         "gateway",
         "files",
+        "links",
         "expires",
     ];
 
     private static readonly string[] HookFields = [.. new ReleaseHooks().ByName().Select(hook => hook.Name)];
-
-    private static readonly string[] FileFields = ["path", "mode", "size", "sha256"];
 
     /// <summary>Reads the bytes of a <c>release.json</c> in UTF-8, UTF-16 or UTF-32.</summary>
     /// <exception cref="ReleaseFormatException">It breaks the format; the exception lists every fault.</exception>
@@ -120,7 +119,9 @@ public static class ReleaseManifestReader
             Hooks = Hooks(cursor, fields),
             Migration = MigrationSection.Read(cursor, fields),
             Gateway = GatewaySection.Read(cursor, fields),
-            Files = Files(cursor, fields),
+            Files = TreeSection.ReadFiles(cursor, fields),
+            Links = TreeSection.ReadLinks(cursor, fields),
+            EmptyFolders = TreeSection.ReadEmptyFolders(cursor, fields),
             Expires = cursor.Instant(fields, "expires"),
         };
         return manifest;
@@ -161,44 +162,5 @@ public static class ReleaseManifestReader
             Activate = cursor.Strings(hooks, "activate", "hooks.activate"),
             Deactivate = cursor.Strings(hooks, "deactivate", "hooks.deactivate"),
         };
-    }
-
-    private static ReleaseFile[] Files(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
-    {
-        if (!fields.TryGetValue("files", out JsonElement element))
-            return [];
-        if (element.ValueKind != JsonValueKind.Array)
-        {
-            cursor.Wrong("files", element, "a list of objects with path, mode, size and sha256");
-            return [];
-        }
-        if (element.GetArrayLength() > MaximalFiles)
-        {
-            cursor.Check(
-                "files",
-                $"has {element.GetArrayLength()} files; a release has at most {MaximalFiles}. Pack some together."
-            );
-            return [];
-        }
-        var files = new List<ReleaseFile>(element.GetArrayLength());
-        int index = 0;
-        foreach (JsonElement item in element.EnumerateArray())
-        {
-            if (cursor.Faults.Count >= MaximalFaults)
-                break;
-            string at = $"files[{index++}]";
-            if (cursor.Object(at, item, FileFields) is not { } file)
-                continue;
-            cursor.Require(at + ".", file, FileFields);
-            files.Add(
-                new ReleaseFile(
-                    cursor.String(file, "path", at + ".path") ?? "",
-                    cursor.String(file, "mode", at + ".mode") ?? "",
-                    cursor.Integer(file, "size", at + ".size") ?? 0,
-                    cursor.String(file, "sha256", at + ".sha256") ?? ""
-                )
-            );
-        }
-        return [.. files];
     }
 }

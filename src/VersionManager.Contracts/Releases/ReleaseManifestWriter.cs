@@ -71,17 +71,7 @@ public static class ReleaseManifestWriter
                         .ToUniversalTime()
                         .ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", System.Globalization.CultureInfo.InvariantCulture)
                 );
-            json.WriteStartArray("files");
-            foreach (ReleaseFile file in manifest.Files.OrderBy(f => f.Path, StringComparer.Ordinal))
-            {
-                json.WriteStartObject();
-                json.WriteString("path", file.Path);
-                json.WriteString("mode", file.Mode);
-                json.WriteNumber("size", file.Size);
-                json.WriteString("sha256", file.Sha256);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
+            TreeSection.Write(json, manifest);
             json.WriteEndObject();
         }
         stream.WriteByte((byte)'\n');

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text;
 
 namespace VersionManager.Contracts.Releases;
 
@@ -190,10 +191,11 @@ public static class ReleaseRules
 
     /// <summary>The path of a file in a tree: relative, in its shortest form.</summary>
     public static string? FilePath(string value) =>
-        value.Length is > 0 and <= MaximalPathLength && !HasControl(value) && value.Split('/').All(IsSegment)
-            ? null
-            : $"'{Shorten(value)}' is not a path in the tree. Write it relative to the tree's root, with '/' between folders and no "
-                + "'.', '..' or control characters, such as \"bin/server\".";
+        value.Length > MaximalPathLength || value.Split('/').Any(name => Encoding.UTF8.GetByteCount(name) > 255)
+            ? $"'{Shorten(value)}' is too long. Write at most {MaximalPathLength} characters, and 255 bytes for each name."
+        : !HasControl(value) && value.Split('/').All(IsSegment) ? null
+        : $"'{Shorten(value)}' is not a path in the tree. Write it relative to the tree's root, with '/' between folders and no "
+            + "'.', '..' or control characters, such as \"bin/server\".";
 
     /// <summary>A file's permissions in octal.</summary>
     public static string? FileMode(string value) =>

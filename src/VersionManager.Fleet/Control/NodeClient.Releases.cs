@@ -6,6 +6,9 @@ namespace VersionManager.Fleet;
 
 internal sealed partial class NodeClient
 {
+    // The node hashes the files that it has when an upload begins, and all files when it ends.
+    private static readonly TimeSpan VerificationTime = TimeSpan.FromMinutes(5);
+
     /// <summary>Begins an upload; returns the files that the node needs.</summary>
     public async Task<ReleaseUpload> BeginReleaseAsync(byte[] manifest, byte[]? signature, CancellationToken cancellation)
     {
@@ -13,7 +16,7 @@ internal sealed partial class NodeClient
         if (signature is not null)
             content.Headers.Add(ReleaseSignature.Header, Convert.ToBase64String(signature));
         return Read(
-            await SendAsync(HttpMethod.Post, "/v1/releases", content, TimeSpan.Zero, cancellation).ConfigureAwait(false),
+            await SendAsync(HttpMethod.Post, "/v1/releases", content, VerificationTime, cancellation).ConfigureAwait(false),
             ContractsJson.Default.ReleaseUpload
         );
     }
@@ -49,7 +52,7 @@ internal sealed partial class NodeClient
             new CommitReleaseRequest(start),
             ContractsJson.Default.CommitReleaseRequest,
             cancellation,
-            TimeSpan.FromMinutes(5)
+            VerificationTime
         );
 
     /// <summary>The versions that the node has, had or is upgrading to.</summary>

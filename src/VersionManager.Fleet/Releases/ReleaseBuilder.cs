@@ -30,17 +30,16 @@ internal static class ReleaseBuilder
                 $"The folder '{folder}' does not exist. Give the folder with the application's files."
             );
         string target = TargetIn(folder, overwrite);
-        List<(string Name, FileInfo File)> files = [];
-        Collect(new DirectoryInfo(folder), "", files);
-        long total = files.Sum(f => f.File.Length),
+        manifest = FolderScan.AddTo(manifest, FolderScan.Entries(folder), cancellation);
+        long total = manifest.Files.Sum(file => file.Size),
             done = 0;
-        List<ReleaseFile> entries = new(files.Count);
-        foreach ((string name, FileInfo file) in files.OrderBy(f => f.Name, StringComparer.Ordinal))
+        List<ReleaseFile> entries = new(manifest.Files.Count);
+        foreach (ReleaseFile file in manifest.Files)
         {
             cancellation.ThrowIfCancellationRequested();
-            using FileStream content = file.OpenRead();
-            entries.Add(new ReleaseFile(name, LocalFileMode.Of(file.FullName), content.Length, ContentDigest.Hex(content)));
-            progress(done += file.Length, total);
+            using FileStream content = File.OpenRead(Path.Combine(folder, file.Path));
+            entries.Add(file with { Size = content.Length, Sha256 = ContentDigest.Hex(content) });
+            progress(done += file.Size, total);
         }
         (byte[] bytes, ReleaseManifest read) = Write(manifest with { Files = entries }, target);
         byte[]? signature = sign?.Invoke(bytes, cancellation);
@@ -85,26 +84,6 @@ internal static class ReleaseBuilder
                 $"No release was made of '{Path.GetDirectoryName(target)}'. {error.Message}",
                 error
             );
-        }
-    }
-
-    private static void Collect(DirectoryInfo folder, string prefix, List<(string, FileInfo)> files)
-    {
-        foreach (FileSystemInfo entry in folder.EnumerateFileSystemInfos())
-        {
-            string name = prefix + entry.Name;
-            if (prefix.Length == 0 && (ReleaseFolder.NotInTree.Contains(name) || name == WellKnown.ManifestName + ".tmp"))
-                continue;
-            if ((entry.Attributes & (FileAttributes.ReparsePoint | FileAttributes.Device)) != 0)
-                throw new ReleaseException(
-                    ReleaseErrorKind.UnsupportedFile,
-                    entry.FullName,
-                    $"'{entry.FullName}' is a link or a device; a release holds plain files. Put a copy of what it points to in its place."
-                );
-            if (entry is DirectoryInfo inner)
-                Collect(inner, name + "/", files);
-            else
-                files.Add((name, (FileInfo)entry));
         }
     }
 }

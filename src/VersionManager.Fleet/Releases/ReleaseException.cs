@@ -15,7 +15,7 @@ public enum ReleaseErrorKind
     /// <summary>The manifest is, or would become, malformed.</summary>
     InvalidRelease,
 
-    /// <summary>The folder contains something other than files and folders.</summary>
+    /// <summary>The folder contains something other than files, folders and symbolic links.</summary>
     UnsupportedFile,
 
     /// <summary>The container image cannot be read, or does not run on nodes.</summary>

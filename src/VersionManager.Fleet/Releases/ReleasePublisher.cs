@@ -3,7 +3,7 @@ using VersionManager.Contracts.Control;
 namespace VersionManager.Fleet.Releases;
 
 /// <summary>Sends a release to a node: only the files whose content the node has in no release yet.</summary>
-internal sealed class ReleasePublisher(ReleaseFolder release)
+internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> warn)
 {
     /// <summary>Sends the release; the node verifies it.</summary>
     /// <param name="node">The node.</param>
@@ -24,6 +24,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
         Version version = release.Manifest.Version;
         NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
         RequireFeatures(capabilities);
+        if (release.Manifest.EmptyFolders is [var folder, ..] && !capabilities.Has(Capability.ReleaseLinks))
+            warn($"{node.Name}: its daemon omits empty folders, such as '{folder}'. Upgrade the daemon with Install-VmNode.");
         ReleaseUpload upload = await node
             .Client.BeginReleaseAsync(release.ManifestBytes, release.Signature, cancellation)
             .ConfigureAwait(false);
@@ -53,6 +55,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release)
             capabilities.Require(Capability.Signatures, "signed releases");
         if (release.Manifest.Label is not null)
             capabilities.Require(Capability.ReleaseLabel, "'label' in release.json");
+        if (release.Manifest.Links is [var link, ..])
+            capabilities.Require(Capability.ReleaseLinks, $"symbolic links in releases, such as '{link.Path}'");
         if (release.Manifest.Root is not null)
             capabilities.Require(Capability.ReleaseRoot, "'root' in release.json");
         if (release.Manifest.WorkingFolder is not null)

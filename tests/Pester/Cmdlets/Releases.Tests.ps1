@@ -75,8 +75,8 @@ Describe 'Releases' -Tag Unit {
             $manifest | Should -Not -Exist
         }
 
-        It 'refuses a folder with a link' {
-            $null = [IO.File]::CreateSymbolicLink("$folder/link", 'run')
+        It 'refuses a folder with a named pipe' {
+            & mkfifo "$folder/pipe"
 
             Assert-OneError UnsupportedFile New-AppRelease -Category InvalidData { New-Release }
         }

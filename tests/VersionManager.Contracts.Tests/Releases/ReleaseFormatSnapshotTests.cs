@@ -74,7 +74,7 @@ public sealed class ReleaseFormatSnapshotTests
         IEnumerable<string> written = JsonDocument.Parse(Written).RootElement.EnumerateObject().Select(member => member.Name);
         Assert.Equal(
             written
-                .Concat(["$schema", "gateway", "hostPorts", "label", "migration", "root", "strategy", "workingFolder"])
+                .Concat(["$schema", "gateway", "hostPorts", "label", "links", "migration", "root", "strategy", "workingFolder"])
                 .Order(),
             schema["properties"]!.AsObject().Select(member => member.Key).Order()
         );
