@@ -1,9 +1,12 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Net;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Tls;
 
 namespace VersionManager.GatewayService;
 
@@ -45,8 +48,34 @@ internal static class CommandLine
         DefaultValueFactory = _ => 0,
     };
 
+    private static readonly Option<int> HttpsPort = new("--https-port")
+    {
+        Description = "The port that serves HTTPS if there is a certificate. It may be that of --listen.",
+        DefaultValueFactory = _ => 443,
+    };
+    private static readonly Option<string?> Certificate = new("--certificate")
+    {
+        Description = "The PEM file with the certificate and its chain. It is reloaded when it changes.",
+    };
+    private static readonly Option<string?> Key = new("--key")
+    {
+        Description = "The PEM file with the private key, if that is not in the certificate's file.",
+    };
+    private static readonly Option<string[]> TrustedProxy = new("--trusted-proxy")
+    {
+        Description = "An address or network whose X-Forwarded-* and Forwarded headers are kept. May be repeated.",
+    };
+
     static CommandLine()
     {
+        HttpsPort.Validators.Add(RequireCertificate);
+        HttpsPort.Validators.Add(result => Check(result, result.Tokens is [var port] ? ListenFault("tcp/" + port.Value) : null));
+        Key.Validators.Add(RequireCertificate);
+        TrustedProxy.Validators.Add(result =>
+        {
+            foreach (Token proxy in result.Tokens)
+                Check(result, ProxyNetwork.Check(proxy.Value));
+        });
         Application.Validators.Add(result => Check(result, ReleaseRules.Application(result.GetValueOrDefault<string>())));
         Listen.Validators.Add(result => Check(result, ListenFault(result.GetValueOrDefault<string>())));
         Address.Validators.Add(result =>
@@ -87,6 +116,10 @@ internal static class CommandLine
             DataFolder,
             HoldSeconds,
             TakeOver,
+            HttpsPort,
+            Certificate,
+            Key,
+            TrustedProxy,
         };
         command.SetAction(
             (parsed, cancellationToken) =>
@@ -104,6 +137,10 @@ internal static class CommandLine
                                 ManagedPort.Parse(parsed.GetRequiredValue(Listen)).Port
                             ),
                             Sockets = InheritedSockets.Take(),
+                            Tls = parsed.GetValue(Certificate) is { } path
+                                ? new TlsOptions(parsed.GetValue(HttpsPort), path, parsed.GetValue(Key) ?? path)
+                                : null,
+                            TrustedProxies = [.. (parsed.GetValue(TrustedProxy) ?? []).Select(ProxyNetwork.Parse)],
                         },
                         DataFolder = parsed.GetValue(DataFolder) ?? Path.Combine(WellKnown.DataFolder, "gateway", application),
                         Hold = new HoldOptions { Longest = TimeSpan.FromSeconds(parsed.GetValue(HoldSeconds)) },
@@ -120,7 +157,13 @@ internal static class CommandLine
         ReleaseRules.Port(text ?? "", out ManagedPort port)
         ?? (port.Protocol == TransportProtocol.Tcp ? null : $"{text} is not where HTTP is spoken. Write tcp/PORT.");
 
-    private static void Check(System.CommandLine.Parsing.OptionResult result, string? fault)
+    private static void RequireCertificate(OptionResult result)
+    {
+        if (!result.Implicit && result.GetResult(Certificate) is null)
+            result.AddError($"{result.Option.Name} needs --certificate.");
+    }
+
+    private static void Check(OptionResult result, string? fault)
     {
         if (fault is not null)
             result.AddError(fault);

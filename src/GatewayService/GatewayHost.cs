@@ -9,8 +9,10 @@ using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
+using VersionManager.GatewayService.Proxies;
 using VersionManager.GatewayService.Reads;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Tls;
 using VersionManager.GatewayService.Translation;
 using VersionManager.GatewayService.Upstream;
 using VersionManager.GatewayService.Writes;
@@ -37,7 +39,8 @@ internal static class GatewayHost
             .AddRoutes(options.DataFolder, options.Hold)
             .AddIdempotency(options.DataFolder, options.Keys)
             .AddDivergences(options.Application, options.DataFolder, options.Divergences)
-            .AddHandover(folder, new HandoverOptions(options.Connections.Listen))
+            .AddHandover(folder, options.Handover)
+            .AddTls(options.Connections.Tls)
             .AddDoor()
             .AddTranslation()
             .AddReads(options.Reads)
@@ -52,7 +55,15 @@ internal static class GatewayHost
         app.Services.GetRequiredService<GatewayFolder>();
         ClientHandler clients = app.Services.GetRequiredService<ClientHandler>();
         ControlEndpoint control = app.Services.GetRequiredService<ControlEndpoint>();
-        app.Run(context => ControlConnection.Is(context) ? control.HandleAsync(context) : clients.HandleAsync(context));
+        HandoverToken token = app.Services.GetRequiredService<HandoverToken>();
+        app.Run(context =>
+        {
+            if (ControlConnection.Is(context))
+                return control.HandleAsync(context);
+            if (!token.TryRedeem(context))
+                ForwardedHeaders.Apply(context);
+            return clients.HandleAsync(context);
+        });
         return app;
     }
 

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Divergences;
+using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Reads;
@@ -31,6 +32,9 @@ internal sealed record GatewayOptions
 
     /// <summary>The listening sockets for clients.</summary>
     public required ConnectionOptions Connections { get; init; }
+
+    /// <summary>The destination of late requests.</summary>
+    public HandoverOptions Handover => new(Connections.Listen, Connections.SchemeOf(Connections.Listen.Port), DataFolder);
 
     /// <summary>How long requests wait for versions.</summary>
     public HoldOptions Hold { get; init; } = new();

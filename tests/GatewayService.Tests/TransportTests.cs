@@ -57,7 +57,15 @@ public class TransportTests
             Directory
                 .EnumerateFiles(gateway.DataFolder)
                 .Select(Path.GetFileName)
-                .Except(["lock", "gateway.sock", "keys.jsonl", "divergences.jsonl", "versions.json", "versions.json.new"])
+                .Except([
+                    "lock",
+                    "handover.token",
+                    "gateway.sock",
+                    "keys.jsonl",
+                    "divergences.jsonl",
+                    "versions.json",
+                    "versions.json.new",
+                ])
         );
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.GatewayService.Tls;
 
 namespace VersionManager.GatewayService.Connections;
 
@@ -13,4 +14,13 @@ internal sealed record ConnectionOptions
 
     /// <summary>How long idle connections stay good for one more request after the handover.</summary>
     public TimeSpan Linger { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The HTTPS port, which may be that of <see cref="Listen"/>; null for none.</summary>
+    public TlsOptions? Tls { get; init; }
+
+    /// <summary>The peers whose forwarded headers are kept.</summary>
+    public IReadOnlyList<IPNetwork> TrustedProxies { get; init; } = [];
+
+    /// <summary>What a port serves: <c>http</c> or <c>https</c>.</summary>
+    public string SchemeOf(int port) => port == Tls?.Port ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
 }

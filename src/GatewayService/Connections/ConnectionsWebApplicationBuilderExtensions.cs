@@ -24,18 +24,6 @@ internal static class ConnectionsWebApplicationBuilderExtensions
         kestrel.AddServerHeader = false;
         // The gateway has its own limit for bodies.
         kestrel.Limits.MaxRequestBodySize = null;
-        void Clients(ListenOptions listen)
-        {
-            listen.Protocols = HttpProtocols.Http1;
-            listen.Use(next => PriorKnowledge.Sniff(next, http2));
-        }
-
-        // The daemon holds handed-over sockets too: a connection that arrives while no gateway runs waits in them for the next
-        // one.
-        foreach (ulong socket in options.Sockets)
-            kestrel.ListenHandle(socket, Clients);
-        if (options.Sockets.Count == 0)
-            kestrel.Listen(options.Listen, Clients);
-        kestrel.Listen(http2.EndPoint, listen => listen.Protocols = HttpProtocols.Http2);
+        new ClientListeners(options, http2).AddTo(kestrel);
     }
 }

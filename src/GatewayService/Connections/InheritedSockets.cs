@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
 
 namespace VersionManager.GatewayService.Connections;
 
@@ -13,6 +15,14 @@ internal static class InheritedSockets
     {
         int count = Number("LISTEN_PID") == Environment.ProcessId ? Number("LISTEN_FDS") : 0;
         return [.. Enumerable.Range(First, count).Select(descriptor => (ulong)descriptor)];
+    }
+
+    /// <summary>The port that a socket listens on; 0 if it has none.</summary>
+    public static int PortOf(ulong descriptor)
+    {
+        using var handle = new SafeSocketHandle((nint)descriptor, ownsHandle: false);
+        using var socket = new Socket(handle);
+        return (socket.LocalEndPoint as IPEndPoint)?.Port ?? 0;
     }
 
     private static int Number(string variable) =>

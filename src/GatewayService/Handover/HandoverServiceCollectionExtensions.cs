@@ -16,6 +16,7 @@ internal static class HandoverServiceCollectionExtensions
             .AddSingleton(_ => folder)
             .AddSingleton(options)
             .AddSingleton<HandoverState>()
+            .AddSingleton<HandoverToken>()
             .AddHostedService<HandoverService>()
             .AddSingleton<LateRequests>();
 }

@@ -14,6 +14,7 @@ internal sealed class LateRequests(
     HandoverOptions options,
     HoldOptions hold,
     HandoverState handover,
+    HandoverToken token,
     IHttpForwarder forwarder,
     UpstreamClient upstream
 )
@@ -31,6 +32,7 @@ internal sealed class LateRequests(
     public async Task ForwardAsync(HttpContext context)
     {
         context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        token.Attach(context);
         ForwarderError error = await forwarder.SendAsync(context, options.Next, upstream.Invoker, Config);
         if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
             return;
