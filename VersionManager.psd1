@@ -13,7 +13,11 @@
     Description          = 'Upgrades distributed applications whose versions cannot talk to each other, on a fleet of Linux nodes reached by SSH, while no request fails.'
     PowerShellVersion    = '7.4'
     CompatiblePSEditions = @('Core')
-    FormatsToProcess     = @('VersionManager.Format.ps1xml', 'VersionManager.Traffic.Format.ps1xml')
+    FormatsToProcess     = @(
+        'VersionManager.Format.ps1xml'
+        'VersionManager.Gateway.Format.ps1xml'
+        'VersionManager.Traffic.Format.ps1xml'
+    )
     TypesToProcess       = @('VersionManager.Types.ps1xml', 'VersionManager.Traffic.Types.ps1xml')
     FunctionsToExport    = @()
     VariablesToExport    = @()
@@ -21,6 +25,7 @@
     CmdletsToExport      = @(
         'Connect-VmNode'
         'Disconnect-VmNode'
+        'Get-AppGateway'
         'Get-AppSetting'
         'Get-AppTraffic'
         'Get-AppUpgrade'
@@ -40,6 +45,7 @@
         'Register-VmPort'
         'Remove-AppSetting'
         'Remove-VmGuest'
+        'Set-AppGateway'
         'Set-AppSetting'
         'Start-StateMigration'
         'Stop-AppUpgrade'

@@ -24,6 +24,8 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(RegisterPortRequest))]
 [JsonSerializable(typeof(IReadOnlyList<SettingInfo>))]
 [JsonSerializable(typeof(SetSettingRequest))]
+[JsonSerializable(typeof(IReadOnlyList<GatewaySettingsInfo>))]
+[JsonSerializable(typeof(SetGatewayRequest))]
 [JsonSerializable(typeof(IReadOnlyList<AppVersionInfo>))]
 [JsonSerializable(typeof(SyncVersionRequest))]
 [JsonSerializable(typeof(StopVersionRequest))]

@@ -87,6 +87,8 @@ public sealed class CannedApi : IAsyncDisposable
             """
         );
         On("POST /v1/fleet/request", CertificateRequest);
+        On("GET /v1/gateway-settings", "[]");
+        On("GET /v1/gateways", "[]");
         On("GET /v1/guests", "[]");
         On("GET /v1/ports", "[]");
         On("GET /v1/settings", "[]");

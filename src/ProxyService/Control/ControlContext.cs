@@ -40,6 +40,7 @@ internal sealed record ControlContext(
     IGuestHost Guests,
     GatewayFolders GatewayFolders,
     GatewayProcesses GatewayProcesses,
+    GatewayConfigurator GatewaySettings,
     GatewayPolls GatewayPolls,
     PublishedRoutes GatewayRoutes,
     NodeGateways Gateways,

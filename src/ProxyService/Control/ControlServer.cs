@@ -120,6 +120,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         MigrationEndpoints.Map(application, context);
         TrafficEndpoints.Map(application, context);
         GatewayEndpoints.Map(application, context);
+        GatewaySettingEndpoints.Map(application, context);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));
         return application;
     }

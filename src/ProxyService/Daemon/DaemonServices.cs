@@ -96,6 +96,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<UnsignedVersions>().Warnings,
             .. provider.GetRequiredService<PeerReleases>().Warnings,
             .. provider.GetRequiredService<FleetMembership>().Warnings,
+            .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;
     }
@@ -171,6 +172,7 @@ internal static class DaemonServices
         services.AddHostedService(provider => provider.GetRequiredService<ControlServer>());
         // After the socket at which gateways ask for their routes.
         services.AddHostedService<GatewayStartup>();
+        services.AddHostedService(provider => provider.GetRequiredService<GatewayCertificates>());
         services.AddHostedService<EventDispatcher>();
         services.AddHostedService<TrafficService>();
         services.AddHostedService<Resumption>();

@@ -11,6 +11,8 @@ namespace VersionManager.ProxyService.Gateways;
 internal sealed record GatewayFolders(DataFolder Data, string RunFolder, string NodeId)
 {
     private const int IdLength = 8;
+    private const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+    private const UnixFileMode Passable = Own | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private string Root => Data.Gateways;
 
@@ -29,6 +31,9 @@ internal sealed record GatewayFolders(DataFolder Data, string RunFolder, string 
     /// <summary>What an application's gateway writes.</summary>
     public string LogOf(string application) => Path.Combine(Root, application + ".log");
 
+    /// <summary>The copy of an application's certificate and key.</summary>
+    public string CertificateOf(string application) => Path.Combine(Root, application + ".pem");
+
     /// <summary>Where a gateway program's root is mounted, for nobody else to see.</summary>
     public string MountPointOf(string application) => Path.Combine(RunFolder, "gateway-roots", application);
 
@@ -46,12 +51,13 @@ internal sealed record GatewayFolders(DataFolder Data, string RunFolder, string 
 
     private string Prefix(string application) => $"/vmproxy-{NodeId}/gateway-{application}-";
 
+    /// <summary>Creates the folder of all gateways.</summary>
+    public void CreateRoot() => Directory.CreateDirectory(Root, Passable);
+
     /// <summary>Makes the folders of an application.</summary>
     public void Create(string application, IReadOnlyList<uint> owner)
     {
-        const UnixFileMode Own = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
-        const UnixFileMode Passable = Own | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-        Directory.CreateDirectory(Root, Passable);
+        CreateRoot();
         Directory.CreateDirectory(DaemonFolder, Passable);
         string folder = StateOf(application);
         Directory.CreateDirectory(folder, Own);
@@ -59,7 +65,7 @@ internal sealed record GatewayFolders(DataFolder Data, string RunFolder, string 
             return;
         // What another user's gateway has left there, when the node has got the gateways' user since. That user can put links
         // there at any time. The folder is last, so that an interrupted start is repeated.
-        foreach (string path in Directory.EnumerateFileSystemEntries(folder).Append(folder))
+        foreach (string path in Directory.EnumerateFileSystemEntries(folder).Append(CertificateOf(application)).Append(folder))
             FileOwner.TryGive(path, owner[0], owner[1]);
     }
 }

@@ -52,4 +52,17 @@ internal static partial class GatewayLog
 
     [LoggerMessage(EventIds.GatewayLogNotTrimmed, LogLevel.Warning, "The log {Path} could not be kept within its limit")]
     public static partial void NotTrimmed(ILogger log, string path, Exception error);
+
+    [LoggerMessage(
+        EventIds.CertificateLoaded,
+        LogLevel.Information,
+        "The gateway of {Application} gets the certificate {Thumbprint}, which expires at {Expires}"
+    )]
+    public static partial void CertificateLoaded(ILogger log, string application, string thumbprint, DateTimeOffset expires);
+
+    [LoggerMessage(EventIds.CertificateRejected, LogLevel.Warning, "The certificate of {Application} is not reloaded: {Reason}")]
+    public static partial void CertificateRejected(ILogger log, string application, string reason);
+
+    [LoggerMessage(EventIds.CertificatesNotChecked, LogLevel.Error, "The certificate files could not be checked")]
+    public static partial void CertificatesNotChecked(ILogger log, Exception error);
 }

@@ -30,6 +30,9 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
     /// <summary>Whether a process of the gateway runs, one that finishes its requests included.</summary>
     public bool IsUp => _current is not null || Records.Any(record => record.Process.IsAlive());
 
+    /// <summary>Whether the process in use differs from the wanted one.</summary>
+    public bool IsBeingReplaced => _current is { } current && current.Spec != _wanted.Value;
+
     /// <summary>Whether no gateway is wanted, and nothing is left of one.</summary>
     public bool IsOver => _wanted.Value is null && !IsUp;
 

@@ -4,6 +4,7 @@ using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Gateways;
@@ -14,6 +15,7 @@ namespace VersionManager.ProxyService.Gateways;
 /// </summary>
 /// <param name="versions">The versions, which decide what gateways there shall be.</param>
 /// <param name="store">The releases, which have the gateway sections.</param>
+/// <param name="settings">The operator's settings for gateways.</param>
 /// <param name="folders">The folders of gateways.</param>
 /// <param name="records">The processes that run.</param>
 /// <param name="parts">What the operations of gateways work with; null where the node runs no gateways.</param>
@@ -22,6 +24,7 @@ namespace VersionManager.ProxyService.Gateways;
 internal sealed class GatewayProcesses(
     VersionTable versions,
     ReleaseStore store,
+    SettingStore settings,
     GatewayFolders folders,
     GatewayStore records,
     GatewayParts? parts,
@@ -72,6 +75,9 @@ internal sealed class GatewayProcesses(
     /// <summary>Whether a process of the application's gateway runs: one that may serve clients by routes of its own.</summary>
     public bool IsUp(string application) => _gateways.TryGetValue(application, out GatewayOperation? gateway) && gateway.IsUp;
 
+    /// <summary>Whether the process in use is about to give way to another.</summary>
+    public bool IsBeingReplaced(string application) => _gateways.GetValueOrDefault(application) is { IsBeingReplaced: true };
+
     /// <summary>Whether the application's gateway is a program of one of its releases.</summary>
     public bool IsProgram(string application) =>
         _gateways.TryGetValue(application, out GatewayOperation? gateway) && gateway.Info.Program is not null;
@@ -117,7 +123,7 @@ internal sealed class GatewayProcesses(
             gateway.Dispose();
     }
 
-    /// <summary>Looks at what changes without notice: the gateway's file, and the length of logs.</summary>
+    /// <summary>Looks at what changes without notice: the gateway's file and settings, and the length of logs.</summary>
     public void Look()
     {
         foreach (string application in _gateways.Keys)
@@ -178,6 +184,8 @@ internal sealed class GatewayProcesses(
                 .OfType<Release>()
                 .Where(release => release.Manifest.Gateway is not null),
         ];
-        return releases.Length == 0 ? null : GatewaySpec.Of(application, releases, parts!.Options.Program);
+        return releases.Length == 0
+            ? null
+            : GatewaySpec.Of(application, releases, parts!.Options.Program, settings.GatewayOf(application));
     }
 }

@@ -1,6 +1,7 @@
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Versions;
 
@@ -28,6 +29,7 @@ internal static class GatewayServices
         services.AddSingleton(provider => new GatewayProcesses(
             provider.GetRequiredService<VersionTable>(),
             provider.GetRequiredService<ReleaseStore>(),
+            provider.GetRequiredService<SettingStore>(),
             provider.GetRequiredService<GatewayFolders>(),
             provider.GetRequiredService<GatewayStore>(),
             options is null ? null : Parts(provider, options, nodeAddress),
@@ -41,6 +43,14 @@ internal static class GatewayServices
             provider.GetRequiredService<GatewayStore>().First,
             provider.GetRequiredService<TimeProvider>()
         ));
+        services.AddSingleton(provider => new GatewayCertificates(
+            provider.GetRequiredService<SettingStore>(),
+            provider.GetRequiredService<GatewayFolders>(),
+            options?.User ?? Contracts.WellKnown.GatewayUser,
+            provider.GetRequiredService<TimeProvider>(),
+            provider.GetRequiredService<ILogger<GatewayCertificates>>()
+        ));
+        services.AddSingleton<GatewayConfigurator>();
         services.AddSingleton<GatewayPolls>();
         services.AddSingleton<GatewayFence>();
         services.AddSingleton<NodeGateways>();
@@ -55,6 +65,7 @@ internal static class GatewayServices
                 options,
                 provider.GetRequiredService<GatewayFolders>(),
                 provider.GetRequiredService<ReleaseStore>(),
+                provider.GetRequiredService<GatewayCertificates>(),
                 nodeAddress,
                 provider.GetRequiredService<ToolRunner>(),
                 provider.GetRequiredService<TimeProvider>()

@@ -17,6 +17,13 @@ internal sealed class GatewaySockets : IDisposable
 
     private readonly Dictionary<ManagedPort, int> _descriptors = [];
 
+    /// <summary>Whether a port can be opened now.</summary>
+    public static bool IsFree(ManagedPort port)
+    {
+        int descriptor = DescriptorCalls.Open(port.Protocol == TransportProtocol.Tcp, port.Port, out _);
+        return descriptor >= 0 && LibC.Close(descriptor) == 0;
+    }
+
     /// <summary>Takes those that a running gateway has.</summary>
     public void TakeFrom(GatewayRecord record)
     {

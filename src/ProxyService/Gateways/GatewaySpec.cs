@@ -2,6 +2,7 @@ using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Gateways;
 
@@ -12,24 +13,35 @@ namespace VersionManager.ProxyService.Gateways;
 /// <param name="Stamp">Tells one build of the program from another.</param>
 internal sealed record GatewaySpec(string Application, string Listen, Version? Release, string Stamp)
 {
+    /// <summary>Which of the ports serves HTTPS; null for none.</summary>
+    public int? HttpsPort { get; init; }
+
+    /// <summary>The trusted proxies, separated by spaces; null for none.</summary>
+    public string? TrustedProxies { get; init; }
+
     /// <summary>The ports of <see cref="Listen"/>.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public IReadOnlyList<ManagedPort> Ports => [.. Listen.Split(' ').Select(ManagedPort.Parse)];
 
-    /// <summary>What the releases of an application ask for.</summary>
+    /// <summary>What the releases and the operator of an application ask for.</summary>
     /// <param name="application">The application's name.</param>
     /// <param name="releases">Those that are wished to run, have a gateway section, newest first; at least one.</param>
     /// <param name="program">The program of HTTP gateways.</param>
-    public static GatewaySpec Of(string application, IReadOnlyList<Release> releases, string program)
+    /// <param name="settings">The operator's settings.</param>
+    public static GatewaySpec Of(string application, IReadOnlyList<Release> releases, string program, GatewaySettings settings)
     {
-        string listen = string.Join(
-            ' ',
-            releases.SelectMany(release => release.Manifest.Gateway!.Ports).Distinct(StringComparer.Ordinal)
-        );
-        GatewayManifest newest = releases[0].Manifest.Gateway!;
-        return newest.Program is null
-            ? new GatewaySpec(application, listen, null, StampOf(program))
-            : new GatewaySpec(application, listen, releases[0].Manifest.Version, "");
+        IEnumerable<string> ports = releases
+            .SelectMany(release => release.Manifest.Gateway!.Ports)
+            .Distinct(StringComparer.Ordinal);
+        if (releases[0].Manifest.Gateway!.Program is not null)
+            return new GatewaySpec(application, string.Join(' ', ports), releases[0].Manifest.Version, "");
+        if (settings.Https is { } https)
+            ports = ports.Union([new ManagedPort(TransportProtocol.Tcp, https.Port).ToString()], StringComparer.Ordinal);
+        return new GatewaySpec(application, string.Join(' ', ports), null, StampOf(program))
+        {
+            HttpsPort = settings.Https?.Port,
+            TrustedProxies = settings.TrustedProxies is [] ? null : string.Join(' ', settings.TrustedProxies),
+        };
     }
 
     private static string StampOf(string path)

@@ -19,6 +19,7 @@ internal sealed class GatewayStarter(
     GatewayProcessOptions options,
     GatewayFolders folders,
     ReleaseStore store,
+    GatewayCertificates certificates,
     string nodeAddress,
     ToolRunner tools,
     TimeProvider clock
@@ -87,6 +88,7 @@ internal sealed class GatewayStarter(
                 "Install-VmNode puts it there; run it again for this node."
             );
         }
+        certificates.RequireReady(spec.Application);
         return new GatewayLaunch
         {
             Owner = Environment.ProcessId,
@@ -107,11 +109,24 @@ internal sealed class GatewayStarter(
                 folders.StateOf(spec.Application),
                 "--take-over-seconds",
                 ((int)options.Retirement.TotalSeconds).ToString(CultureInfo.InvariantCulture),
+                .. HttpsArguments(spec),
+                .. (spec.TrustedProxies?.Split(' ') ?? []).Select(proxy => "--trusted-proxy=" + proxy),
             ],
             Environment = ["PATH=" + SystemPath],
             Identity = Find(options.User) ?? [0, 0],
         };
     }
+
+    private string[] HttpsArguments(GatewaySpec spec) =>
+        spec.HttpsPort is { } port
+            ?
+            [
+                "--https-port",
+                port.ToString(CultureInfo.InvariantCulture),
+                "--certificate",
+                folders.CertificateOf(spec.Application),
+            ]
+            : [];
 
     private GatewayLaunch Program(GatewaySpec spec, Release release, IReadOnlyList<int> sockets)
     {

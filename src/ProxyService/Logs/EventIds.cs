@@ -97,6 +97,9 @@ internal static class EventIds
     public const int GatewayLogNotTrimmed = 1707;
     public const int GatewayNotEnded = 1708;
     public const int GatewayNotFenced = 1709;
+    public const int CertificateLoaded = 1710;
+    public const int CertificateRejected = 1711;
+    public const int CertificatesNotChecked = 1712;
 
     public const int ReadsAgreed = 1800;
     public const int ReadsWaiting = 1801;

@@ -39,6 +39,13 @@ internal sealed class SettingStore : IGuestSettings
                 )),
         ];
 
+    /// <summary>The gateway settings of all applications that have some.</summary>
+    public IReadOnlyList<GatewaySettings> Gateways => _current.State.Gateways ?? [];
+
+    /// <summary>An application's gateway settings, or the defaults.</summary>
+    public GatewaySettings GatewayOf(string application) =>
+        Gateways.FirstOrDefault(gateway => gateway.Application == application) ?? new GatewaySettings(application, []);
+
     /// <inheritdoc/>
     public IReadOnlyDictionary<string, string> EnvironmentOf(string application) =>
         Of(application).ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.Ordinal);
@@ -57,7 +64,7 @@ internal sealed class SettingStore : IGuestSettings
             throw new RefusalException(
                 ProblemCode.InternalError,
                 "The node's application settings and their backup were damaged.",
-                $"Set them again with Set-AppSetting, then delete {path}."
+                $"Set them again with Set-AppSetting and Set-AppGateway, then delete {path}."
             );
     }
 
@@ -97,6 +104,22 @@ internal sealed class SettingStore : IGuestSettings
         }
     }
 
+    /// <summary>Replaces an application's gateway settings.</summary>
+    /// <exception cref="IOException">They could not be saved; nothing has changed.</exception>
+    public void SetGateway(GatewaySettings gateway)
+    {
+        lock (_lock)
+        {
+            GatewaySettings[] others = [.. Gateways.Where(other => other.Application != gateway.Application)];
+            Save(
+                _current.State with
+                {
+                    Gateways = gateway is { Https: null, TrustedProxies: [] } ? others : [.. others, gateway],
+                }
+            );
+        }
+    }
+
     private IEnumerable<Setting> Of(string application) =>
         _current.State.Settings.Where(setting => setting.Application == application);
 
@@ -113,6 +136,11 @@ internal sealed class SettingStore : IGuestSettings
             Settings = [.. state.Settings.Where(setting => setting.Application != application), .. settings],
             FormerSecrets = [.. state.FormerSecrets.Where(setting => setting.Application != application), .. former],
         };
+        Save(next);
+    }
+
+    private void Save(SettingsState next)
+    {
         _file.Save(next);
         _current = new Snapshot(next);
     }

@@ -53,7 +53,8 @@ internal sealed class SettingsFile(DataFolder folder, TimeProvider clock)
         {
             SettingsState? state = file.Load();
             bool hasDuplicates =
-                state?.Settings.CountBy(setting => (setting.Application, setting.Name)).Any(name => name.Value > 1) == true;
+                state?.Settings.CountBy(setting => (setting.Application, setting.Name)).Any(name => name.Value > 1) == true
+                || state?.Gateways?.CountBy(gateway => gateway.Application).Any(name => name.Value > 1) == true;
             return hasDuplicates ? throw new InvalidDataException("It has the same setting twice.") : state;
         }
         catch (JsonException)

@@ -7,8 +7,13 @@ namespace VersionManager.ProxyService.Settings;
 /// <param name="Format">The file's format.</param>
 /// <param name="Settings">The current settings of all applications.</param>
 /// <param name="FormerSecrets">Replaced and removed secrets, oldest first. Logs and running guests may still have them.</param>
-internal sealed record SettingsState(int Format, IReadOnlyList<Setting> Settings, IReadOnlyList<Setting> FormerSecrets)
-    : IVersionedState;
+/// <param name="Gateways">The settings of gateways; null for none.</param>
+internal sealed record SettingsState(
+    int Format,
+    IReadOnlyList<Setting> Settings,
+    IReadOnlyList<Setting> FormerSecrets,
+    IReadOnlyList<GatewaySettings>? Gateways = null
+) : IVersionedState;
 
 /// <summary>One environment variable of one application.</summary>
 internal sealed record Setting(string Application, string Name, string Value, bool IsSecret, DateTimeOffset Changed)

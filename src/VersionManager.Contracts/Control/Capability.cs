@@ -19,6 +19,9 @@ public static class Capability
     /// <summary>Joins a fleet that has a key.</summary>
     public const string FleetKey = "fleet-key";
 
+    /// <summary>Configures HTTPS and trusted proxies for gateways.</summary>
+    public const string GatewaySettings = "gateway-settings";
+
     /// <summary>Runs an operator's command in a guest.</summary>
     public const string GuestCommands = "guest-commands";
 
@@ -66,6 +69,7 @@ public static class Capability
         Cutover,
         FileUpload,
         FleetKey,
+        GatewaySettings,
         GuestCommands,
         GuestLogs,
         ReleaseClustered,

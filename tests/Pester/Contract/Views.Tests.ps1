@@ -42,7 +42,8 @@ Describe '<Name> in <Width> columns' -Tag Unit -ForEach $cases {
 
 Describe '<Name> in <Width> columns, in every state' -Tag Unit -ForEach $stated {
     It 'shows the state whole, also where a short line is the first' {
-        foreach ($state in [Enum]::GetNames($Type.GetProperty('State').PropertyType)) {
+        $states = $Type.GetProperty('State').PropertyType
+        foreach ($state in [Enum]::GetNames([Nullable]::GetUnderlyingType($states) ?? $states)) {
             $short = New-Record $Type @{ Node = 'n1'; Application = 'a'; Version = '1.0'; State = 0; Reason = ''; Detail = '' }
             $lines = $short, (New-Record $Type @{ State = $state }) | Format-AtWidth $Width
 

@@ -1,0 +1,95 @@
+using System.Collections.Immutable;
+using VersionManager.Contracts.Control;
+using VersionManager.Hosting;
+using VersionManager.ProxyService.Settings;
+using VersionManager.Storage;
+
+namespace VersionManager.ProxyService.Gateways;
+
+/// <summary>Keeps every gateway's <see cref="CertificateCopy"/> up to date.</summary>
+internal sealed class GatewayCertificates : SupervisedLoop
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private readonly SettingStore _settings;
+    private readonly GatewayFolders _folders;
+    private readonly string _user;
+    private readonly ILogger _log;
+    private readonly ChangeFeed<ImmutableDictionary<string, CertificateCopy>> _copies;
+    private readonly Lock _lock = new();
+
+    public GatewayCertificates(SettingStore settings, GatewayFolders folders, string user, TimeProvider clock, ILogger log)
+        : base(clock)
+    {
+        (_settings, _folders, _user, _log) = (settings, folders, user, log);
+        _copies = new(
+            settings
+                .Gateways.Where(gateway => gateway.Https is not null)
+                .ToImmutableDictionary(gateway => gateway.Application, NewCopy),
+            clock
+        );
+    }
+
+    /// <summary>An application's certificate; null if it has no HTTPS port.</summary>
+    public CertificateCopy? Find(string application) => _copies.Value.GetValueOrDefault(application);
+
+    /// <summary>Installs or deletes the certificate of <paramref name="gateway"/>, and saves its settings.</summary>
+    /// <exception cref="IOException">The files are unusable or the disk is full; the settings are unchanged.</exception>
+    public void Save(GatewaySettings gateway)
+    {
+        lock (_lock)
+        {
+            _folders.CreateRoot();
+            CertificateCopy? copy = gateway.Https is null ? null : NewCopy(gateway);
+            copy?.Install();
+            _settings.SetGateway(gateway);
+            string application = gateway.Application;
+            _copies.Publish(copy is null ? _copies.Value.Remove(application) : _copies.Value.SetItem(application, copy));
+            if (copy is null)
+                File.Delete(_folders.CertificateOf(application));
+        }
+    }
+
+    /// <summary>Guards the start of an HTTP gateway, which must never serve plain text in place of HTTPS.</summary>
+    /// <exception cref="RefusalException">The node's settings were lost, or there is no usable certificate.</exception>
+    public void RequireReady(string application)
+    {
+        _settings.RequireIntact();
+        Update(application);
+        if (Find(application) is { Current: null } copy)
+            throw new RefusalException(
+                ProblemCode.InternalError,
+                $"The gateway of '{application}' has no certificate: {copy.Problem}",
+                "Fix the files, or name others with Set-AppGateway."
+            );
+    }
+
+    protected override async Task TurnAsync(CancellationToken stoppingToken)
+    {
+        await _copies.WaitAsync(copies => !copies.IsEmpty, stoppingToken);
+        foreach (string application in _copies.Value.Keys)
+            Update(application);
+        await Task.Delay(Interval, Clock, stoppingToken);
+    }
+
+    protected override void ReportFailure(Exception exception, int inARow) => GatewayLog.CertificatesNotChecked(_log, exception);
+
+    private void Update(string application)
+    {
+        lock (_lock)
+        {
+            if (Find(application) is not { } copy)
+                return;
+            (CertificatePair? before, string? reported) = (copy.Current, copy.Problem);
+            _folders.CreateRoot();
+            copy.Update();
+            if (copy.Current is { } current && current != before)
+                GatewayLog.CertificateLoaded(_log, application, current.Thumbprint, current.NotAfter);
+            if (copy.Problem is { } problem && problem != reported)
+                GatewayLog.CertificateRejected(_log, application, problem);
+        }
+    }
+
+    private CertificateCopy NewCopy(GatewaySettings gateway) =>
+        new(gateway.Https!, _folders.CertificateOf(gateway.Application), _user, Clock);
+}
