@@ -12,7 +12,7 @@
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
       Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
-      Bench    builds, then measures the data path (bench/, which takes the other arguments)
+      Bench    builds, then measures the data path and HTTP clients (bench/, which takes the other arguments)
       Pauses   builds, then measures cutovers (scripts/Start-PauseBenchmark.ps1, which takes the other arguments)
       Paper    builds, then measures what the paper's evaluation did (scripts/Start-PaperEvaluation.ps1, which takes the other
                arguments)
@@ -127,10 +127,16 @@ function Invoke-Simulate {
 }
 
 function Invoke-Bench {
-    Publish-Lane (Get-NodeProgram), @{ Name = 'the benchmark'; Project = 'bench'; Destination = 'bench' }
-    $results = Join-Path $PSScriptRoot 'bench/results'
-    & (Join-Path $out 'bench/vmbench') --daemon (Join-Path $out 'vmproxy/vmproxy') --results $results @args
-    if ($LASTEXITCODE -ne 0) { throw "The benchmark ended with status $LASTEXITCODE." }
+    Publish-Lane (Get-NodeProgram), @(
+        @{ Name = 'the benchmark'; Project = 'bench'; Destination = 'bench' }
+        @{ Name = 'bare YARP'; Project = 'bench/BareYarp'; Destination = 'bench' }
+    )
+    $paths = '--daemon', (Join-Path $out 'vmproxy/vmproxy'), '--results', (Join-Path $PSScriptRoot 'bench/results')
+    $parts = $args.Count ? @(, $args) : @(@(), @('web'))
+    foreach ($arguments in $parts) {
+        & (Join-Path $out 'bench/vmbench') @arguments @paths
+        if ($LASTEXITCODE -ne 0) { throw "The benchmark ended with status $LASTEXITCODE." }
+    }
 }
 
 function Invoke-Pauses {

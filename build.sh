@@ -50,6 +50,8 @@ command dnsmasq = dnsmasq-base
 command rabbitmq-server = rabbitmq-server
 file /usr/share/java/zookeeper.jar = zookeeper'
 bench_needs='command haproxy = haproxy'
+web_bench_needs='command nginx = nginx
+command wrk = wrk'
 vpn_needs='command wireguard-go = wireguard-go
 command wg = wireguard-tools'
 fuzz_needs='command afl-fuzz = afl++'
@@ -69,7 +71,7 @@ needs() {
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
-        bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$vpn_needs" ;;
+        bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$web_bench_needs" "$vpn_needs" ;;
     esac
     case $task in
         demo | faults) recipe_needs "$arguments" ;;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 
 namespace VersionManager.Bench;
@@ -14,6 +15,13 @@ internal static class MachineCpu
         string[] fields = File.ReadLines("/proc/stat").First().Split(' ', StringSplitOptions.RemoveEmptyEntries);
         double ticks(int field) => double.Parse(fields[field], CultureInfo.InvariantCulture);
         return (ticks(1) + ticks(3) + ticks(6) + ticks(7)) / TicksASecond;
+    }
+
+    /// <summary>Seconds that a process has spent in user and system work.</summary>
+    public static double SecondsOf(int id)
+    {
+        using var process = Process.GetProcessById(id);
+        return process.TotalProcessorTime.TotalSeconds;
     }
 
     /// <summary>The total resident memory of <paramref name="processes"/>, bytes.</summary>

@@ -1,11 +1,11 @@
 using System.CommandLine;
-using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using VersionManager.Bench;
 using VersionManager.Bench.Load;
 using VersionManager.Bench.Peers;
 using VersionManager.Bench.Report;
+using VersionManager.Bench.Web;
 
 Option<IPEndPoint> to = new("--to") { Required = true, CustomParser = result => IPEndPoint.Parse(result.Tokens[0].Value) };
 Option<int> milliseconds = new("--milliseconds") { DefaultValueFactory = _ => 1000 };
@@ -72,6 +72,7 @@ RootCommand root = new("Measures vmproxy against a direct connection, the kernel
     draw,
     serve,
     spin,
+    WebCommand.Create(daemon, results),
     daemon,
     results,
     repetitions,
@@ -143,17 +144,12 @@ return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessT
 
 static async Task MeasureAsync(BenchRun run, IReadOnlyList<IPeer> peers, IReadOnlyList<Row> rows, CancellationToken cancel)
 {
-    List<Process> spinners = [];
-    using IdleGroup idle = new();
+    await using Spinners spinners = new();
     await using Lab lab = new();
     try
     {
         await lab.StartAsync();
-        foreach (int cpu in Enumerable.Range(0, Environment.ProcessorCount))
-        {
-            spinners.Add(await Subprocess.StartReadyAsync(["taskset", "-c", $"{cpu}", Environment.ProcessPath!, "spin"]));
-            idle.Add(spinners[^1]);
-        }
+        await spinners.StartAsync();
         foreach (IPeer peer in peers)
             await peer.StartAsync(lab);
         await run.RunAsync(rows, Console.Error.WriteLine, cancel);
@@ -162,7 +158,5 @@ static async Task MeasureAsync(BenchRun run, IReadOnlyList<IPeer> peers, IReadOn
     {
         foreach (IPeer peer in peers)
             await peer.DisposeAsync();
-        foreach (Process spinner in spinners)
-            await Subprocess.EndAsync(spinner);
     }
 }

@@ -76,7 +76,10 @@ internal sealed record LabHost(string Namespace, IPAddress Address)
     /// <summary>Its IPv6 address on the bridge.</summary>
     public IPAddress Ip6Address => IPAddress.Parse($"fd79::{Address.GetAddressBytes()[3]:x}");
 
-    /// <summary>The words before a command that run it on this host and on <paramref name="cpu"/>.</summary>
+    /// <summary>The words before a command that run it on this host.</summary>
     /// <remarks>Not <c>ip netns exec</c>, which hides the control groups that guests need.</remarks>
-    public string[] On(int cpu) => ["nsenter", $"--net=/run/netns/{Namespace}", "taskset", "-c", $"{cpu}"];
+    public string[] Enter => ["nsenter", $"--net=/run/netns/{Namespace}"];
+
+    /// <summary>The same, pinned to <paramref name="cpu"/>.</summary>
+    public string[] On(int cpu) => [.. Enter, "taskset", "-c", $"{cpu}"];
 }

@@ -54,6 +54,15 @@ internal static class Subprocess
         return Process.Start(start) ?? throw new InvalidOperationException($"{arguments[0]} did not start.");
     }
 
+    /// <summary>Starts a server and discards its output.</summary>
+    public static Process StartSilent(IReadOnlyList<string> arguments)
+    {
+        Process process = Start(arguments, redirectInput: false);
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        return process;
+    }
+
     /// <summary>Ends a process that this program started.</summary>
     public static async Task EndAsync(Process? process)
     {

@@ -12,29 +12,51 @@ internal sealed record BenchReport(DateTimeOffset When, string Machine, int Repe
 {
     /// <summary>Collects the report of <paramref name="run"/>; ratios are to the first of <paramref name="peers"/>.</summary>
     public static BenchReport From(BenchRun run, IReadOnlyList<Row> rows, IReadOnlyList<IPeer> peers, int repetitions) =>
+        Of(
+            repetitions,
+            rows.Select(row =>
+                ReportRow.Of(
+                    row.Name,
+                    row.Unit,
+                    row.LowerIsBetter,
+                    [.. peers.Select(peer => (peer.Name, run.Figures(row, peer)))]
+                )
+            )
+        );
+
+    /// <summary>The report of a run that has just ended on this machine.</summary>
+    public static BenchReport Of(int repetitions, IEnumerable<ReportRow> rows) =>
         new(
             DateTimeOffset.UtcNow,
             $"{Environment.OSVersion.VersionString}, {Environment.ProcessorCount} CPUs",
             repetitions,
-            [.. rows.Select(row => new ReportRow(row.Name, row.Unit, row.LowerIsBetter, [.. Cells(run, row, peers)]))]
+            [.. rows]
         );
+}
 
-    private static IEnumerable<ReportCell> Cells(BenchRun run, Row row, IReadOnlyList<IPeer> peers)
+/// <summary>One figure for every peer.</summary>
+internal sealed record ReportRow(string Name, string Unit, bool LowerIsBetter, IReadOnlyList<ReportCell> Cells)
+{
+    /// <summary>Summarizes each peer's sorted figures; ratios are to the first peer.</summary>
+    public static ReportRow Of(
+        string name,
+        string unit,
+        bool lowerIsBetter,
+        IReadOnlyList<(string, IReadOnlyList<double> Figures)> peers
+    )
     {
-        double? first = Median(run.Figures(row, peers[0]));
-        foreach (IPeer peer in peers)
+        double? first = Median(peers[0].Figures);
+        List<ReportCell> cells = [];
+        foreach ((string peer, IReadOnlyList<double> figures) in peers)
         {
-            IReadOnlyList<double> figures = run.Figures(row, peer);
             if (Median(figures) is { } median)
-                yield return new ReportCell(peer.Name, median, figures[0], figures[^1], first > 0 ? median / first : null);
+                cells.Add(new ReportCell(peer, median, figures[0], figures[^1], first > 0 ? median / first : null));
         }
+        return new ReportRow(name, unit, lowerIsBetter, cells);
     }
 
     private static double? Median(IReadOnlyList<double> sorted) => sorted.Count == 0 ? null : sorted[sorted.Count / 2];
 }
-
-/// <summary>One figure for every peer.</summary>
-internal sealed record ReportRow(string Name, string Unit, bool LowerIsBetter, IReadOnlyList<ReportCell> Cells);
 
 /// <summary>One figure for one peer.</summary>
 /// <param name="Peer">The peer's name.</param>

@@ -1,0 +1,134 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+
+namespace VersionManager.Bench.Peers;
+
+/// <summary>A daemon on a host of the lab.</summary>
+internal sealed class LabNode : IAsyncDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("vmbench-vmproxy-").FullName;
+    private readonly string[] _program;
+    private Process _daemon;
+
+    /// <summary>Starts the daemon.</summary>
+    /// <param name="program">The command that runs vmproxy on the host.</param>
+    /// <param name="configuration">The content of vmproxy.json.</param>
+    public LabNode(string[] program, string configuration)
+    {
+        _program = program;
+        // The gateway may run as another user.
+        if (OperatingSystem.IsLinux())
+            File.SetUnixFileMode(_folder, File.GetUnixFileMode(_folder) | UnixFileMode.OtherExecute);
+        File.WriteAllText(Configuration, configuration);
+        _daemon = StartDaemon();
+    }
+
+    /// <summary>The daemon's process.</summary>
+    public int ProcessId => _daemon.Id;
+
+    private string Configuration => Path.Combine(_folder, "vmproxy.json");
+
+    private string[] Folders => ["--state-folder", Path.Combine(_folder, "state"), "--run-folder", Path.Combine(_folder, "run")];
+
+    /// <summary>A client of the control API.</summary>
+    public HttpClient Client()
+    {
+        string socket = Path.Combine(_folder, "run", "vmproxy.sock");
+        return new HttpClient(new SocketsHttpHandler { ConnectCallback = (_, cancel) => ConnectAsync(socket, cancel) })
+        {
+            BaseAddress = new Uri("http://vmproxy/"),
+        };
+    }
+
+    /// <summary>Kills the daemon and starts it again. Its guests keep running.</summary>
+    public async Task RestartAsync()
+    {
+        _daemon.Kill();
+        await _daemon.WaitForExitAsync();
+        _daemon.Dispose();
+        _daemon = StartDaemon();
+    }
+
+    /// <summary>Publishes a release that consists of one file, and waits until it serves.</summary>
+    public async Task<GuestInfo> RunAsync(ReleaseManifest manifest, string file, byte[] content)
+    {
+        using HttpClient client = Client();
+        await PublishAsync(client, manifest, file, content);
+        while (true)
+        {
+            UpgradeList? upgrades = await client.GetFromJsonAsync(
+                $"v1/upgrades?application={manifest.Application}",
+                ContractsJson.Default.UpgradeList
+            );
+            UpgradeInfo? upgrade = upgrades is { Items: [UpgradeInfo first, ..] } ? first : null;
+            if (upgrade?.State == UpgradeState.Succeeded)
+                break;
+            if (upgrade?.State is UpgradeState.Failed or UpgradeState.Waiting)
+                throw new InvalidOperationException($"The server did not start in its guest: {upgrade.Reason}");
+            await Task.Delay(TimeSpan.FromMilliseconds(50));
+        }
+        IReadOnlyList<GuestInfo>? guests = await client.GetFromJsonAsync(
+            "v1/guests",
+            ContractsJson.Default.IReadOnlyListGuestInfo
+        );
+        return guests!.Single(guest => guest.Application == manifest.Application);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Subprocess.EndAsync(_daemon);
+        await Subprocess.RunAsync([.. _program, "uninstall-network", .. Folders]);
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private Process StartDaemon() => Subprocess.StartSilent([.. _program, "serve", .. Folders, "--config", Configuration]);
+
+    private static async Task PublishAsync(HttpClient client, ReleaseManifest manifest, string file, byte[] content)
+    {
+        byte[] hash = SHA256.HashData(content);
+        manifest = manifest with { Files = [new ReleaseFile(file, "0755", content.Length, Convert.ToHexStringLower(hash))] };
+        string release = $"v1/releases/{manifest.Application}/{manifest.Version}";
+        byte[] json = ReleaseManifestWriter.Write(manifest);
+        await CheckAsync(client.PostAsync("v1/releases", new ByteArrayContent(json)));
+        await CheckAsync(client.PostAsync($"{release}/files", new ByteArrayContent([.. hash, .. content])));
+        await CheckAsync(
+            client.PostAsJsonAsync(
+                $"{release}/commit",
+                new CommitReleaseRequest(Start: true),
+                ContractsJson.Default.CommitReleaseRequest
+            )
+        );
+    }
+
+    private static async Task CheckAsync(Task<HttpResponseMessage> sending)
+    {
+        using HttpResponseMessage response = await sending;
+        if (!response.IsSuccessStatusCode)
+            throw new InvalidOperationException(
+                $"{response.RequestMessage?.RequestUri}: {await response.Content.ReadAsStringAsync()}"
+            );
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken cancel)
+    {
+        Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        for (int attempt = 0; ; attempt++)
+        {
+            try
+            {
+                await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancel);
+                return new NetworkStream(socket, ownsSocket: true);
+            }
+            catch (SocketException) when (attempt < 100)
+            {
+                // The daemon may not listen yet.
+                await Task.Delay(TimeSpan.FromMilliseconds(100), cancel);
+            }
+        }
+    }
+}
