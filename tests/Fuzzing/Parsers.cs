@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Fencing;
@@ -9,6 +10,7 @@ using VersionManager.Fleet.Images;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Ssh;
 using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Daemon;
 
 namespace VersionManager.Fuzzing;
 
@@ -21,6 +23,7 @@ public static class Parsers
         new Dictionary<string, Action<byte[]>>
         {
             ["client-packet"] = ReadClientPacket,
+            ["configuration"] = ReadConfiguration,
             ["datagram-header"] = ReadDatagramHeader,
             ["image"] = ReadImage,
             ["known-hosts"] = ReadKnownHosts,
@@ -41,6 +44,18 @@ public static class Parsers
                 written.AsSpan().SequenceEqual(TrafficMessage.Parse(written)?.ToJson()),
                 "A message is read as it was written."
             );
+    }
+
+    private static void ReadConfiguration(byte[] input)
+    {
+        try
+        {
+            new ConfigurationReader("vmproxy.json", input).Read();
+        }
+        catch (InvalidDataException error)
+        {
+            Check(TerminalText.Escape(error.Message) == error.Message, "An error has no control characters.");
+        }
     }
 
     private static void ReadClientPacket(byte[] input)

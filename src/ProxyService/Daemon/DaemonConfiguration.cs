@@ -1,10 +1,6 @@
 using System.Net;
-using System.Text;
-using System.Text.Json;
 using System.Text.Json.Serialization;
-using System.Text.Unicode;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Routing;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Operations;
@@ -76,60 +72,8 @@ internal sealed record DaemonConfiguration
 
     /// <summary>The configuration at <paramref name="path"/>; the defaults where there is none.</summary>
     /// <exception cref="InvalidDataException">The file is malformed; the message says where.</exception>
-    public static DaemonConfiguration Load(string path)
-    {
-        if (!File.Exists(path))
-            return new DaemonConfiguration();
-        DaemonConfiguration configuration;
-        try
-        {
-            configuration = Parse(TextFile.ToUtf8(File.ReadAllBytes(path)));
-        }
-        catch (JsonException e)
-        {
-            throw new InvalidDataException($"{path}: {e.Message} Correct the file, or remove it to use the defaults.", e);
-        }
-        Check(configuration.Address is null || configuration.Among is not null, "address", NodeAddress.Form);
-        Check(configuration.HoldSeconds is >= 0 and <= 60, "holdSeconds", "a number from 0 to 60");
-        Check(configuration.UpgradeAttempts is >= 1 and <= 100, "upgradeAttempts", "a whole number from 1 to 100");
-        Check(configuration.SyncSlots is >= 1 and <= 1000, "syncSlots", "a whole number from 1 to 1000");
-        Check(configuration.MigrationAttempts is >= 1 and <= 100, "migrationAttempts", "a whole number from 1 to 100");
-        Check(
-            configuration.MigrationTimeoutSeconds is >= 1 and <= ReleaseMigration.LongestTimeoutSeconds,
-            "migrationTimeoutSeconds",
-            "a number from 1 to 604800"
-        );
-        Check(configuration.StopGraceSeconds is >= 0 and <= 600, "stopGraceSeconds", "a number from 0 to 600");
-        Check(configuration.Hidden.All(folder => folder is ['/', _, ..]), "hidden", "a list of absolute folders");
-        Check(
-            configuration.HostPorts?.All(port => port is not null && ReleaseRules.HostPort(port, []) is null) != false,
-            "hostPorts",
-            "a list of ports, such as [\"tcp/5432\"]"
-        );
-        Check(configuration.Signatures is >= 1 and <= 16, "signatures", "a whole number from 1 to 16");
-        Check(configuration.FailPoint >= 0, "failPoint", "a whole number from 0");
-        return configuration;
-
-        void Check(bool good, string field, string wanted)
-        {
-            if (!good)
-                throw new InvalidDataException($"{path}: '{field}' must be {wanted}.");
-        }
-    }
-
-    private static DaemonConfiguration Parse(ReadOnlyMemory<byte> json)
-    {
-        if (!Utf8.IsValid(json.Span))
-            throw new JsonException("The encoding is unknown. Save the file as UTF-8.");
-        using var document = JsonDocument.Parse(json);
-        // Rewritten only if necessary, so that errors usually have the line numbers of the file.
-        if (document.RootElement is { ValueKind: JsonValueKind.Object } root && root.EnumerateObject().Any(IsNull))
-            json = Encoding.UTF8.GetBytes($"{{{string.Join(',', root.EnumerateObject().Where(field => !IsNull(field)))}}}");
-        return JsonSerializer.Deserialize(json.Span, DaemonConfigurationJson.Default.DaemonConfiguration)
-            ?? new DaemonConfiguration();
-
-        static bool IsNull(JsonProperty field) => field.Value.ValueKind == JsonValueKind.Null;
-    }
+    public static DaemonConfiguration Load(string path) =>
+        File.Exists(path) ? new ConfigurationReader(path, File.ReadAllBytes(path)).Read() : new DaemonConfiguration();
 
     /// <summary>The options of migrations.</summary>
     public MigrationOptions ToMigrationOptions()

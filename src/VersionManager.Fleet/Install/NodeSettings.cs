@@ -1,8 +1,6 @@
 using System.Net;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Unicode;
 using VersionManager.Contracts;
 using VersionManager.Fleet.Ssh;
 
@@ -40,20 +38,7 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null)
             )
             .ConfigureAwait(false);
         ReadOnlyMemory<byte> content = TextFile.ToUtf8(Convert.FromBase64String(encoded));
-        if (!Utf8.IsValid(content.Span))
-            throw script.Fault($"reading {path} failed: its encoding is unknown. Save it as UTF-8");
-        string present = Encoding.UTF8.GetString(content.Span);
-        JsonObject configuration;
-        try
-        {
-            configuration = string.IsNullOrWhiteSpace(present)
-                ? []
-                : JsonNode.Parse(present) as JsonObject ?? throw new JsonException("It has no JSON object.");
-        }
-        catch (JsonException error)
-        {
-            throw script.Fault($"reading {path} failed: {error.Message}");
-        }
+        JsonObject configuration = Parse(content, problem => script.Fault($"reading {path} failed: {problem}"));
         string before = configuration.ToJsonString();
         if (Address is not null)
             configuration["address"] = Address;
@@ -65,5 +50,21 @@ internal sealed record NodeSettings(string? Address = null, bool? Ipv6 = null)
             .StageAsync("writing the configuration", path, configuration.ToJsonString(s_readable) + "\n", cancellation)
             .ConfigureAwait(false);
         return true;
+    }
+
+    private static JsonObject Parse(ReadOnlyMemory<byte> json, Func<string, NodeException> fault)
+    {
+        JsonObject configuration = [];
+        if (string.IsNullOrWhiteSpace(TextFile.Decode(json)))
+            return configuration;
+        if (JsonSyntax.FindError(json.Span) is { } error)
+            throw fault(error.ToString());
+        using var document = JsonDocument.Parse(json);
+        if (document.RootElement.ValueKind != JsonValueKind.Object)
+            throw fault("It must be one JSON object.");
+        // JsonNode rejects a repeated field, but the daemon uses its last value other than null.
+        foreach (JsonProperty field in document.RootElement.EnumerateObject())
+            configuration[field.Name] = JsonNode.Parse(field.Value.GetRawText()) ?? configuration[field.Name]?.DeepClone();
+        return configuration;
     }
 }

@@ -1,0 +1,94 @@
+using System.Text.Json;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
+
+namespace VersionManager.ProxyService.Daemon;
+
+/// <summary>Parses and validates <c>vmproxy.json</c>. Errors name the line, the field and the values that it accepts.</summary>
+/// <param name="path">The file's path, for error messages.</param>
+/// <param name="content">The file's bytes.</param>
+internal sealed class ConfigurationReader(string path, byte[] content)
+{
+    private static readonly Rule Flag = new("true or false");
+
+    private static readonly Dictionary<string, Rule> Rules = new(StringComparer.Ordinal)
+    {
+        ["address"] = new(NodeAddress.Form, c => c.Address is null || c.Among is not null),
+        ["holdSeconds"] = new("a number from 0 to 60", c => c.HoldSeconds is >= 0 and <= 60),
+        ["upgradeAttempts"] = new("a whole number from 1 to 100", c => c.UpgradeAttempts is >= 1 and <= 100),
+        ["syncSlots"] = new("a whole number from 1 to 1000", c => c.SyncSlots is >= 1 and <= 1000),
+        ["migrationAttempts"] = new("a whole number from 1 to 100", c => c.MigrationAttempts is >= 1 and <= 100),
+        ["migrationTimeoutSeconds"] = new(
+            "a number from 1 to 604800",
+            c => c.MigrationTimeoutSeconds is >= 1 and <= ReleaseMigration.LongestTimeoutSeconds
+        ),
+        ["stopGraceSeconds"] = new("a number from 0 to 600", c => c.StopGraceSeconds is >= 0 and <= 600),
+        ["heedMarks"] = Flag,
+        ["signatures"] = new("a whole number from 1 to 16", c => c.Signatures is >= 1 and <= 16),
+        ["unmanaged"] = new("\"allow\" or \"deny\""),
+        ["offload"] = Flag,
+        ["flowCache"] = Flag,
+        ["ipv6"] = Flag,
+        ["hidden"] = new("a list of absolute folders", c => c.Hidden.All(folder => folder is ['/', _, ..])),
+        ["hostPorts"] = new(
+            "a list of ports, such as [\"tcp/5432\"]",
+            c => c.HostPorts?.All(port => port is not null && ReleaseRules.HostPort(port, []) is null) != false
+        ),
+        ["failPoint"] = new("a whole number from 0", c => c.FailPoint >= 0),
+    };
+
+    private readonly ReadOnlyMemory<byte> _json = TextFile.ToUtf8(content);
+
+    /// <exception cref="InvalidDataException">The content is invalid; the message has one line per error.</exception>
+    public DaemonConfiguration Read()
+    {
+        if (JsonSyntax.FindError(_json.Span) is { } syntax)
+            throw new InvalidDataException($"{path}: {syntax}");
+        using var document = JsonDocument.Parse(_json);
+        JsonProperty[] fields = FieldsOf(document.RootElement);
+        JsonProperty[] invalid = [.. fields.Where(field => !IsValid(field))];
+        if (invalid.Length == 0)
+            return Deserialize(fields);
+        var lines = new JsonFieldLines(_json, invalid.Select(field => field.Name));
+        throw new InvalidDataException(
+            string.Join('\n', invalid.Select(field => $"{path}: {JsonError.Describe(lines.Of(field.Name), "", Explain(field))}"))
+        );
+    }
+
+    // Null stands for the default, and the last of several values applies.
+    private JsonProperty[] FieldsOf(JsonElement root) =>
+        root.ValueKind switch
+        {
+            JsonValueKind.Null => [],
+            JsonValueKind.Object =>
+            [
+                .. root.EnumerateObject()
+                    .Where(field => field.Value.ValueKind != JsonValueKind.Null)
+                    .GroupBy(field => field.Name, (_, values) => values.Last()),
+            ],
+            _ => throw new InvalidDataException($"{path}: Write one JSON object, or remove the file to use the defaults."),
+        };
+
+    private static bool IsValid(JsonProperty field)
+    {
+        try
+        {
+            DaemonConfiguration alone = Deserialize([field]);
+            return Rules.GetValueOrDefault(field.Name)?.IsInRange?.Invoke(alone) ?? true;
+        }
+        catch (JsonException)
+        {
+            return false;
+        }
+    }
+
+    private static string Explain(JsonProperty field) =>
+        Rules.TryGetValue(field.Name, out Rule? rule)
+            ? $"'{field.Name}' must be {rule.Expected}, not {field.Value.GetRawText().ReplaceLineEndings(" ")}."
+            : $"'{field.Name}' is not a known field. {NearestName.Hint(field.Name, [.. Rules.Keys])}";
+
+    private static DaemonConfiguration Deserialize(JsonProperty[] fields) =>
+        JsonSerializer.Deserialize($"{{{string.Join(',', fields)}}}", DaemonConfigurationJson.Default.DaemonConfiguration)!;
+
+    private sealed record Rule(string Expected, Func<DaemonConfiguration, bool>? IsInRange = null);
+}

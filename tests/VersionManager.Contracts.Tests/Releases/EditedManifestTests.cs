@@ -1,0 +1,87 @@
+using System.Text;
+using System.Text.Json;
+using VersionManager.Contracts.Releases;
+
+namespace VersionManager.Contracts.Tests.Releases;
+
+/// <summary><c>release.json</c> as people write and save it.</summary>
+public sealed class EditedManifestTests
+{
+    private const string Manifest = """
+        {
+          "application": "web",
+          "version": "v1.2.3",
+          "label": "Köln rc1",
+          "start": ["/bin/true"],
+          "hooks": {
+            "health": ["/bin/test",
+              "-e"]
+          },
+          "files": []
+        }
+        """;
+
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    [InlineData("utf-16BE")]
+    [InlineData("utf-32")]
+    [InlineData("utf-32BE")]
+    public void Read_AnyEncodingWithOrWithoutMark_HasTheSameValues(string encoding)
+    {
+        foreach (string mark in new[] { "", "\uFEFF" })
+        {
+            byte[] saved = Encoding.GetEncoding(encoding).GetBytes(mark + Manifest.ReplaceLineEndings("\r\n"));
+            ReleaseManifest manifest = ReleaseManifestReader.Read(ReleaseManifestWriter.Write(ReleaseManifestReader.Read(saved)));
+            Assert.Equal((new Version(1, 2, 3), "Köln rc1"), (manifest.Version, manifest.Label));
+        }
+    }
+
+    [Theory]
+    [InlineData("v1.2.3", "1.2.3-rc1", "line 3: version:", "-Label")]
+    [InlineData("v1.2.3", "904ad65", "line 3: version:", "-Label")]
+    [InlineData("rc1", @"\u001b[2J", "line 4: label:", @"\x1b[2J")]
+    [InlineData("\"-e\"", "7", "line 8: hooks.health[1]:", "is a number")]
+    [InlineData("health", "helth", "line 7: hooks.helth:", "Did you mean")]
+    [InlineData("[]", "[\n{}]", "line 11: files[0].", "is missing")]
+    [InlineData("\"-e\"", "\"-e\",", "line 8: hooks.health:", "Remove the comma")]
+    [InlineData("\"web\",", "\"web\"", "line 3: application:", "comma or colon is missing")]
+    [InlineData("\"web\",", "\"web\", // name", "line 2: application:", "no comments")]
+    [InlineData("\"web\"", "“web”", "line 2: application:", "straight double quotes")]
+    [InlineData("\"web\"", "\"web", "line 2: application:", "closing quote")]
+    [InlineData("rc1", @"C:\data", "line 4: label:", "column 21. Write a backslash")]
+    [InlineData("[]", "[{}, {\"mode\": 0755}]", "line 10: files[1].mode:", "leading zero")]
+    [InlineData("[]\n}", "[", "line 10: files:", "incomplete")]
+    [InlineData("[]", "[[[[[[[[[]]]]]]]]]", "line 10: files[0]", "nested")]
+    public void Read_Mistake_NamesLineFieldAndCause(string right, string wrong, string place, string cause)
+    {
+        byte[] json = Encoding.UTF8.GetBytes(Manifest.Replace(right, wrong, StringComparison.Ordinal).ReplaceLineEndings("\r\n"));
+        string message = Assert.Throws<ReleaseFormatException>(() => ReleaseManifestReader.Read(json)).Message;
+        Assert.StartsWith(place, message, StringComparison.Ordinal);
+        Assert.Contains(cause, message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Read_AnyCharacterReplaced_ThrowsOnlyFormatErrors()
+    {
+        foreach (byte replacement in Encoding.Latin1.GetBytes("{}[],:\"\\\n\0 0\u00ff"))
+        {
+            for (int index = 0; index < Manifest.Length; index++)
+            {
+                byte[] json = Encoding.UTF8.GetBytes(Manifest);
+                json[index] = replacement;
+                Exception? error = Record.Exception(() => ReleaseManifestReader.Read(json));
+                Assert.True(error is null or ReleaseFormatException, $"{replacement} at {index}: {error}");
+            }
+        }
+    }
+
+    [Fact]
+    public void Request_VersionWithPrefix_IsAccepted() =>
+        Assert.Equal(
+            new Version(1, 2),
+            JsonSerializer
+                .Deserialize("""{"application":"a","version":"v1.2"}""", ContractsJson.Default.SyncVersionRequest)!
+                .Version
+        );
+}
