@@ -46,11 +46,10 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
                 "Sign it (New-AppRelease -SigningKey), and publish it again."
             );
         }
+        byte[] signers = await File.ReadAllBytesAsync(file, cancellation);
         string verdict = string.Join(
             ' ',
-            new[] { await File.ReadAllBytesAsync(file, cancellation), signed.Manifest, signed.Signature }.Select(bytes =>
-                Convert.ToHexString(SHA256.HashData(bytes))
-            )
+            new[] { signers, signed.Manifest, signed.Signature }.Select(bytes => Convert.ToHexString(SHA256.HashData(bytes)))
         );
         if (_verified.TryGetValue(verdict, out long since) && clock.GetElapsedTime(since) < VerdictLifetime)
             return null;
@@ -58,7 +57,13 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
         RefusalException? fault = null;
         foreach (string signature in ReleaseSignature.Split(signed.Signature))
         {
-            (string? key, RefusalException? refusal) = await VerifyAsync(release, signed.Manifest, signature, cancellation);
+            (string? key, RefusalException? refusal) = await VerifyAsync(
+                release,
+                signed.Manifest,
+                signature,
+                signers,
+                cancellation
+            );
             if (key is not null)
                 keys.Add(key);
             fault ??= refusal;
@@ -90,14 +95,18 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
         ReleaseKey release,
         byte[] manifest,
         string signature,
+        byte[] signers,
         CancellationToken cancellation
     )
     {
         string path = Path.Combine(folder, $"{Guid.NewGuid():N}.sig");
+        string signersPath = Path.ChangeExtension(path, "signers");
         try
         {
             await File.WriteAllTextAsync(path, signature, Encoding.Latin1, cancellation);
-            ToolResult result = await RunAsync("verify", "-f", file, "-I", release.Application);
+            // ssh-keygen reads neither byte order marks nor UTF-16.
+            await File.WriteAllTextAsync(signersPath, TextFile.DecodeTrimmed(signers), cancellation);
+            ToolResult result = await RunAsync("verify", "-f", signersPath, "-I", release.Application);
             if (result.Succeeded)
                 return (KeyOf(result), null);
             return (null, Explain(release, result, await RunAsync("check-novalidate")));
@@ -105,6 +114,7 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
         finally
         {
             File.Delete(path);
+            File.Delete(signersPath);
         }
 
         Task<ToolResult> RunAsync(params string[] arguments) =>
@@ -130,7 +140,8 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
             return new RefusalException(
                 ProblemCode.ReleaseTampered,
                 $"The signature of {release} does not belong to its release.json.",
-                "That has changed since, or the signature was made for another purpose. Make the release again from files that you trust."
+                "The file changed after it was signed, or the signature was made for another purpose. Git or an editor may "
+                    + "have changed its line endings, encoding or indentation. Make the release again from files that you trust."
             );
         }
         string key = KeyOf(alone);

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Releases;
 
@@ -23,12 +24,16 @@ internal sealed partial record AllowedSigners(string Text)
         {
             string[] lines =
             [
-                .. File.ReadAllLines(path).Select(line => line.Trim()).Where(line => line is not ("" or ['#', ..])),
+                .. TextFile
+                    .ReadText(path)
+                    .Split('\n', StringSplitOptions.TrimEntries)
+                    .Select((line, index) => line is "" or ['#', ..] ? null : Convert(path, index + 1, line))
+                    .OfType<string>(),
             ];
             if (lines.Length == 0)
                 throw new InvalidDataException($"'{path}' has no public key.");
             foreach (string line in lines)
-                text.Append(Convert(path, line)).Append('\n');
+                text.Append(line).Append('\n');
         }
         return new AllowedSigners(text.ToString());
     }
@@ -38,13 +43,13 @@ internal sealed partial record AllowedSigners(string Text)
     public Task PlaceAsync(RemoteScript script, NodeLayout layout, CancellationToken cancellation) =>
         script.WriteAsync("writing the publishers that the node trusts", layout.AllowedSignersPath, Text, cancellation);
 
-    private static string Convert(string path, string line)
+    private static string Convert(string path, int number, string line)
     {
         Match key = PublicKey().Match(line);
         if (!key.Success)
             // Not the line itself: it may be one of a private key.
             throw new InvalidDataException(
-                $"'{path}' is neither a public key nor a file of allowed signers: a line has no key such as 'ssh-ed25519 AAAA...'."
+                $"'{path}' is neither a public key nor a file of allowed signers: line {number} has no key such as 'ssh-ed25519 AAAA...'."
             );
         return key.Index == 0 ? $"* namespaces=\"{ReleaseSignature.Namespace}\" {line}" : line;
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Ssh;
 
@@ -33,7 +34,7 @@ internal sealed class KnownHosts
         foreach (string file in files.Where(File.Exists))
         {
             int number = 0;
-            foreach (string line in File.ReadLines(file))
+            foreach (string line in TextFile.ReadText(file).Split('\n'))
             {
                 if (KnownHostEntry.Parse(line, $"{file}:{++number}") is KnownHostEntry entry)
                     entries.Add(entry);
@@ -73,7 +74,7 @@ internal sealed class KnownHosts
     public IReadOnlyCollection<string> KeyTypesOf(string name) =>
         _entries.Where(e => e.Marker.Length == 0 && e.Matches(name)).Select(e => e.KeyType).Distinct().ToList();
 
-    /// <summary>Adds a key to a file.</summary>
+    /// <summary>Adds a key to a file, in the file's encoding.</summary>
     /// <exception cref="IOException">The file cannot be written.</exception>
     public static void Append(string file, string name, string keyType, byte[] key)
     {
@@ -83,9 +84,14 @@ internal sealed class KnownHosts
             string? folder = Path.GetDirectoryName(file);
             if (!string.IsNullOrEmpty(folder))
                 Directory.CreateDirectory(folder);
-            string existing = File.Exists(file) ? File.ReadAllText(file) : "";
+            byte[] content = File.Exists(file) ? File.ReadAllBytes(file) : [];
+            string existing = TextFile.Decode(content);
             string separator = existing.Length == 0 || existing.EndsWith('\n') ? "" : "\n";
-            File.AppendAllText(file, $"{separator}{name} {keyType} {Convert.ToBase64String(key)}\n");
+            File.AppendAllText(
+                file,
+                $"{separator}{name} {keyType} {Convert.ToBase64String(key)}\n",
+                TextFile.EncodingOf(content)
+            );
         }
     }
 }

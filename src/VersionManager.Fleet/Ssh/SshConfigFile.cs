@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.Fleet.Ssh;
 
 /// <summary>An ssh_config(5) file, with those that it includes.</summary>
@@ -46,7 +48,7 @@ internal sealed class SshConfigFile
             throw new FormatException($"{path}: more than {MaximalDepth} files include each other.");
         SshConfigSection section = outer;
         int number = 0;
-        foreach (string text in File.ReadLines(path))
+        foreach (string text in TextFile.ReadText(path).Split('\n'))
         {
             SshConfigLine? line = SshConfigLine.Parse(text, $"{path}:{++number}");
             switch (line?.Keyword)

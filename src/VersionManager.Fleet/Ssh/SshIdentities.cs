@@ -1,8 +1,10 @@
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Text;
 using Renci.SshNet;
 using Renci.SshNet.Common;
 using Renci.SshNet.Security;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Ssh;
 
@@ -29,7 +31,8 @@ internal sealed class SshIdentities : IPrivateKeySource
         {
             try
             {
-                IReadOnlyCollection<HostAlgorithm> algorithms = new PrivateKeyFile(file, passphrase).HostKeyAlgorithms;
+                using MemoryStream content = new(Encoding.UTF8.GetBytes(KeyText(file)));
+                IReadOnlyCollection<HostAlgorithm> algorithms = new PrivateKeyFile(content, passphrase).HostKeyAlgorithms;
                 keys.Add(algorithms.FirstOrDefault(a => a.Name == SshAgent.RsaAlgorithm) ?? algorithms.First());
             }
             catch (Exception error)
@@ -84,11 +87,19 @@ internal sealed class SshIdentities : IPrivateKeySource
             && Convert.FromBase64String(text[pem.Base64Data]).AsSpan().IndexOf(key) >= 0
         );
 
+    private static string KeyText(string file)
+    {
+        byte[] content = File.ReadAllBytes(file);
+        string text = TextFile.Decode(content);
+        // The checksum of a PuTTY key covers its comment, including trailing spaces.
+        return text.StartsWith("PuTTY-", StringComparison.Ordinal) ? text : TextFile.DecodeTrimmed(content);
+    }
+
     private static string Read(string file)
     {
         try
         {
-            return File.ReadAllText(file);
+            return KeyText(file);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -74,6 +74,25 @@ public sealed class SignatureTests : IAsyncLifetime
         );
     }
 
+    [Theory]
+    [InlineData("utf-8")]
+    [InlineData("utf-16")]
+    public async Task Publish_WithSignatureAndSignersSavedOnWindows_TrustsOnlyThePublisher(string encodingName)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await File.WriteAllBytesAsync(node.AllowedSigners, Saved($"router {_publisher.Key}\n"), NodeHarness.Cancellation);
+
+        Problem problem = await node.RefusalAsync("POST", "/v1/releases", One.Bytes, await SignatureAsync(_stranger));
+        await node.PublishAsync(One with { Signature = await SignatureAsync(_publisher) }, start: false);
+
+        Assert.Equal(ProblemCode.ReleaseUntrusted, problem.Code);
+
+        byte[] Saved(string text) => Encoding.GetEncoding(encodingName).GetBytes("\uFEFF" + text.ReplaceLineEndings("\r\n"));
+
+        async Task<byte[]> SignatureAsync(Publisher signer) =>
+            Saved(Encoding.ASCII.GetString((await signer.SignAsync(One)).Signature!));
+    }
+
     [Fact]
     public async Task Release_OnANodeThatAsksForTwoKeys_RunsOnceTwoTrustedPublishersHaveSigned()
     {

@@ -1,0 +1,117 @@
+using System.Text;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Install;
+using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Ssh;
+
+namespace VersionManager.Fleet.Tests.Ssh;
+
+/// <summary>Keys, signatures and SSH files after Git, an editor or a secret store has converted them.</summary>
+public sealed class SavedFileTests(SshFixture fixture) : IDisposable
+{
+    private const string Manifest = "{\n  \"version\": \"1.0\"\n}\n";
+
+    private static readonly Dictionary<string, Func<string, byte[]>> Conversions = new()
+    {
+        ["CRLF"] = text => Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\r\n")),
+        ["BOM"] = text => Encoding.UTF8.GetBytes("\uFEFF" + text),
+        ["UTF-16"] = text => Encoding.Unicode.GetBytes("\uFEFF" + text.ReplaceLineEndings("\r\n")),
+        ["UTF-16BE without BOM"] = Encoding.BigEndianUnicode.GetBytes,
+        ["no final newline"] = text => Encoding.UTF8.GetBytes(text.TrimEnd()),
+    };
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("vm-saved-");
+
+    public static TheoryData<string> Forms => [.. Conversions.Keys];
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public async Task Connect_ConvertedFiles_LogsIn(string form)
+    {
+        string knownHosts = Copy(fixture.Ssh.KnownHosts, form);
+        KnownHosts.Append(knownHosts, "other", "ssh-ed25519", [1, 2, 3]);
+        NodeConnectOptions options = fixture.Options() with
+        {
+            Host = "alias.invalid",
+            KeyFiles = [Copy(fixture.Ssh.KeyFile, form)],
+            KnownHostsFiles = [knownHosts],
+            ConfigurationFile = Save("HostName 127.0.0.1\nIdentityAgent none\n", form),
+        };
+        Assert.Equal("127.0.0.1", options.Resolve("fake").HostName);
+
+        using NodeConnection connection = await NodeConnection.OpenAsync("fake", options, TestContext.Current.CancellationToken);
+
+        Assert.True(connection.IsConnected);
+        Assert.Equal(HostKeyVerdict.Known, KnownHosts.Load([knownHosts]).Judge("other", "ssh-ed25519", [1, 2, 3]).Verdict);
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public void Load_ConvertedKeys_AreTheSame(string form)
+    {
+        VmFleetKey fleetKey = FleetKeys.Create(Path.Combine(_folder.FullName, "fleet"));
+        string publicKey = fixture.Ssh.KeyFile + ".pub";
+
+        Assert.Equal([fleetKey.Fingerprint], FleetKeys.Load([Copy(fleetKey.Path, form)]).Fingerprints);
+        Assert.Equal(AllowedSigners.Load([publicKey]), AllowedSigners.Load([Copy(publicKey, form)]));
+        Assert.Equal(Sign(fixture.Ssh.KeyFile), Sign(Copy(fixture.Ssh.KeyFile, form)));
+    }
+
+    [Fact]
+    public void Sign_ConvertedKeyThatOthersCanRead_IsRejected()
+    {
+        string key = Copy(fixture.Ssh.KeyFile, "CRLF");
+        File.SetUnixFileMode(key, UnixFileMode.UserRead | UnixFileMode.OtherRead);
+
+        Assert.Contains("chmod 600", Assert.Throws<ReleaseException>(() => Sign(key)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [MemberData(nameof(Forms))]
+    public void Restore_ConvertedAfterSigning_ReturnsTheSignedBytes(string form)
+    {
+        string signature = Sign(fixture.Ssh.KeyFile);
+
+        (byte[] manifest, byte[] restored) = SignedBytes.Restore(Conversions[form](Manifest), Conversions[form](signature));
+
+        Assert.Equal((Manifest, signature), (Encoding.UTF8.GetString(manifest), Encoding.UTF8.GetString(restored)));
+    }
+
+    [Theory]
+    [InlineData("{\r\n  \"version\": \"1.0\"\r\n}\n", true)]
+    [InlineData("{\n  \"version\": \"2.0\"\n}\n", false)]
+    public void Restore_OtherSignedText_NeverChangesAValue(string original, bool isRestored)
+    {
+        byte[] signature = Encoding.ASCII.GetBytes(Sign(fixture.Ssh.KeyFile, original));
+
+        byte[] manifest = SignedBytes.Restore(Encoding.UTF8.GetBytes(Manifest), signature).Manifest;
+
+        Assert.Equal(isRestored ? original : Manifest, Encoding.UTF8.GetString(manifest));
+    }
+
+    [Fact]
+    public void Split_SignaturesAppendedInDifferentEncodings_FindsEach()
+    {
+        string signature = Sign(fixture.Ssh.KeyFile);
+        byte[] file = [.. Conversions.Values.SelectMany(convert => convert(signature))];
+
+        Assert.Equal(Enumerable.Repeat(signature, Conversions.Count), ReleaseSignature.Split(file));
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private static string Sign(string key, string manifest = Manifest) =>
+        Encoding.ASCII.GetString(
+            new ReleaseSigner(key).Sign(Encoding.UTF8.GetBytes(manifest), TestContext.Current.CancellationToken)
+        );
+
+    private string Copy(string file, string form) => Save(File.ReadAllText(file), form);
+
+    private string Save(string text, string form)
+    {
+        string path = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        File.WriteAllBytes(path, Conversions[form](text));
+        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        return path;
+    }
+}
