@@ -42,6 +42,7 @@ public sealed record NodeConnectOptions
         try
         {
             SshHostSettings settings = SshConfig.Load(ConfigurationFile).Resolve(Host ?? name, UserName);
+            SshNames.CheckAlias(name, settings.Proxy);
             return settings with
             {
                 Alias = name,

@@ -70,6 +70,10 @@ public sealed class SshConfig
     /// <exception cref="FormatException">A value is malformed.</exception>
     public SshHostSettings Resolve(string host, string? user = null)
     {
+        SshNames.CheckHost(host);
+        IReadOnlyList<string> proxy = _proxies.Of(host, user);
+        if (user is not null)
+            SshNames.CheckUser(user, proxy);
         SshHostLines lines = new(_files, host, user);
         Dictionary<string, SshConfigLine> first = new(StringComparer.Ordinal);
         List<string> identities = [];
@@ -97,7 +101,7 @@ public sealed class SshConfig
             HostName = lines.HostName,
             User = lines.User,
             Port = Number(first, "PORT", 1, 65535) ?? 22,
-            Proxy = _proxies.Of(host, user),
+            Proxy = proxy,
             IdentityFiles =
                 identities.Count > 0
                     ? identities.Where(i => i != "none").Select(Tokens).ToList()
