@@ -29,7 +29,8 @@ public sealed class FakeHost : IAsyncDisposable
     public string LogPath => Path.Combine(Folder, "vmproxy.log");
 
     /// <summary>A node on <paramref name="ssh"/>, without a daemon; several share a host.</summary>
-    public static FakeHost Create(SshHost ssh) => new(ssh, Directory.CreateTempSubdirectory("vm-node-").FullName);
+    public static FakeHost Create(SshHost ssh, string prefix = "vm-node-") =>
+        new(ssh, Directory.CreateTempSubdirectory(prefix).FullName);
 
     /// <summary>A node whose daemon runs in this process.</summary>
     public static async Task<FakeHost> StartAsync(SshHost ssh)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using VersionManager.Contracts;
 
 namespace VersionManager.Fleet;
@@ -9,16 +10,28 @@ public sealed record NodeLayout
     public static NodeLayout Default { get; } = new();
 
     /// <summary>The daemon's one file.</summary>
-    public string DaemonPath { get; init; } = WellKnown.DaemonPath;
+    public string DaemonPath
+    {
+        get;
+        init => field = Checked(value);
+    } = WellKnown.DaemonPath;
 
     /// <summary>The HTTP gateway's one file, beside the daemon's, where the daemon looks for it.</summary>
     public string GatewayPath => string.Concat(DaemonPath.AsSpan(0, DaemonPath.LastIndexOf('/') + 1), "vmgateway");
 
     /// <summary>The folder of the control API's socket.</summary>
-    public string RunFolder { get; init; } = "/run/vmproxy";
+    public string RunFolder
+    {
+        get;
+        init => field = Checked(value);
+    } = "/run/vmproxy";
 
     /// <summary>The folder of the optional configuration.</summary>
-    public string ConfigurationFolder { get; init; } = "/etc/vmproxy";
+    public string ConfigurationFolder
+    {
+        get;
+        init => field = Checked(value);
+    } = "/etc/vmproxy";
 
     /// <summary>The daemon's configuration.</summary>
     public string ConfigurationPath => ConfigurationFolder + "/vmproxy.json";
@@ -27,14 +40,42 @@ public sealed record NodeLayout
     public string AllowedSignersPath => ConfigurationFolder + "/" + WellKnown.AllowedSignersName;
 
     /// <summary>The data folder: releases, state and guests.</summary>
-    public string StateFolder { get; init; } = WellKnown.DataFolder;
+    public string StateFolder
+    {
+        get;
+        init => field = Checked(value);
+    } = WellKnown.DataFolder;
 
     /// <summary>The systemd unit, on nodes that systemd runs.</summary>
-    public string UnitPath { get; init; } = "/etc/systemd/system/vmproxy.service";
+    public string UnitPath
+    {
+        get;
+        init => field = Checked(value);
+    } = "/etc/systemd/system/vmproxy.service";
 
     /// <summary>The daemon's log where no systemd keeps it.</summary>
-    public string LogPath { get; init; } = "/var/log/vmproxy.log";
+    public string LogPath
+    {
+        get;
+        init => field = Checked(value);
+    } = "/var/log/vmproxy.log";
 
     /// <summary>The control API's socket.</summary>
     public string ControlSocket => RunFolder + "/vmproxy.sock";
+
+    private static string Checked(string? path, [CallerMemberName] string property = "")
+    {
+        path ??= "";
+        string? problem =
+            path.Any(char.IsControl) ? "contains a control character"
+            : path is ['-' or '~', ..] ? $"starts with '{path[0]}'"
+            // Uninstalling empties the folders, so none may be the root or the working directory.
+            : path.TrimEnd('/').Split('/')[^1] is "" or "." or ".." ? "does not end with a name"
+            : null;
+        return problem is null
+            ? path
+            : throw new ArgumentException(
+                $"{property} '{TerminalText.EscapeLine(path)}' {problem}. Give an absolute path on the node."
+            );
+    }
 }

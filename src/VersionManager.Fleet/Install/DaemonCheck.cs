@@ -22,7 +22,7 @@ internal sealed partial class DaemonCheck(NodeConnection connection, RemoteScrip
         try
         {
             await script
-                .RunAsync(Purpose, $"{run} check {DaemonService.Options(_layout, configuration)}", cancellation)
+                .RunAsync(Purpose, $"{run} check {ShellText.Join(DaemonService.Options(_layout, configuration))}", cancellation)
                 .ConfigureAwait(false);
         }
         catch (NodeException error) when (error.Kind == NodeErrorKind.InstallFailed)
@@ -43,10 +43,10 @@ internal sealed partial class DaemonCheck(NodeConnection connection, RemoteScrip
         // Prints a line for each file: its format number, or 'bom' for a byte order mark, and its path.
         string survey = $$"""
             for f in {{folder}}/state/*.json; do
-                [ ! -f "$f" ] || echo "$(grep -o '"format": *[0-9]*' "$f" | head -n 1 | tr -dc 0-9) $f"
+                [ ! -f "$f" ] || printf '%s\n' "$(grep -o '"format": *[0-9]*' "$f" | head -n 1 | tr -dc 0-9) $f"
             done
             for f in {{ShellText.Quote(configuration)}} {{folder}}/releases/*/*/release.json; do
-                [ ! -f "$f" ] || case $(od -An -tx1 -N1 "$f") in *ef|*ff|*fe|*00) echo "bom $f" ;; esac
+                [ ! -f "$f" ] || case $(od -An -tx1 -N2 "$f") in *ef*|*ff*|*fe*|*00*) printf 'bom %s\n' "$f" ;; esac
             done
             """;
         string listing = await script.RunAsRootAsync(Purpose, survey, cancellation).ConfigureAwait(false);
@@ -74,7 +74,7 @@ internal sealed partial class DaemonCheck(NodeConnection connection, RemoteScrip
     private static string Describe(string kind) =>
         kind switch
         {
-            "bom" => "it has a byte order mark",
+            "bom" => "it has a byte order mark, or is not UTF-8",
             "" => "it is damaged",
             _ => "format " + kind,
         };

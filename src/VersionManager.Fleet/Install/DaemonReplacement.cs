@@ -20,7 +20,7 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
 
     private string Variables =>
         $"state={ShellText.Quote(_layout.StateFolder + "/state")}; backup={ShellText.Quote(Backup)}; "
-        + $"set -- {string.Join(' ', staged.Select(ShellText.Quote))}";
+        + $"set -- {ShellText.Join(staged)}";
 
     /// <summary>Starts the daemon on a node where none responds.</summary>
     /// <exception cref="NodeException">The daemon did not start.</exception>
@@ -96,7 +96,8 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
                 $$"""
                 if {{service.HasExitedCommand}}; then echo 'it exited after its start' >&2; exit 1; fi
                 for f in "$state"/*.damaged-*; do
-                    [ ! -f "$f" ] || [ -e "$backup/${f##*/}" ] || { echo "it cannot read ${f%.damaged-*}" >&2; exit 1; }
+                    [ ! -f "$f" ] || [ -e "$backup/${f##*/}" ] ||
+                        { printf 'it cannot read %s\n' "${f%.damaged-*}" >&2; exit 1; }
                 done
                 """
             )

@@ -10,16 +10,26 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     /// <summary>The supervisor that restarts the daemon when it ends.</summary>
     public string Supervisor => facts.HasSystemd ? "systemd" : "none";
 
-    private string UnitName => Path.GetFileNameWithoutExtension(_layout.UnitPath);
+    private string UnitName => ShellText.Quote(Path.GetFileNameWithoutExtension(_layout.UnitPath));
 
-    private string PidFile => _layout.RunFolder + "/vmproxy.pid";
+    private string UnitFile => ShellText.Quote(_layout.UnitPath);
 
-    private string Serve => $"{_layout.DaemonPath} serve {Options(_layout)}";
+    private string PidFile => ShellText.Quote(_layout.RunFolder + "/vmproxy.pid");
 
-    /// <summary>The daemon's options, which say where its files are.</summary>
-    public static string Options(NodeLayout layout, string? configuration = null) =>
-        $"--run-folder {layout.RunFolder} --state-folder {layout.StateFolder} "
-        + $"--config {configuration ?? layout.ConfigurationPath}";
+    private string LogFile => ShellText.Quote(_layout.LogPath);
+
+    private string[] Serve => [_layout.DaemonPath, "serve", .. Options(_layout)];
+
+    /// <summary>The daemon's options, unquoted, which say where its files are.</summary>
+    public static string[] Options(NodeLayout layout, string? configuration = null) =>
+        [
+            "--run-folder",
+            layout.RunFolder,
+            "--state-folder",
+            layout.StateFolder,
+            "--config",
+            configuration ?? layout.ConfigurationPath,
+        ];
 
     /// <summary>The root shell command that starts a stopped daemon.</summary>
     /// <remarks>Without systemd it gets its own session and none of the SSH channel's streams, to outlive the channel.</remarks>
@@ -27,11 +37,11 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
         facts.HasSystemd
             ? $"systemctl daemon-reload; systemctl enable --quiet {UnitName}; "
                 + $"systemctl reset-failed {UnitName} 2>/dev/null || true; systemctl start {UnitName}"
-            : $"mkdir -p {_layout.RunFolder}; setsid nohup {Serve} </dev/null >>{_layout.LogPath} 2>&1 & echo $! >{PidFile}";
+            : $"mkdir -p {ShellText.Quote(_layout.RunFolder)}; "
+                + $"setsid nohup {ShellText.Join(Serve)} </dev/null >>{LogFile} 2>&1 & echo $! >{PidFile}";
 
     /// <summary>The root shell command that stops the daemon, if it runs, and waits for it to exit.</summary>
-    public string StopCommand =>
-        facts.HasSystemd ? $"[ ! -e {_layout.UnitPath} ] || systemctl stop {UnitName}" : StopProcessCommand();
+    public string StopCommand => facts.HasSystemd ? $"[ ! -e {UnitFile} ] || systemctl stop {UnitName}" : StopProcessCommand();
 
     /// <summary>The root shell command that succeeds if the daemon has exited since <see cref="StartCommand"/>.</summary>
     public string HasExitedCommand =>
@@ -72,7 +82,7 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
             await script
                 .RunAsync(
                     "stopping the service",
-                    $"[ ! -e {_layout.UnitPath} ] || {{ {script.Sudo}systemctl disable --quiet --now {UnitName}; {script.Sudo}rm -f {_layout.UnitPath}; {script.Sudo}systemctl daemon-reload; }}",
+                    $"[ ! -e {UnitFile} ] || {{ {script.Sudo}systemctl disable --quiet --now {UnitName}; {script.Sudo}rm -f {UnitFile}; {script.Sudo}systemctl daemon-reload; }}",
                     cancellation
                 )
                 .ConfigureAwait(false);
@@ -85,9 +95,7 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     {
         RemoteResult result = await connection
             .RunAsync(
-                facts.HasSystemd
-                    ? $"{facts.Sudo}journalctl -q -n 5 -o cat -u {UnitName}"
-                    : $"{facts.Sudo}tail -n 5 {_layout.LogPath}",
+                facts.HasSystemd ? $"{facts.Sudo}journalctl -q -n 5 -o cat -u {UnitName}" : $"{facts.Sudo}tail -n 5 {LogFile}",
                 null,
                 cancellation
             )
@@ -100,7 +108,7 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     {
         string inner =
             $"p=$(cat {PidFile} 2>/dev/null) || exit 0; "
-            + $"is() {{ [ \"$(tr '\\0' '\\n' 2>/dev/null </proc/$p/cmdline | head -n 1)\" = {_layout.DaemonPath} ]; }}; "
+            + $"is() {{ [ \"$(tr '\\0' '\\n' 2>/dev/null </proc/$p/cmdline | head -n 1)\" = {ShellText.Quote(_layout.DaemonPath)} ]; }}; "
             + "is || { rm -f "
             + PidFile
             + "; exit 0; }; kill $p; "

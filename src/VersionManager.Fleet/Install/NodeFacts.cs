@@ -65,9 +65,9 @@ internal sealed record NodeFacts(IReadOnlyDictionary<string, string> Values)
             + "echo address=$(ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \\([0-9.]*\\).*/\\1/p'); "
             + "echo networks=$(ip -4 route show table all 2>/dev/null | grep -v ' dev vg' | grep -o '^[a-z ]*100[.][0-9./]*' | grep -o '100[.].*'); "
             + "[ \"$(id -u)\" -ne 0 ] && sudo -n true 2>/dev/null && echo sudo=1; "
-            + $"echo sha256=$(sha256sum {ShellText.Quote(connection.Layout.DaemonPath)} 2>/dev/null | cut -d' ' -f1); "
-            + $"echo gateway=$(sha256sum {ShellText.Quote(connection.Layout.GatewayPath)} 2>/dev/null | cut -d' ' -f1); "
-            + $"echo signers=$(sha256sum {ShellText.Quote(connection.Layout.AllowedSignersPath)} 2>/dev/null | cut -d' ' -f1); "
+            + $"echo sha256=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.DaemonPath)} | cut -d' ' -f1); "
+            + $"echo gateway=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.GatewayPath)} | cut -d' ' -f1); "
+            + $"echo signers=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.AllowedSignersPath)} | cut -d' ' -f1); "
             + $"for t in {tools}; do echo tool.$t=$(command -v $t); done; true";
         RemoteResult result = await connection.RunAsync(script, null, cancellation).ConfigureAwait(false);
         Dictionary<string, string> values = new(StringComparer.Ordinal);
@@ -75,7 +75,7 @@ internal sealed record NodeFacts(IReadOnlyDictionary<string, string> Values)
         {
             int equals = line.IndexOf('=');
             if (equals > 0)
-                values[line[..equals]] = line[(equals + 1)..].Trim();
+                values[line[..equals]] = TerminalText.EscapeLine(line[(equals + 1)..].Trim());
         }
         return new NodeFacts(values);
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Install;
 
@@ -156,7 +157,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             "adding the group, the user and the folders",
             $"n=0; until getent group {group} >/dev/null; do {script.Sudo}groupadd --system {group} 2>/dev/null || {{ n=$((n+1)); [ $n -lt 50 ] || {{ echo 'groupadd {group} fails' >&2; exit 1; }}; sleep 0.1; }}; done; "
                 + $"n=0; until getent passwd {user} >/dev/null; do {script.Sudo}useradd --system --user-group --no-create-home --home-dir / --shell /usr/sbin/nologin {user} 2>/dev/null || {{ n=$((n+1)); [ $n -lt 50 ] || {{ echo 'useradd {user} fails' >&2; exit 1; }}; sleep 0.1; }}; done; "
-                + $"{script.Sudo}mkdir -p {layout.StateFolder} {layout.ConfigurationFolder} {layout.RunFolder}",
+                + $"{script.Sudo}mkdir -p {ShellText.Join(layout.StateFolder, layout.ConfigurationFolder, layout.RunFolder)}",
             cancellation
         );
     }

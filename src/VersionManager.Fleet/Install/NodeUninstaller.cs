@@ -32,24 +32,27 @@ internal sealed class NodeUninstaller(VmNode node)
             await script
                 .RunAsync(
                     "removing rules and links",
-                    $"{script.Sudo}{layout.DaemonPath} uninstall-network {DaemonService.Options(layout)}",
+                    script.Sudo + ShellText.Join([layout.DaemonPath, "uninstall-network", .. DaemonService.Options(layout)]),
                     cancellation
                 )
                 .ConfigureAwait(false);
         }
         report("Removing files");
-        string folders = keepState ? layout.RunFolder : $"{layout.RunFolder} {layout.StateFolder} {layout.ConfigurationFolder}";
+        string[] folders = keepState ? [layout.RunFolder] : [layout.RunFolder, layout.StateFolder, layout.ConfigurationFolder];
         // A folder may be a mount point, which is emptied and stays. Files on mounts inside a folder are not the daemon's, so
         // find does not enter them (-xdev).
-        string inner =
-            $"for d in {folders}; do [ -d $d ] || continue; find $d -xdev -mindepth 1 -delete || exit 1; rmdir $d 2>/dev/null || mountpoint -q $d || exit 1; done; "
-            + $"rm -f {layout.DaemonPath} {layout.DaemonPath}.new {layout.GatewayPath} {layout.GatewayPath}.new {layout.LogPath}; "
-            + $"rm -f {layout.DaemonPath}.previous {layout.GatewayPath}.previous; "
-            + $"if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || true; fi; "
-            + $"if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || true; fi";
-        await script
-            .RunAsync("removing files", $"{script.Sudo}sh -c {ShellText.Quote(inner)}", cancellation)
-            .ConfigureAwait(false);
+        string commands = $"""
+            for d in {ShellText.Join(folders)}; do
+                [ -d "$d" ] || continue
+                find "$d" -xdev -mindepth 1 -delete
+                rmdir "$d" 2>/dev/null || mountpoint -q "$d"
+            done
+            for f in {ShellText.Join(layout.DaemonPath, layout.GatewayPath)}; do rm -f "$f" "$f.new" "$f.previous"; done
+            rm -f {ShellText.Quote(layout.LogPath)}
+            if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || true; fi
+            if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || true; fi
+            """;
+        await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
         node.Forget();
     }
 

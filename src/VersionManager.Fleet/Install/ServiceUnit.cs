@@ -23,14 +23,14 @@ internal static class ServiceUnit
         + "CAP_WAKE_ALARM";
 
     /// <summary>The unit's text.</summary>
-    /// <param name="serve">The command line of the daemon.</param>
+    /// <param name="serve">The daemon's path and arguments, unquoted.</param>
     /// <param name="systemd">The version of systemd on the node.</param>
     /// <remarks>
     /// StartLimitIntervalSec=0: systemd never gives up, whatever keeps the daemon from its start, such as a host that gets its
     /// address late. KillMode=process: guests outlive the daemon. Delegate: the daemon makes control groups for them. Guests
     /// inherit what limits the daemon: so there are no filters of system calls, and no file systems of its own.
     /// </remarks>
-    public static string Text(string serve, int systemd) =>
+    public static string Text(IReadOnlyList<string> serve, int systemd) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"""
@@ -41,7 +41,8 @@ internal static class ServiceUnit
             StartLimitIntervalSec=0
 
             [Service]
-            ExecStart={serve}
+            ExecStart={CommandLine(serve)}
+            SyslogIdentifier=vmproxy
             Restart=always
             RestartSec=1
             {(systemd >= GrowingPauses ? GrowingPause : "")}KillMode=process
@@ -56,4 +57,25 @@ internal static class ServiceUnit
 
             """
         );
+
+    // In a program's path, systemd rejects quotes and backslashes, and does not unescape "$$". Arguments may contain them all.
+    private static string CommandLine(IReadOnlyList<string> words)
+    {
+        string[] launcher = words[0].AsSpan().ContainsAny("\"'\\$") ? ["/bin/sh", "-c", "exec \"$@\"", "sh"] : [];
+        return string.Join(' ', launcher.Concat(words).Select(Quote));
+    }
+
+    // See "Command lines" in systemd.service(5).
+    private static string Quote(string word) =>
+        word.All(character => char.IsAsciiLetterOrDigit(character) || character is '/' or '.' or '-' or '_')
+            ? word
+            : '"' + string.Concat(word.Select(Escape)) + '"';
+
+    private static string Escape(char character) =>
+        character switch
+        {
+            '"' or '\\' => $"\\{character}",
+            '$' or '%' => new string(character, 2),
+            _ => character.ToString(),
+        };
 }

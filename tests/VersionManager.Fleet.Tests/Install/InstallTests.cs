@@ -11,7 +11,8 @@ public sealed class InstallTests(SshFixture fixture)
     [Fact]
     public async Task Install_ThenAgain_ThenUpgrade_ThenUninstall()
     {
-        await using FakeHost host = FakeHost.Create(fixture.Ssh);
+        // Every path of the layout contains shell syntax.
+        await using FakeHost host = FakeHost.Create(fixture.Ssh, "vm-node-a b'c\"$d%e\\n!-");
         string first = Path.Combine(host.Folder, "first"),
             second = Path.Combine(host.Folder, "second");
         FakeHost.WriteDaemon(first, "one");
@@ -155,6 +156,20 @@ public sealed class InstallTests(SshFixture fixture)
         Assert.Equal(passes, check.Passed);
         Assert.Equal(!passes, check.Detail.Contains("a route to 100.64.0.0/10,", StringComparison.Ordinal));
     }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/")]
+    [InlineData("/var/..")]
+    [InlineData("~/state")]
+    [InlineData("-state")]
+    [InlineData("/var/a\nb")]
+    public void Layout_UnusablePath_NamesTheProperty(string path) =>
+        Assert.StartsWith(
+            "StateFolder",
+            Assert.Throws<ArgumentException>(() => new NodeLayout { StateFolder = path }).Message,
+            StringComparison.Ordinal
+        );
 
     private static NodeFacts Facts(params (string Name, string Value)[] differing)
     {

@@ -9,11 +9,18 @@ public sealed class ServiceUnitTests
     [InlineData(254, true)]
     public void Text_OfAnySystemd_NeverGivesUp(int systemd, bool grows)
     {
-        string[] lines = ServiceUnit.Text("/usr/local/bin/vmproxy serve", systemd).Split('\n');
+        string[] lines = ServiceUnit.Text(["/usr/local/bin/vmproxy", "serve"], systemd).Split('\n');
         int service = Array.IndexOf(lines, "[Service]");
         Assert.InRange(Array.IndexOf(lines, "StartLimitIntervalSec=0"), 0, service);
         Assert.Contains("Restart=always", lines);
         Assert.Contains("KillMode=process", lines);
         Assert.Equal(grows, lines.Contains("RestartMaxDelaySec=10"));
     }
+
+    [Theory]
+    [InlineData("/bin/vmproxy", "/var/lib", "/bin/vmproxy /var/lib serve")]
+    [InlineData("/a b/%n", "/'\"$x\\", """ "/a b/%%n" "/'\"$$x\\" serve""")]
+    [InlineData("/it's", ";", """/bin/sh -c "exec \"$$@\"" sh "/it's" ";" serve""")]
+    public void Text_SpecialCharacters_AreQuotedForSystemd(string program, string argument, string expected) =>
+        Assert.Contains("ExecStart=" + expected.Trim(), ServiceUnit.Text([program, argument, "serve"], 252).Split('\n'));
 }
