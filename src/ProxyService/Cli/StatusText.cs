@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath.Rules;
@@ -9,121 +9,97 @@ namespace VersionManager.ProxyService.Cli;
 /// <summary>The output of <c>vmproxy status</c>.</summary>
 internal static class StatusText
 {
+    private const double Megabyte = 1 << 20;
+
     public static async Task WriteAsync(ControlClient client, TextWriter output, CancellationToken cancellation)
     {
-        NodeInfo node = await client.GetAsync("/v1/node", ContractsJson.Default.NodeInfo, cancellation);
-        IReadOnlyList<AppVersionInfo> versions = await client.GetAsync(
-            "/v1/versions",
-            ContractsJson.Default.IReadOnlyListAppVersionInfo,
-            cancellation
-        );
-        IReadOnlyList<PortInfo> ports = await client.GetAsync(
-            "/v1/ports",
-            ContractsJson.Default.IReadOnlyListPortInfo,
-            cancellation
-        );
-        UpgradeList upgrades = await client.GetAsync("/v1/upgrades", ContractsJson.Default.UpgradeList, cancellation);
-        IReadOnlyList<GatewayInfo> gateways = await client.GetAsync(
-            "/v1/gateways",
-            ContractsJson.Default.IReadOnlyListGatewayInfo,
-            cancellation
-        );
-        var text = new StringBuilder();
-        text.Append(
-                CultureInfo.InvariantCulture,
-                $"node {node.Id} ({node.HostName}) {node.Address} on {node.Uplink}, "
-                    + $"vmproxy {node.DaemonBuild ?? node.DaemonVersion}, "
-            )
-            .Append(
-                CultureInfo.InvariantCulture,
-                $"up since {node.Started:u}, {node.ResidentBytes / 1048576.0:0.0} MB, isolations: "
-            )
-            .AppendLine(node.Isolations.Count == 0 ? "none" : string.Join(", ", node.Isolations).ToLowerInvariant());
-        if (!node.RequiresSignature)
-            text.AppendLine(
-                "  warning: this node runs any release, also one that nobody signed (Install-VmNode -AllowedSigner changes that)"
-            );
-        if (node.FleetKeys is null)
-            text.AppendLine("  warning: this node speaks with every host (Install-VmNode -FleetKey changes that)");
-        if (node.KeylessNodes is { } keyless)
-            text.AppendLine(
-                CultureInfo.InvariantCulture,
-                $"  warning: nodes without the fleet key are still accepted: {string.Join(", ", keyless)} "
-                    + $"(Install-VmNode -FleetKey gives it to them, 'vmproxy forget ADDRESS' ends it for one that is gone)"
-            );
-        foreach (string warning in node.Warnings ?? [])
-            text.AppendLine(CultureInfo.InvariantCulture, $"  warning: {warning}");
-        foreach (AppVersionInfo version in versions)
-        {
-            string marks = (version.IsDefault ? " default" : "") + (version.IsMaximal ? " maximal" : "");
-            text.Append(
-                    CultureInfo.InvariantCulture,
-                    $"  {version.Application} {version.Version} {version.State.ToString().ToLowerInvariant()}{marks}"
-                )
-                .AppendLine(version.Reason is null ? "" : ": " + version.Reason);
-        }
-        if (node.Capabilities?.Contains(Capability.Cutover) == true)
-        {
-            TrafficList traffic = await client.GetAsync("/v1/traffic", ContractsJson.Default.TrafficList, cancellation);
-            foreach (TrafficInfo item in traffic.Items.Where(item => item.Reason is not null))
-                text.AppendLine(CultureInfo.InvariantCulture, $"  clients of {item.Application}: {item.Reason}");
-        }
-        foreach (IGrouping<string, PortInfo> application in ports.GroupBy(port => port.Application))
-            text.AppendLine(
-                CultureInfo.InvariantCulture,
-                $"  ports of {application.Key}: {Ranges(application.Select(p => new ManagedPort(p.Protocol, p.Port)))}"
-            );
-        foreach (UpgradeInfo upgrade in upgrades.Items.Where(u => u.State is not UpgradeState.Succeeded))
-        {
-            UpgradeStep? step = upgrade.Steps.FirstOrDefault(s => s.State == UpgradeState.Running)?.Step;
-            text.Append(
-                    CultureInfo.InvariantCulture,
-                    $"  upgrade to {upgrade.Application} {upgrade.Version}: {upgrade.State.ToString().ToLowerInvariant()} {step}, attempt {upgrade.Attempt}"
-                )
-                .Append(
-                    upgrade.Source is null
-                        ? ""
-                        : string.Create(
-                            CultureInfo.InvariantCulture,
-                            $", from {upgrade.Source}, {upgrade.BytesReceived / 1048576.0:0.0} MB received"
-                        )
-                )
-                .AppendLine(upgrade.Reason is null ? "" : ": " + upgrade.Reason);
-        }
-        foreach (PathInfo path in await client.GetAsync("/v1/paths", ContractsJson.Default.IReadOnlyListPathInfo, cancellation))
-        {
-            string way = path.Reason switch
-            {
-                PathReason.Offloaded => "kernel",
-                PathReason.Unmanaged => "plain",
-                PathReason.PeerUnauthenticated => "none",
-                _ => "userspace",
-            };
-            string carried = path.Ports.Count == 0 ? "" : " of " + Ranges(path.Ports.Select(ManagedPort.Parse));
-            text.AppendLine(
-                CultureInfo.InvariantCulture,
-                $"  {path.Application} {path.Version} to {path.Peer}: {way} ({path.Reason}){carried}"
-            );
-        }
-        foreach (GatewayInfo gateway in gateways)
-        {
-            text.Append(
-                    CultureInfo.InvariantCulture,
-                    $"  gateway of {gateway.Application}{(gateway.Program is null ? "" : $" (program of {gateway.Program})")} on {gateway.Listen}: "
-                )
-                .Append(CultureInfo.InvariantCulture, $"{gateway.State.ToString().ToLowerInvariant()}")
-                .Append(
-                    gateway.ProcessId is { } process ? string.Create(CultureInfo.InvariantCulture, $", process {process}") : ""
-                )
-                .Append(
-                    gateway.Divergences is > 0
-                        ? string.Create(CultureInfo.InvariantCulture, $", {gateway.Divergences} divergences")
-                        : ""
-                )
-                .AppendLine(gateway.Reason is null ? "" : ": " + gateway.Reason);
-        }
-        await output.WriteAsync(text, cancellation);
+        ContractsJson json = ContractsJson.Default;
+        NodeInfo node = await GetAsync("node", json.NodeInfo);
+        IReadOnlyList<TrafficInfo> traffic =
+            node.Capabilities?.Contains(Capability.Cutover) == true ? (await GetAsync("traffic", json.TrafficList)).Items : [];
+        IReadOnlyList<PortInfo> ports = await GetAsync("ports", json.IReadOnlyListPortInfo);
+        UpgradeList upgrades = await GetAsync("upgrades", json.UpgradeList);
+        string[] details =
+        [
+            .. Warnings(node).Select(warning => "warning: " + warning),
+            .. (await GetAsync("versions", json.IReadOnlyListAppVersionInfo)).Select(Describe),
+            .. traffic.Where(item => item.Reason is not null).Select(item => $"clients of {item.Application}: {item.Reason}"),
+            .. ports.GroupBy(port => port.Application).Select(Describe),
+            .. upgrades.Items.Where(upgrade => upgrade.State != UpgradeState.Succeeded).Select(Describe),
+            .. (await GetAsync("paths", json.IReadOnlyListPathInfo)).Select(Describe),
+            .. (await GetAsync("gateways", json.IReadOnlyListGatewayInfo)).Select(Describe),
+        ];
+        // Further lines of a reason are indented, so that they cannot pass for entries.
+        foreach (string entry in details.Select(detail => "  " + detail).Prepend(Describe(node)))
+            await output.WriteLineAsync(TerminalText.Escape(entry).ReplaceLineEndings("\n    ").AsMemory(), cancellation);
+
+        Task<T> GetAsync<T>(string resource, JsonTypeInfo<T> type)
+            where T : class => client.GetAsync("/v1/" + resource, type, cancellation);
     }
+
+    internal static string Describe(AppVersionInfo version) =>
+        $"{version.Application} {version.Version} {Lower(version.State)}"
+        + (version.IsDefault ? " default" : "")
+        + (version.IsMaximal ? " maximal" : "")
+        + (version.Role == TrafficRole.Stale ? " stale" : "")
+        + (version.Label is null ? "" : $" ({version.Label})")
+        + Reason(version.Reason);
+
+    internal static string Describe(UpgradeInfo upgrade) =>
+        $"upgrade to {upgrade.Application} {upgrade.Version}: {Lower(upgrade.State)}"
+        + (upgrade.Steps.FirstOrDefault(step => step.State == UpgradeState.Running) is { } running ? $" {running.Step}" : "")
+        + $", attempt {upgrade.Attempt}"
+        + (upgrade.Source is null ? "" : $", from {upgrade.Source}, {Size(upgrade.BytesReceived)} received")
+        + Reason(upgrade.Reason);
+
+    private static string Describe(NodeInfo node) =>
+        $"node {node.Id} ({node.HostName}) {node.Address} on {node.Uplink}, vmproxy {node.DaemonBuild ?? node.DaemonVersion}, "
+        + $"up since {node.Started:u}, {Size(node.ResidentBytes)}, isolations: "
+        + (node.Isolations.Count == 0 ? "none" : string.Join(", ", node.Isolations.Select(Lower)));
+
+    private static string Describe(IGrouping<string, PortInfo> ports) =>
+        $"ports of {ports.Key}: {Ranges(ports.Select(port => new ManagedPort(port.Protocol, port.Port)))}";
+
+    private static string Describe(PathInfo path)
+    {
+        string way = path.Reason switch
+        {
+            PathReason.Offloaded => "kernel",
+            PathReason.Unmanaged => "plain",
+            PathReason.PeerUnauthenticated => "none",
+            _ => "userspace",
+        };
+        string carried = path.Ports.Count == 0 ? "" : " of " + Ranges(path.Ports.Select(ManagedPort.Parse));
+        return $"{path.Application} {path.Version} to {path.Peer}: {way} ({path.Reason}){carried}";
+    }
+
+    private static string Describe(GatewayInfo gateway) =>
+        $"gateway of {gateway.Application}"
+        + (gateway.Program is null ? "" : $" (program of {gateway.Program})")
+        + $" on {gateway.Listen}: {Lower(gateway.State)}"
+        + (gateway.ProcessId is { } process ? $", process {process}" : "")
+        + (gateway.Divergences is > 0 ? $", {gateway.Divergences} divergences" : "")
+        + Reason(gateway.Reason);
+
+    private static IEnumerable<string> Warnings(NodeInfo node)
+    {
+        if (!node.RequiresSignature)
+            yield return "this node runs any release, also one that nobody signed (Install-VmNode -AllowedSigner changes that)";
+        if (node.FleetKeys is null)
+            yield return "this node speaks with every host (Install-VmNode -FleetKey changes that)";
+        if (node.KeylessNodes is { } keyless)
+            yield return $"nodes without the fleet key are still accepted: {string.Join(", ", keyless)} "
+                + "(Install-VmNode -FleetKey gives it to them, 'vmproxy forget ADDRESS' ends it for one that is gone)";
+        foreach (string warning in node.Warnings ?? [])
+            yield return warning;
+    }
+
+    private static string Reason(string? reason) => reason is null ? "" : ": " + reason;
+
+    private static string Size(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / Megabyte:0.0} MB");
+
+    private static string Lower<T>(T value)
+        where T : struct, Enum => value.ToString().ToLowerInvariant();
 
     /// <summary>Ports in one line, those that follow each other as a range.</summary>
     private static string Ranges(IEnumerable<ManagedPort> ports) =>

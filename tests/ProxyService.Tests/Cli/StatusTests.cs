@@ -24,4 +24,18 @@ public sealed class StatusTests
             StringComparison.Ordinal
         );
     }
+
+    [Fact]
+    public void Describe_StaleVersion_ShowsRoleAndLabel()
+    {
+        var version = new AppVersionInfo("db", new(1, 0), AppVersionState.Running, false, false, null, null, 0, default, null);
+        Assert.Equal("db 1.0 running stale (rc1)", StatusText.Describe(version with { Role = TrafficRole.Stale, Label = "rc1" }));
+    }
+
+    [Fact]
+    public void Describe_UpgradeWithoutARunningStep_HasNoStraySpace()
+    {
+        var upgrade = new UpgradeInfo("db", new(2, 0), UpgradeState.Failed, null, 1, default, null, null, 0, 0, [], "why");
+        Assert.Equal("upgrade to db 2.0: failed, attempt 1: why", StatusText.Describe(upgrade));
+    }
 }
