@@ -166,6 +166,9 @@ internal static class CommandLine
         using var client = new ControlClient(socket);
         (int status, byte[] answer) = await client.SendAsync(method, path, body, cancellation);
         bool succeeded = status < StatusCodes.Status400BadRequest;
+        // A response may be an application's log. Files and pipes get it unchanged.
+        if (!Console.IsOutputRedirected)
+            answer = Encoding.UTF8.GetBytes(TerminalText.Escape(Encoding.UTF8.GetString(answer)));
         await using Stream output = succeeded ? Console.OpenStandardOutput() : Console.OpenStandardError();
         await output.WriteAsync(answer, cancellation);
         if (answer.Length > 0 && answer[^1] != '\n')

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Tools;
 
@@ -26,7 +27,7 @@ internal static class Guard
                         or UnauthorizedAccessException
             )
         {
-            await Console.Error.WriteLineAsync("vmproxy: " + e.Message);
+            await Console.Error.WriteLineAsync("vmproxy: " + TerminalText.Escape(e.Message));
             return 1;
         }
         catch (OperationCanceledException)

@@ -2,6 +2,7 @@ using System.Globalization;
 using Serilog.Events;
 using Serilog.Formatting;
 using Serilog.Formatting.Display;
+using VersionManager.Contracts;
 
 namespace VersionManager.ProxyService.Logs;
 
@@ -26,7 +27,7 @@ internal sealed class JournalFormatter : ITextFormatter
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         _text.Format(logEvent, text);
         // The journal takes every line for a message of its own.
-        foreach (string line in text.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries))
+        foreach (string line in TerminalText.Escape(text.ToString()).Split('\n', StringSplitOptions.RemoveEmptyEntries))
             output.Write($"<{Priority(logEvent.Level)}>{line}\n");
     }
 

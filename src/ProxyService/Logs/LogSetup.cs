@@ -2,7 +2,6 @@ using Serilog;
 using Serilog.Core;
 using Serilog.Events;
 using Serilog.Extensions.Logging;
-using Serilog.Formatting.Compact;
 
 namespace VersionManager.ProxyService.Logs;
 
@@ -12,7 +11,7 @@ internal static class LogSetup
     /// <summary>Loggers that write to <paramref name="file"/>, or to standard output.</summary>
     public static ILoggerFactory Create(string? file, bool verbose)
     {
-        var formatter = new CompactJsonFormatter();
+        var formatter = new JsonLineFormatter();
         LoggerConfiguration configuration = new LoggerConfiguration()
             .MinimumLevel.Is(verbose ? LogEventLevel.Debug : LogEventLevel.Information)
             .MinimumLevel.Override("Microsoft", LogEventLevel.Warning);

@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.ProxyService.Traffic;
 
 /// <summary>Makes text from hooks and peers safe to store, log and show on a terminal.</summary>
@@ -5,6 +7,5 @@ internal static class PrintableText
 {
     private const int MaximalLength = 2000;
 
-    public static string Of(string text) =>
-        string.Concat(text.EnumerateRunes().Where(rune => !System.Text.Rune.IsControl(rune)).Take(MaximalLength));
+    public static string Of(string text) => string.Concat(TerminalText.EscapeLine(text).EnumerateRunes().Take(MaximalLength));
 }

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Management.Automation;
 
 namespace VersionManager.Cmdlets;
 
@@ -19,7 +18,7 @@ internal sealed class PipelineOutput
     public void WriteWarning(string text) => Add(c => c.WriteWarning(text));
 
     /// <summary>Shows a line, as <c>Write-Host</c> does: it is no output.</summary>
-    public void WriteHost(string text) => Add(c => c.WriteInformation(new HostInformationMessage { Message = text }, ["PSHOST"]));
+    public void WriteHost(string text) => Add(c => c.WriteHost(text));
 
     /// <summary>Removes the display of progress, which would stand in the way of output that comes for long.</summary>
     public void EndProgress() => Add(c => c.Progress.End());

@@ -4,7 +4,7 @@ using System.Management.Automation;
 namespace VersionManager.Cmdlets;
 
 /// <summary>A cmdlet's progress: one line for the whole, and one line beneath for each item under way.</summary>
-internal sealed class ProgressDisplay(Cmdlet cmdlet)
+internal sealed class ProgressDisplay(VmCmdlet cmdlet)
 {
     private const int ParentId = 7077;
     private const int MaximalChildren = 8;

@@ -1,9 +1,10 @@
 using System.Management.Automation;
+using VersionManager.Contracts;
 
 namespace VersionManager.Cmdlets;
 
 /// <summary>The base of all cmdlets of the module: cancellation, output from other threads, confirmation.</summary>
-public abstract class VmCmdlet : PSCmdlet, IDisposable
+public abstract partial class VmCmdlet : PSCmdlet, IDisposable
 {
     private readonly CancellationTokenSource _cancellation = new();
     private readonly List<ErrorRecord> _errors = [];
@@ -55,7 +56,7 @@ public abstract class VmCmdlet : PSCmdlet, IDisposable
         _cancellation.Cancel();
         // The pipeline accepts no output any more; the host still does.
         if (working && DetachAdvice is string advice)
-            Host?.UI?.WriteWarningLine(advice);
+            Host?.UI?.WriteWarningLine(TerminalText.Escape(advice));
     }
 
     /// <summary>Frees what the cmdlet holds.</summary>

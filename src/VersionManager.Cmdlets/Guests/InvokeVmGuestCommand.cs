@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
@@ -99,6 +100,9 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
     {
         PSObject named = new(line);
         named.Properties.Add(new PSNoteProperty("Node", node));
+        // Selects a view that escapes control characters. The string itself stays unchanged for scripts.
+        if (TerminalText.HasControls(line))
+            named.TypeNames.Insert(0, "VersionManager.ControlText");
         return named;
     }
 }

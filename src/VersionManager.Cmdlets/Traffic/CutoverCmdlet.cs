@@ -92,6 +92,6 @@ public abstract class CutoverCmdlet : ApplicationActionCmdlet
         if (cutover.LossWarning is { } loss)
             WriteWarning($"{node}: {loss}");
         foreach (string note in cutover.Notes)
-            WriteInformation(new HostInformationMessage { Message = note }, ["PSHOST"]);
+            WriteHost(note);
     }
 }

@@ -113,7 +113,7 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     {
         try
         {
-            return JsonSerializer.Deserialize(body, type) ?? throw new JsonException("the answer is empty");
+            return ResponseJson.Parse(body, type) ?? throw new JsonException("the answer is empty");
         }
         catch (JsonException error)
         {
@@ -132,7 +132,7 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
         {
             if (
                 response.Content.Headers.ContentType?.MediaType is "application/problem+json" or "application/json"
-                && JsonSerializer.Deserialize(body, ContractsJson.Default.Problem) is Problem problem
+                && ResponseJson.Parse(body, ContractsJson.Default.Problem) is Problem problem
             )
                 return new ProblemException(connection.Name, problem);
         }

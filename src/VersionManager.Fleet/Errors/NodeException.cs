@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.Fleet;
 
 /// <summary>Work on a node failed; the message says what happened and what to do about it.</summary>
@@ -10,7 +12,7 @@ public sealed class NodeException : Exception
     /// <param name="message">What happened, and what to do.</param>
     /// <param name="innerException">What caused it, if an exception did.</param>
     public NodeException(NodeErrorKind kind, string node, string message, Exception? innerException = null)
-        : base(message, innerException)
+        : base(TerminalText.Escape(message), innerException)
     {
         Kind = kind;
         Node = node;

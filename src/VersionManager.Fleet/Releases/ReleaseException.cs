@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.Fleet;
 
 /// <summary>Every kind of failure to make or read a release in a folder.</summary>
@@ -47,7 +49,7 @@ public sealed class ReleaseException : Exception
     /// <param name="message">What happened, and what to do.</param>
     /// <param name="innerException">What caused it, if an exception did.</param>
     public ReleaseException(ReleaseErrorKind kind, string path, string message, Exception? innerException = null)
-        : base(message, innerException)
+        : base(TerminalText.Escape(message), innerException)
     {
         Kind = kind;
         Path = path;

@@ -65,6 +65,14 @@ Describe '<Name> in <Width> columns, with a reason' -Tag Unit -ForEach $explaine
     }
 }
 
+Describe '<Name> without a reason' -Tag Unit -ForEach ($kept | Where-Object { $_.Type.GetProperty('Reason') }) {
+    It 'leaves room for the reasons of rows that arrive later' {
+        $lines = New-Record $Type @{ Node = 'n1'; Reason = '' } | Format-AtWidth 160
+
+        $lines -match 'Reason( {10}|$)' | Should -HaveCount 1
+    }
+}
+
 Describe '<Name> elsewhere' -Tag Unit -ForEach $kept {
     It 'keeps its values and its view in a file' {
         $object = New-Record $Type

@@ -24,6 +24,14 @@ public sealed class JournalFormatterTests
             Format(LogEventLevel.Error, new IOException("one\ntwo"))
         );
 
+    [Fact]
+    public void Format_ControlCharacters_AreVisible() =>
+        Assert.Contains(
+            @"fatal\x0d\x1b[2K",
+            Format(LogEventLevel.Error, new IOException("fatal\r\e[2K")),
+            StringComparison.Ordinal
+        );
+
     private static string Format(LogEventLevel level, Exception? exception)
     {
         using var output = new StringWriter(CultureInfo.InvariantCulture);
