@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using VersionManager.GatewayService.Door;
+using VersionManager.GatewayService.PassThrough;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Reads;
 using VersionManager.GatewayService.Routes;
@@ -10,8 +11,12 @@ namespace VersionManager.GatewayService;
 /// <summary>Handles a client's request from the door to its answer.</summary>
 internal sealed partial class ClientHandler(
     Admission door,
+    PassThroughPolicy policy,
+    PassThroughForwarder passThrough,
     ReadForwarder reads,
     WriteForwarder writes,
+    HoldOptions hold,
+    TimeProvider time,
     ILogger<ClientHandler> logger
 )
 {
@@ -20,7 +25,23 @@ internal sealed partial class ClientHandler(
     {
         try
         {
-            ClientRequest? request = await door.AdmitAsync(context);
+            RouteSnapshot? routes;
+            Patience? retries = null;
+            while (
+                (routes = await door.WaitForVersionAsync(context)) is not null
+                && policy.Classify(context.Request, routes) is { } kind
+            )
+            {
+                if (await passThrough.TryForwardAsync(context, routes, kind))
+                    return;
+                retries ??= new Patience(hold.Longest, time);
+                if (!await retries.PauseAsync(routes.Replaced, context.RequestAborted))
+                {
+                    await ClientProblems.NoVersion(hold.Settle).WriteAsync(context.Response);
+                    return;
+                }
+            }
+            ClientRequest? request = routes is null ? null : await door.AdmitAsync(context);
             while (request is { Kind: RequestKind.Read } && !await reads.ForwardAsync(request))
                 request = await door.AdmitAsync(context, request);
             if (request is { Kind: RequestKind.Write })

@@ -1,5 +1,6 @@
 using Serilog;
 using Serilog.Events;
+using Serilog.Extensions.Logging;
 using Serilog.Formatting.Compact;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Control;
@@ -9,6 +10,7 @@ using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
+using VersionManager.GatewayService.PassThrough;
 using VersionManager.GatewayService.Proxies;
 using VersionManager.GatewayService.Reads;
 using VersionManager.GatewayService.Routes;
@@ -43,7 +45,9 @@ internal static class GatewayHost
             .AddTls(options.Connections.Tls)
             .AddDoor()
             .AddTranslation()
-            .AddReads(options.Reads)
+            .AddReads()
+            .AddPassThrough()
+            .AddServerSettings()
             .AddWrites()
             .AddSingleton<ClientHandler>();
         builder.WebHost.UseKestrelCore();
@@ -70,6 +74,8 @@ internal static class GatewayHost
     private static void AddLogging(ILoggingBuilder logging)
     {
         logging.ClearProviders();
+        // While this category is enabled at any level, ASP.NET Core creates an activity and a log scope for every request.
+        logging.AddFilter<SerilogLoggerProvider>("Microsoft.AspNetCore.Hosting.Diagnostics", LogLevel.None);
         logging.AddSerilog(
             new LoggerConfiguration()
                 .MinimumLevel.Override("Microsoft", LogEventLevel.Warning)

@@ -4,7 +4,6 @@ using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
-using VersionManager.GatewayService.Reads;
 using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService;
@@ -47,7 +46,4 @@ internal sealed record GatewayOptions
 
     /// <summary>The options of divergences.</summary>
     public DivergenceOptions Divergences { get; init; } = new();
-
-    /// <summary>The options of reads.</summary>
-    public ReadOptions Reads { get; init; } = new();
 }

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using VersionManager.GatewayService;
 
+ServerSettings.UseEventLoops();
+
 // Only the host handles signals: System.CommandLine would cut off requests under way after a moment.
 return await CommandLine
     .Create(RunAsync)

@@ -53,6 +53,8 @@ public sealed class FakeVersion(string version) : IAsyncDisposable
 
     public int TimeoutSeconds { get; set; } = 20;
 
+    public HttpProtocols Protocols { get; init; } = HttpProtocols.Http1;
+
     public bool Ordered { get; set; } = true;
 
     /// <summary>Whether it translates its predecessor's requests itself, at <c>/request</c> and <c>/answer</c>; see
@@ -83,7 +85,7 @@ public sealed class FakeVersion(string version) : IAsyncDisposable
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.Limits.MaxRequestBodySize = null;
-                kestrel.Listen(IPAddress.Any, _port, listen => listen.Protocols = HttpProtocols.Http1);
+                kestrel.Listen(IPAddress.Any, _port, listen => listen.Protocols = Protocols);
             });
         _app = builder.Build();
         _app.UseWebSockets();

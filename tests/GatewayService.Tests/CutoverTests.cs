@@ -159,7 +159,8 @@ public sealed class CutoverTests : IAsyncLifetime
     {
         _old.Before = async context =>
         {
-            await context.Response.WriteAsync("committed");
+            context.Response.ContentLength = "committed".Length;
+            await context.Response.WriteAsync(responseIsCut ? "" : "committed");
             return !responseIsCut || await BlockAsync(context);
         };
         Task<HttpResponseMessage> write = PostAsync("order-17");

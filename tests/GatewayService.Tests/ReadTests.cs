@@ -170,6 +170,10 @@ public class ReadTests
     {
         (TestGateway gateway, FakeVersion[] v) = await TestGateway.StartAsync(["1.0"]);
         await using var _ = gateway;
+        v[0].Reads = [new("GET", "/public")];
+        await gateway.Daemon.PublishAsync(v[0].Route);
+        var ambiguous = new Transparency.RawMessage("GET /private/../public HTTP/1.1", [("Host", "a")]);
+        Assert.Equal("405", (await Transparency.RawConnection.ExchangeAsync(gateway.Port, ambiguous)).Status);
         using var request = new HttpRequestMessage(new HttpMethod("BREW"), "a");
         using HttpResponseMessage response = await gateway.Client.SendAsync(request);
         Assert.Equal(HttpStatusCode.MethodNotAllowed, response.StatusCode);

@@ -99,6 +99,9 @@ public sealed class TestGateway : IAsyncDisposable
         _app = null;
     }
 
+    internal T Service<T>()
+        where T : notnull => _app!.Services.GetRequiredService<T>();
+
     /// <summary>A client of the gateway's own control socket.</summary>
     public HttpClient Control() =>
         new(

@@ -56,7 +56,9 @@ public class WriteVerdictTests
 
     [Theory]
     [InlineData("PUT", 200, WriteOutcome.Committed)]
-    [InlineData("POST", 303, WriteOutcome.Rejected)]
+    [InlineData("POST", 302, WriteOutcome.Committed)]
+    [InlineData("POST", 303, WriteOutcome.Committed)]
+    [InlineData("POST", 307, WriteOutcome.Rejected)]
     [InlineData("PUT", 404, WriteOutcome.Rejected)]
     [InlineData("DELETE", 404, WriteOutcome.Absent)]
     [InlineData("DELETE", 410, WriteOutcome.Absent)]

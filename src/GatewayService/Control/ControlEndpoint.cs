@@ -100,7 +100,7 @@ internal sealed class ControlEndpoint(
 
     private static async Task<Version?> VersionAsync(HttpContext context, string text)
     {
-        if (Version.TryParse(text, out Version? version))
+        if (VersionText.TryParse(text, out Version? version))
             return version;
         await ControlProblems.InvalidVersion().WriteAsync(context.Response);
         return null;

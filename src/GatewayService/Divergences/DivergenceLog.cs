@@ -50,7 +50,7 @@ internal sealed partial class DivergenceLog : IAsyncDisposable
     public IReadOnlyList<DivergenceInfo> At(string target)
     {
         lock (_gate)
-            return [.. _open.Values.Where(divergence => divergence.Target == target)];
+            return _open.Count == 0 ? [] : [.. _open.Values.Where(divergence => divergence.Target == target)];
     }
 
     /// <summary>Makes a divergence, with a new id, of a write that was sent to no version yet. The log does not record

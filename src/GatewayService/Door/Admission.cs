@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Problems;
@@ -7,13 +8,20 @@ using VersionManager.Storage;
 namespace VersionManager.GatewayService.Door;
 
 /// <summary>Admits requests: holds them until a version runs, parses them, and buffers their bodies.</summary>
-internal sealed class Admission(HoldQueue queue, HoldOptions hold, BodyReader bodies, HandoverState handover, LateRequests late)
+internal sealed class Admission(
+    LiveRoutes live,
+    HoldQueue queue,
+    HoldOptions hold,
+    BodyReader bodies,
+    HandoverState handover,
+    LateRequests late
+)
 {
     /// <summary>Makes the client request of the server's.</summary>
     /// <param name="context">The server's request.</param>
     /// <param name="before">The same request by older routes; null for a new request.</param>
     /// <returns>Null when the client has its answer already.</returns>
-    public async Task<ClientRequest?> AdmitAsync(HttpContext context, ClientRequest? before = null)
+    public async ValueTask<ClientRequest?> AdmitAsync(HttpContext context, ClientRequest? before = null)
     {
         BufferedBody? body = before?.Body;
         while (true)
@@ -27,7 +35,7 @@ internal sealed class Admission(HoldQueue queue, HoldOptions hold, BodyReader bo
             }
             if (body is not null || !request.HasBody)
                 return request;
-            body = await ReadBodyAsync(context);
+            body = await ReadBodyAsync(context, routes);
             if (body is null)
                 return null;
             // The routes may have changed while the body arrived, so the request is parsed anew by the current ones.
@@ -35,7 +43,10 @@ internal sealed class Admission(HoldQueue queue, HoldOptions hold, BodyReader bo
     }
 
     /// <returns>Routes with a version that takes new requests; null when the client has its answer already.</returns>
-    private async Task<RouteSnapshot?> WaitForVersionAsync(HttpContext context)
+    public ValueTask<RouteSnapshot?> WaitForVersionAsync(HttpContext context) =>
+        live.Current is { Active.Count: > 0 } routes && !handover.Over.IsCompleted ? new(routes) : new(HoldAsync(context));
+
+    private async Task<RouteSnapshot?> HoldAsync(HttpContext context)
     {
         if (handover.Over.IsCompleted)
         {
@@ -58,13 +69,27 @@ internal sealed class Admission(HoldQueue queue, HoldOptions hold, BodyReader bo
     }
 
     /// <summary>Buffers the body, since it may be sent to several versions, or several times to one.</summary>
-    private async Task<BufferedBody?> ReadBodyAsync(HttpContext context)
+    private async ValueTask<BufferedBody?> ReadBodyAsync(HttpContext context, RouteSnapshot routes)
     {
         HttpRequest request = context.Request;
+        // A duplex call never ends its request while it waits for a response.
+        using CancellationTokenSource? duplex = Grpc.IsCall(request)
+            ? CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted)
+            : null;
+        duplex?.CancelAfter(routes.Active[0].Timeout);
+        if (duplex is not null)
+            context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         BufferedBody? body;
         try
         {
-            body = await bodies.ReadAsync(request.Body, request.ContentLength, context.RequestAborted);
+            body =
+                bodies.TryTake(request)
+                ?? await bodies.ReadAsync(request.Body, request.ContentLength, duplex?.Token ?? context.RequestAborted);
+        }
+        catch (OperationCanceledException) when (duplex is not null && !context.RequestAborted.IsCancellationRequested)
+        {
+            await ClientProblems.StreamNotReplicable().WriteAsync(context.Response);
+            return null;
         }
         catch (IOException e) when (e is NoRoomForBodyException || DiskErrors.IsDiskFull(e))
         {

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using Microsoft.AspNetCore.Http.Features;
+using VersionManager.Contracts;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
@@ -16,7 +17,7 @@ internal sealed class ClientRequest
     private ClientRequest(HttpContext context, RouteSnapshot routes)
     {
         (Context, Routes) = (context, routes);
-        Target = context.Request.Path + context.Request.QueryString;
+        Target = RequestCopy.TargetOf(context);
     }
 
     /// <summary>The server's request, to forward and to answer it.</summary>
@@ -46,14 +47,11 @@ internal sealed class ClientRequest
     /// <summary>The path, decoded and without the query.</summary>
     public string Path => Context.Request.Path.Value ?? "/";
 
-    /// <summary>The path and query, encoded.</summary>
+    /// <summary>The path and query as the client sent them.</summary>
     public string Target { get; }
 
     /// <summary>The client's address; null when it is not known.</summary>
-    public IPAddress? Client =>
-        Context.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped
-            ? mapped.MapToIPv4()
-            : Context.Connection.RemoteIpAddress;
+    public IPAddress? Client => AddressOf(Context);
 
     /// <summary>Cancelled when the client leaves.</summary>
     public CancellationToken Aborted => Context.RequestAborted;
@@ -63,6 +61,12 @@ internal sealed class ClientRequest
 
     /// <summary>Whether writes to the same path go one after another: the newest version decides.</summary>
     public bool IsOrdered => Routes.Active[0].Gateway.Ordered;
+
+    /// <summary>The address of a request's client; null when it is not known.</summary>
+    public static IPAddress? AddressOf(HttpContext context) =>
+        context.Connection.RemoteIpAddress is { IsIPv4MappedToIPv6: true } mapped
+            ? mapped.MapToIPv4()
+            : context.Connection.RemoteIpAddress;
 
     /// <summary>Parses a request.</summary>
     /// <param name="context">The server's request.</param>
@@ -86,11 +90,14 @@ internal sealed class ClientRequest
         }
         RequestRules rules = routes.Speaking(spoken).Rules;
         string path = context.Request.Path.Value ?? "/";
-        RequestKind kind = rules.Classify(context.Request.Method, path);
+        RequestKind kind = rules.Classify(context.Request);
         string? key = null;
         problem =
             kind == RequestKind.Unknown ? ClientProblems.MethodNotAllowed(context.Request.Method, [.. rules.Methods(path)])
-            : kind == RequestKind.Write && !IdempotencyKey.TryRead(context.Request.Headers, out key) ? ClientProblems.InvalidKey()
+            : kind == RequestKind.Write
+            && !Grpc.IsCall(context.Request)
+            && !IdempotencyKey.TryRead(context.Request.Headers, out key)
+                ? ClientProblems.InvalidKey()
             : null;
         if (problem is not null)
             return false;
@@ -109,12 +116,12 @@ internal sealed class ClientRequest
     /// </summary>
     public bool IsSameBy(RouteSnapshot routes) =>
         ReferenceEquals(routes, Routes)
-        || (routes.Active.Count > 0 && routes.Speaking(Interface).Rules.Classify(Method, Path) == Kind);
+        || (routes.Active.Count > 0 && routes.Speaking(Interface).Rules.Classify(Context.Request) == Kind);
 
     private static bool TryReadInterface(IHeaderDictionary headers, out Version? spoken)
     {
         spoken = null;
         return !headers.TryGetValue(GatewayHeaders.Interface, out var values)
-            || (values.Count == 1 && Version.TryParse(values[0], out spoken));
+            || (values.Count == 1 && VersionText.TryParse(values[0], out spoken));
     }
 }

@@ -32,14 +32,15 @@ internal static class IdempotencyKey
         return true;
     }
 
-    /// <summary>A hash of method, target, body and <c>Authorization</c>, which must be the same in a retry: nobody gets the
-    /// answer to another user's request.</summary>
+    /// <summary>A hash of method, target, body and <c>Authorization</c>, which must be the same in a retry.</summary>
     public static string Fingerprint(ClientRequest request)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        hash.AppendData(Encoding.UTF8.GetBytes($"{request.Method} {request.Target}\n"));
+        // Stored fingerprints use the normalized target.
+        string target = request.Context.Request.Path + request.Context.Request.QueryString;
+        hash.AppendData(Encoding.UTF8.GetBytes($"{request.Method} {target}\n"));
         hash.AppendData(request.Body.Hash);
-        hash.AppendData(Encoding.UTF8.GetBytes(request.Context.Request.Headers.Authorization.ToString()));
+        hash.AppendData(Encoding.Latin1.GetBytes(request.Context.Request.Headers.Authorization.ToString()));
         return Convert.ToHexStringLower(hash.GetHashAndReset());
     }
 }

@@ -15,12 +15,9 @@ internal sealed class LateRequests(
     HoldOptions hold,
     HandoverState handover,
     HandoverToken token,
-    IHttpForwarder forwarder,
-    UpstreamClient upstream
+    UpstreamForwarder forwarder
 )
 {
-    private static readonly ForwarderRequestConfig Config = new() { ActivityTimeout = TimeSpan.FromMinutes(15) };
-
     /// <summary>Forwards a request as soon as the next gateway can serve it.</summary>
     public async Task ForwardWhenOverAsync(HttpContext context)
     {
@@ -33,7 +30,7 @@ internal sealed class LateRequests(
     {
         context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         token.Attach(context);
-        ForwarderError error = await forwarder.SendAsync(context, options.Next, upstream.Invoker, Config);
+        ForwarderError error = await forwarder.SendAsync(context, options.Next, new VerbatimTransformer());
         if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
             return;
         await ClientProblems.NoVersion(hold.Settle).WriteAsync(context.Response);

@@ -20,6 +20,9 @@ internal sealed record KeyRecord(
     /// clock may be set. Null in the lines of earlier gateways, and before the record is put.</summary>
     public TimeSpan? Served { get; init; }
 
+    /// <summary>A hash that identifies the request's sender. Null in the lines of earlier gateways.</summary>
+    public string? Owner { get; init; }
+
     /// <summary>The approximate memory of the record, in bytes.</summary>
     public long Cost =>
         500 + (2 * Key.Length) + (100 * Done.Count) + (Answer?.Cost ?? 0) + Done.Sum(version => version.Answer?.Cost ?? 0);

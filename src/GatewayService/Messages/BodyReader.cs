@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.IO.Pipelines;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 
@@ -15,6 +16,30 @@ internal sealed class BodyReader(string folder, BodyOptions options)
 
     /// <summary>The largest body that is read, in bytes.</summary>
     public long Limit => options.Largest;
+
+    /// <summary>Takes a small body that has already arrived in full; null for any other.</summary>
+    /// <exception cref="NoRoomForBodyException">Other bodies take all the space.</exception>
+    public BufferedBody? TryTake(HttpRequest request)
+    {
+        bool fits = request.ContentLength <= Math.Min(options.Memory, options.Largest) && !_room.IsMemoryFull;
+        if (!fits || !request.BodyReader.TryRead(out ReadResult read))
+            return null;
+        byte[]? bytes = read.IsCompleted ? read.Buffer.ToArray() : null;
+        request.BodyReader.AdvanceTo(bytes is null ? read.Buffer.Start : read.Buffer.End);
+        if (bytes is null)
+            return null;
+        var share = new BodyRoom.Share(_room);
+        try
+        {
+            share.Grow(bytes.Length);
+            return new BufferedBody(bytes, null, bytes.Length, null, share);
+        }
+        catch (NoRoomForBodyException)
+        {
+            share.Dispose();
+            throw;
+        }
+    }
 
     /// <summary>Reads <paramref name="source"/> to its end.</summary>
     /// <param name="source">The sender's bytes.</param>
@@ -46,7 +71,7 @@ internal sealed class BodyReader(string folder, BodyOptions options)
                 hash.AppendData(chunk, 0, read);
                 if (file is null && (length + read > options.Memory || _room.IsMemoryFull))
                 {
-                    file = CreateFile();
+                    file = await Task.Run(CreateFile, cancellationToken);
                     await RandomAccess.WriteAsync(file, memory.GetBuffer().AsMemory(0, (int)length), 0, cancellationToken);
                     memory = new MemoryStream();
                     share.LeaveMemory();

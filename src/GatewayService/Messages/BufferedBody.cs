@@ -8,21 +8,21 @@ namespace VersionManager.GatewayService.Messages;
 /// <param name="memory">Its bytes, where it is in memory.</param>
 /// <param name="file">Its file; null where it is in memory.</param>
 /// <param name="length">Its length in bytes.</param>
-/// <param name="hash">Its SHA-256.</param>
+/// <param name="hash">Its SHA-256; null to compute it from memory on demand.</param>
 /// <param name="share">What it takes of the room for all bodies; null for nothing.</param>
-internal sealed class BufferedBody(byte[] memory, SafeFileHandle? file, long length, byte[] hash, IDisposable? share = null)
+internal sealed class BufferedBody(byte[] memory, SafeFileHandle? file, long length, byte[]? hash, IDisposable? share = null)
     : IDisposable
 {
     private const int ChunkLength = 64 << 10;
 
     /// <summary>The body of a message without one.</summary>
-    public static BufferedBody Empty { get; } = new([], null, 0, SHA256.HashData([]));
+    public static BufferedBody Empty { get; } = new([], null, 0, null);
 
     /// <summary>The length in bytes.</summary>
     public long Length { get; } = length;
 
     /// <summary>Its SHA-256.</summary>
-    public byte[] Hash { get; } = hash;
+    public byte[] Hash => hash ?? SHA256.HashData(memory);
 
     /// <summary>Opens an independent reader of the whole body.</summary>
     public Stream OpenRead() => file is null ? new MemoryStream(memory, writable: false) : new HandleStream(file, Length);

@@ -1,6 +1,4 @@
 using System.Buffers;
-using Microsoft.AspNetCore.Http.Features;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace VersionManager.GatewayService.Messages;
 
@@ -26,49 +24,19 @@ internal sealed record KeptAnswer(Version Version, int Status, IReadOnlyList<Kep
     {
         using Stream stream = await response.Content.ReadAsStreamAsync(cancellationToken);
         byte[] body = await ReadAsync(stream, cancellationToken);
-        return new KeptAnswer(version, (int)response.StatusCode, HeadersOf(response), body.Length > BodyLimit ? null : body);
+        return HeadOf(version, response) with { Body = body.Length > BodyLimit ? null : body };
     }
 
-    /// <summary>Streams an answer to the client.</summary>
-    /// <param name="version">The version that gave it.</param>
-    /// <param name="message">The answer, its body unread.</param>
-    /// <param name="context">The client's request.</param>
-    /// <param name="keep">Gets the answer before the client does; null when there is no key to keep it for.</param>
-    /// <param name="cancellationToken">Cancels the sending.</param>
-    public static async Task SendAsync(
-        Version version,
-        HttpResponseMessage message,
-        HttpContext context,
-        Func<KeptAnswer, Task>? keep,
-        CancellationToken cancellationToken
-    )
-    {
-        HttpResponse response = context.Response;
-        response.StatusCode = (int)message.StatusCode;
-        await HttpTransformer.Default.TransformResponseAsync(context, message, cancellationToken);
-        response.Headers[GatewayHeaders.Version] = version.ToString();
-        context.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        using Stream stream = await message.Content.ReadAsStreamAsync(cancellationToken);
-        if (keep is not null)
-        {
-            byte[] body = await ReadAsync(stream, cancellationToken);
-            await keep(
-                new KeptAnswer(version, (int)message.StatusCode, HeadersOf(message), body.Length > BodyLimit ? null : body)
-            );
-            if (body.Length > 0)
-                await response.Body.WriteAsync(body, cancellationToken);
-            if (body.Length <= BodyLimit)
-                return;
-        }
-        await stream.CopyToAsync(response.Body, cancellationToken);
-    }
+    /// <summary>The status and headers of a response.</summary>
+    public static KeptAnswer HeadOf(Version version, HttpResponseMessage response) =>
+        new(version, (int)response.StatusCode, HeadersOf(response), null);
 
     /// <summary>Sends the kept answer.</summary>
     public async Task ReplayAsync(HttpContext context)
     {
         HttpResponse response = context.Response;
         response.StatusCode = Status;
-        foreach (KeptHeader header in Headers)
+        foreach (KeptHeader header in Headers.Where(IsReplayable))
             response.Headers.Append(header.Name, header.Values);
         response.Headers[GatewayHeaders.Version] = Version.ToString();
         response.Headers[GatewayHeaders.Replayed] = "true";
@@ -100,7 +68,15 @@ internal sealed record KeptAnswer(Version Version, int Status, IReadOnlyList<Kep
     }
 
     private static KeptHeader[] HeadersOf(HttpResponseMessage response) =>
-        [.. TransferHeaders.Without(response).Select(header => new KeptHeader(header.Key, header.Value))];
+        [
+            .. TransferHeaders
+                .Without(response)
+                .Select(header => new KeptHeader(header.Key, [.. header.Value.Select(ResponseCopy.Printable)]))
+                .Where(IsReplayable),
+        ];
+
+    // Two anonymous users cannot be told apart, and must not end up in one session.
+    private static bool IsReplayable(KeptHeader header) => !header.Name.Equals("Set-Cookie", StringComparison.OrdinalIgnoreCase);
 }
 
 /// <summary>A header of a kept answer.</summary>

@@ -99,6 +99,15 @@ internal static class ClientProblems
             Versions = versions,
         };
 
+    /// <summary>A gRPC call that must go to several versions did not finish its request in time.</summary>
+    public static GatewayProblem StreamNotReplicable() =>
+        new(
+            GatewayProblemCode.WriteFailed,
+            "A streaming gRPC call cannot be sent to several versions. Nothing was written.",
+            "Use the single or cutover strategy, or list the method in gateway.reads.",
+            StatusCodes.Status503ServiceUnavailable
+        );
+
     /// <summary>The body has more than <paramref name="limit"/> bytes.</summary>
     public static GatewayProblem BodyTooLarge(long limit) =>
         new(
@@ -142,7 +151,7 @@ internal static class ClientProblems
     public static GatewayProblem KeyReused() =>
         new(
             GatewayProblemCode.KeyReused,
-            "The idempotency key was used for another request.",
+            "The idempotency key was used for another request, or with other credentials.",
             "Use a new key for each request; the same one only to try the same request again.",
             StatusCodes.Status422UnprocessableEntity
         );

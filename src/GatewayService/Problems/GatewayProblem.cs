@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
 using VersionManager.Contracts.Control;
+using VersionManager.GatewayService.Messages;
 
 namespace VersionManager.GatewayService.Problems;
 
@@ -34,6 +35,11 @@ internal sealed record GatewayProblem(GatewayProblemCode Code, string Title, str
             return;
         }
         response.Clear();
+        if (Grpc.IsCall(response.HttpContext.Request))
+        {
+            Grpc.Fail(response, Status, $"{Title} {Detail}");
+            return;
+        }
         response.StatusCode = Status;
         if (RetryAfter is { } delay)
         {

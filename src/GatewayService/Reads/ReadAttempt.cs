@@ -19,7 +19,7 @@ internal sealed record ReadAttempt(Version Version, ReadEnd End, int? Status)
         End switch
         {
             ReadEnd.Older => new VersionWrite(Version, WriteOutcome.Absent, Status, "does not have it"),
-            ReadEnd.Failed or ReadEnd.Busy => new VersionWrite(Version, WriteOutcome.Failed, Status, "failed"),
+            ReadEnd.Failed or ReadEnd.Busy => new VersionWrite(Version, WriteOutcome.Failed, Status, Reason ?? "failed"),
             ReadEnd.Unsent => new VersionWrite(Version, WriteOutcome.Unsent, null, Reason ?? "could not be reached"),
             ReadEnd.Untranslated => new VersionWrite(Version, WriteOutcome.Unsent, null, "cannot be translated: " + Reason),
             ReadEnd.TimedOut => new VersionWrite(Version, WriteOutcome.Unknown, null, "did not answer in time"),

@@ -25,12 +25,13 @@ internal sealed class ReadForwarder(
     {
         var patience = new Patience(hold.Longest, time);
         var settling = new Patience(hold.Settle, time);
-        bool passBusy = false;
+        bool passBusy = request.Routes.IsSingle;
+        RouteSnapshot? brokeUnder = null;
         for (RouteSnapshot current = request.Routes; request.IsSameBy(current); current = routes.Current)
         {
             // The version that has every write is soon back.
             if (
-                current.Active.All(route => route.Behind)
+                current.ReadOrder[0].Behind
                 && await queue.WaitAsync(current.Replaced, routes.WaitForReturning(hold.Return), request.Aborted)
             )
                 continue;
@@ -39,6 +40,16 @@ internal sealed class ReadForwarder(
             if (attempts.Exists(attempt => attempt.End == ReadEnd.Answered))
                 return true;
             request.Aborted.ThrowIfCancellationRequested();
+            if (attempts.Exists(attempt => attempt.End == ReadEnd.Broken))
+            {
+                // One broken connection may be a crash. After a second, the request itself is the likely cause.
+                if (current.IsSingle || brokeUnder == routes.Current)
+                {
+                    await Refusal(attempts, unreachable: false).WriteAsync(request.Context.Response);
+                    return true;
+                }
+                brokeUnder = current;
+            }
             // A node where no version can be reached is like one without versions, perhaps for long. A single unreachable version
             // is soon back, or gone from the routes.
             bool unreachable = attempts.TrueForAll(attempt => attempt.IsConnection),
@@ -47,7 +58,7 @@ internal sealed class ReadForwarder(
             {
                 bool goOn = await (unreachable ? patience : settling).PauseAsync(current.Replaced, request.Aborted);
                 // A busy version's last answer is the application's own, and reaches the client.
-                passBusy = !goOn;
+                passBusy = !goOn || current.IsSingle;
                 if (goOn || busy)
                     continue;
             }
@@ -88,12 +99,13 @@ internal sealed class ReadForwarder(
         return attempts;
     }
 
-    private async Task<ReadAttempt> AskAsync(ClientRequest request, RouteSnapshot current, Route route, PassedAnswers passed)
+    private Task<ReadAttempt> AskAsync(ClientRequest request, RouteSnapshot current, Route route, PassedAnswers passed)
     {
         IReadOnlyList<Route> chain = TranslationChain.Find(current, route, request.Interface, out string? reason);
-        return reason is not null ? new ReadAttempt(route.Version, ReadEnd.Untranslated, null) { Reason = reason }
-            : chain.Count == 0 ? await plain.AskAsync(request, route, passed)
-            : await translated.AskAsync(request, route, chain, passed);
+        return reason is not null
+                ? Task.FromResult(new ReadAttempt(route.Version, ReadEnd.Untranslated, null) { Reason = reason })
+            : chain.Count == 0 ? plain.AskAsync(request, route, passed)
+            : translated.AskAsync(request, route, chain, passed);
     }
 
     private GatewayProblem Refusal(List<ReadAttempt> attempts, bool unreachable)

@@ -4,6 +4,6 @@ namespace VersionManager.GatewayService.Reads;
 internal static class ReadsServiceCollectionExtensions
 {
     /// <summary>Adds the forwarder of reads.</summary>
-    public static IServiceCollection AddReads(this IServiceCollection services, ReadOptions options) =>
-        services.AddSingleton(options).AddSingleton<PlainReader>().AddSingleton<TranslatedReader>().AddSingleton<ReadForwarder>();
+    public static IServiceCollection AddReads(this IServiceCollection services) =>
+        services.AddSingleton<PlainReader>().AddSingleton<TranslatedReader>().AddSingleton<ReadForwarder>();
 }

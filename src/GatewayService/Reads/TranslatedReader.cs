@@ -25,7 +25,7 @@ internal sealed class TranslatedReader(TranslatorClient translators, UpstreamCli
         HttpResponseMessage? answer = null;
         try
         {
-            using HttpRequestMessage message = TranslatorMessages.ToVersion(translated, route, request.Client, static () => { });
+            using HttpRequestMessage message = TranslatorMessages.ToVersion(translated, route, context.Request, static () => { });
             answer = await upstream.Invoker.SendAsync(message, limited.Token);
             firstByte.CancelAfter(Timeout.InfiniteTimeSpan);
             if (passed.Withholds(route, answer) is { } end)
@@ -35,7 +35,7 @@ internal sealed class TranslatedReader(TranslatorClient translators, UpstreamCli
                 return new ReadAttempt(route.Version, ReadEnd.Untranslated, null) { Reason = cannot };
             if (route.Behind)
                 context.Response.Headers[GatewayHeaders.Behind] = "true";
-            await KeptAnswer.SendAsync(route.Version, answer, context, null, request.Aborted);
+            await ResponseCopy.SendAsync(route.Version, answer, context, request.Aborted);
             return new ReadAttempt(route.Version, ReadEnd.Answered, null);
         }
         catch (OperationCanceledException) when (!request.Aborted.IsCancellationRequested)

@@ -46,8 +46,8 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
                 _left = time.GetTimestamp();
             _routes = routes;
             memory.Saw(next.All.Select(route => route.Version));
-            // A cutover opens a version only after it has received all data.
-            if (next is { IsExclusive: true, Active: [var open] })
+            // A cutover opens a version only after it has received all data, and with single the versions share it.
+            if (next is { FansOut: false, Active: [var open] })
                 memory.CaughtUp(open.Version);
             Swap(next);
         }
@@ -64,11 +64,21 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
         lock (_gate)
         {
             marked = false;
-            if (Current.IsExclusive || Current.Active.Any(route => !committed.Contains(route.Version)))
+            if (!Current.FansOut || Current.Active.Any(route => !committed.Contains(route.Version)))
                 return false;
             marked = memory.MarkBehind(committed);
             return true;
         }
+    }
+
+    /// <summary>Whether a write at this version alone can be acknowledged without waiting for or marking another.</summary>
+    public bool IsOnlyVersionInSync(Version version)
+    {
+        lock (_gate)
+            return Current.Active is [var sole]
+                && sole.Version == version
+                && _routes.Returning is null
+                && memory.AreOthersBehind(version);
     }
 
     /// <summary>Clears the mark of a version that a migration has brought up to date.</summary>
@@ -119,13 +129,14 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
             routes.Versions.Select(route =>
                 Route.From(
                     route,
-                    !routes.IsExclusive && (route.Behind || memory.BehindSince(route.Version) is not null),
+                    !routes.IsExclusive && !routes.IsSingle && (route.Behind || memory.BehindSince(route.Version) is not null),
                     Use(route.Version)
                 )
             )
         )
         {
             IsExclusive = routes.IsExclusive,
+            IsSingle = routes.IsSingle,
             IsPaused = routes.IsPaused,
         };
 

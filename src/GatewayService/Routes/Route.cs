@@ -25,6 +25,12 @@ internal sealed record Route(
     /// <summary>The predecessor; null for none.</summary>
     public Version? Predecessor { get; init; }
 
+    /// <summary>The version as text.</summary>
+    public string Name { get; } = Version.ToString();
+
+    /// <summary>Whether the application gets all requests over HTTP/2.</summary>
+    public bool UsesHttp2 => Gateway.Protocol == GatewayManifest.Http2Protocol;
+
     public TimeSpan Timeout { get; } = TimeSpan.FromSeconds(Gateway.TimeoutSeconds);
 
     /// <summary>Whether <paramref name="status"/> means "ask an older version".</summary>

@@ -4,12 +4,15 @@ namespace VersionManager.GatewayService.Routes;
 internal sealed class RouteSnapshot
 {
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly HashSet<Version> _activeVersions;
 
     public RouteSnapshot(long sequence, IEnumerable<Route> routes)
     {
         Sequence = sequence;
         All = [.. routes.OrderByDescending(route => route.Version)];
         Active = [.. All.Where(route => !route.Draining)];
+        _activeVersions = [.. Active.Select(route => route.Version)];
+        HasTranslator = All.Any(route => route.Gateway.Translator is not null);
         // A version that is behind lacks acknowledged writes: it is asked only when no other version has an answer.
         ReadOrder = [.. Active.OrderBy(route => route.Behind)];
     }
@@ -22,6 +25,15 @@ internal sealed class RouteSnapshot
 
     /// <summary>Whether clients move only by cutover, so that at most one version is active.</summary>
     public bool IsExclusive { get; init; }
+
+    /// <summary>Whether the versions share their data, so that each request goes to one of them.</summary>
+    public bool IsSingle { get; init; }
+
+    /// <summary>Whether writes go to every active version.</summary>
+    public bool FansOut => !IsExclusive && !IsSingle;
+
+    /// <summary>Whether any running version has a translator.</summary>
+    public bool HasTranslator { get; }
 
     /// <summary>Whether no version is active because clients are paused.</summary>
     public bool IsPaused { get; init; }
@@ -39,7 +51,7 @@ internal sealed class RouteSnapshot
     public Task Replaced => _replaced.Task;
 
     /// <summary>Whether <paramref name="version"/> takes new requests.</summary>
-    public bool IsActive(Version version) => Active.Any(route => route.Version == version);
+    public bool IsActive(Version version) => _activeVersions.Contains(version);
 
     /// <summary>
     /// The version whose rules classify a request: the newest that speaks the client's interface, since it knows the interface

@@ -11,6 +11,7 @@ namespace VersionManager.GatewayService.Routes;
 internal sealed partial class RouteWatcher(
     DaemonConnection daemon,
     LiveRoutes routes,
+    UnreplicatedWrites unreplicated,
     VersionMemory memory,
     TimeProvider time,
     ILogger<RouteWatcher> logger
@@ -36,7 +37,7 @@ internal sealed partial class RouteWatcher(
         bool changed = latest.Sequence != known;
         if (changed)
         {
-            routes.Publish(latest);
+            await unreplicated.PublishAsync(latest, stoppingToken);
             RoutesChanged(logger, latest.Sequence, Describe(latest));
             // The next poll confirms the fence to the daemon.
             if (latest.FenceMilliseconds is { } grace)

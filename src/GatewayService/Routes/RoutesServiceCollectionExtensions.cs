@@ -19,6 +19,7 @@ internal static class RoutesServiceCollectionExtensions
             ))
             .AddSingleton<LiveRoutes>()
             .AddSingleton<HoldQueue>()
+            .AddSingleton<UnreplicatedWrites>()
             .AddSingleton<RouteWatcher>()
             .AddHostedService(provider => provider.GetRequiredService<RouteWatcher>());
 }

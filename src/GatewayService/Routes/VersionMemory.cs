@@ -97,6 +97,20 @@ internal sealed partial class VersionMemory : IDisposable
         }
     }
 
+    /// <summary>Whether the file marks every other known version as behind.</summary>
+    public bool AreOthersBehind(Version version)
+    {
+        lock (_gate)
+        {
+            foreach ((Version known, DateTimeOffset? behindSince) in _versions)
+            {
+                if (behindSince is null && known != version)
+                    return false;
+            }
+            return _markRevision <= _savedRevision;
+        }
+    }
+
     /// <summary>Clears a version's mark; false when there is none.</summary>
     public bool CaughtUp(Version version)
     {
@@ -134,7 +148,8 @@ internal sealed partial class VersionMemory : IDisposable
     /// <exception cref="IOException">The disk is full or failed; the changes stay in memory, to be saved later.</exception>
     public async Task SaveAsync()
     {
-        await _saving.WaitAsync();
+        // Leaves the socket thread, which must not wait for the disk.
+        await _saving.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             KnownVersion[] known;

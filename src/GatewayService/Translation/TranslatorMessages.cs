@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Primitives;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
 
@@ -43,18 +44,22 @@ internal static class TranslatorMessages
     /// <summary>The message that asks a version in its own interface.</summary>
     /// <param name="request">The request in that interface.</param>
     /// <param name="route">The version.</param>
-    /// <param name="client">The client's address; null when it is not known.</param>
+    /// <param name="client">The client's request, whose host and forwarding headers are kept.</param>
     /// <param name="progress">Called after every piece of the body.</param>
-    public static HttpRequestMessage ToVersion(TranslatedRequest request, Route route, IPAddress? client, Action progress)
+    public static HttpRequestMessage ToVersion(TranslatedRequest request, Route route, HttpRequest client, Action progress)
     {
-        var message = new HttpRequestMessage(new HttpMethod(request.Method), route.Prefix + request.Target)
+        var message = new HttpRequestMessage(new HttpMethod(request.Method), RequestCopy.Address(route.Prefix, request.Target))
         {
-            Version = HttpVersion.Version11,
+            Version = route.UsesHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
         };
         if (request.Body.Length > 0 || request.Method is "PUT" or "POST" or "PATCH")
             message.Content = new BufferedContent(request.Body, progress);
         Add(request.Headers, message);
-        message.Headers.TryAddWithoutValidation("X-Forwarded-For", client?.ToString());
+        foreach ((string name, StringValues values) in client.Headers.Where(header => DescribesOrigin(header.Key)))
+        {
+            message.Headers.Remove(name);
+            message.Headers.TryAddWithoutValidation(name, values.ToArray());
+        }
         return message;
     }
 
@@ -79,6 +84,9 @@ internal static class TranslatorMessages
     /// <summary>The headers of an answer that are passed on.</summary>
     public static IReadOnlyList<KeyValuePair<string, string[]>> HeadersOf(HttpResponseMessage answer) =>
         [.. TransferHeaders.Without(answer).Where(header => IsContent(header.Key))];
+
+    private static bool DescribesOrigin(string name) =>
+        name.Equals("Host", StringComparison.OrdinalIgnoreCase) || name.Contains("Forwarded", StringComparison.OrdinalIgnoreCase);
 
     private static bool IsContent(string name) => !TransferHeaders.Contains(name) && !Own.Contains(name);
 

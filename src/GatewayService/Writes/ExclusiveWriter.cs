@@ -1,14 +1,13 @@
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Divergences;
-using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Writes;
 
 /// <summary>
-/// Sends a write at most once, to the one version that accepts clients. A cutover copies that version's data, so sending it to
-/// the next version too would apply it twice.
+/// Sends a write at most once, to the one version that accepts clients. A cutover copies that version's data and single
+/// shares it, so sending it to the next version too would apply it twice.
 /// </summary>
 internal sealed class ExclusiveWriter(
     HoldOptions hold,
@@ -16,7 +15,6 @@ internal sealed class ExclusiveWriter(
     LiveRoutes routes,
     WriteTranslator translator,
     WriteSender sender,
-    IdempotencyStore keys,
     DivergenceLog divergences,
     WriteAnswer answer,
     WriteFailure failure,
@@ -27,6 +25,7 @@ internal sealed class ExclusiveWriter(
     /// <returns>False if the routes stopped being exclusive before it was sent. Otherwise the client has its response.</returns>
     public async Task<bool> TryRunAsync(Write write)
     {
+        write.ReleasePath();
         write.Recall();
         RouteSnapshot current = routes.Current;
         var retries = new Patience(hold.Longest, time);
@@ -41,7 +40,7 @@ internal sealed class ExclusiveWriter(
                 await RejectAsync(write, ClientProblems.NoVersion(hold.Settle));
                 return true;
             }
-            if (!open.IsExclusive)
+            if (open.FansOut)
                 return false;
             current = open;
             if (await SendAsync(write, current) is { } untranslated)
@@ -80,8 +79,6 @@ internal sealed class ExclusiveWriter(
             return problem;
         WriteResult result = await sender.SendAsync(write, route);
         write.Set(route.Version, result);
-        if (result.Outcome == WriteOutcome.Committed && write.Remember() is { } record)
-            await keys.PutAsync(record);
         return null;
     }
 

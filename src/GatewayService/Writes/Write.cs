@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Messages;
@@ -13,15 +14,16 @@ internal sealed class Write : IDisposable
     private readonly Dictionary<Version, WriteResult> _results = [];
     private readonly Dictionary<Version, WriteResult> _retried = [];
     private readonly List<Route> _entered = [];
-    private readonly DivergenceInfo _draft;
+    private readonly DivergenceLog _divergences;
+    private DivergenceInfo? _draft;
 
     /// <summary>A write that was not sent yet; versions that committed an earlier try with the same key count as done.</summary>
     /// <param name="request">The client's request.</param>
     /// <param name="key">The record of its idempotency key; null when it has none.</param>
-    /// <param name="draft">The write as a divergence without outcomes.</param>
-    public Write(ClientRequest request, KeyRecord? key, DivergenceInfo draft)
+    /// <param name="divergences">Gives the write an id if it needs one.</param>
+    public Write(ClientRequest request, KeyRecord? key, DivergenceLog divergences)
     {
-        (Request, Key, _draft) = (request, key, draft);
+        (Request, Key, _divergences) = (request, key, divergences);
         foreach (KeyVersion done in key?.Done ?? [])
             _results[done.Version] = new WriteResult(WriteOutcome.Committed, done.Status, null) { Kept = done.Answer };
     }
@@ -32,9 +34,11 @@ internal sealed class Write : IDisposable
     /// <summary>The record of its idempotency key; null when it has none.</summary>
     public KeyRecord? Key { get; private set; }
 
-    /// <summary>Lets other writes go on; called when only the client's answer is left to send, which the client may read slowly.
-    /// It may be called again.</summary>
-    public required Action EndTurn { get; init; }
+    /// <summary>Delays a handover until it is disposed of.</summary>
+    public required IDisposable HandoverLease { get; init; }
+
+    /// <summary>The lock on the write's path; null while it holds none.</summary>
+    public WriteOrder.Lease? PathLease { get; set; }
 
     /// <summary>Whether the log of divergences has recorded that the write is under way.</summary>
     public bool Begun { get; set; }
@@ -53,7 +57,21 @@ internal sealed class Write : IDisposable
     public Dictionary<Version, TranslationResult> Translations { get; } = [];
 
     /// <summary>The tokens by which a cutover stops the write, one for each version at which it is in flight.</summary>
-    public IEnumerable<CancellationToken> CutOffs => _entered.Select(route => route.Use.CutOff);
+    public List<CancellationToken> CutOffs => _entered.ConvertAll(route => route.Use.CutOff);
+
+    /// <summary>Lets other writes and a handover proceed. Only the response is left, which the client may read slowly.</summary>
+    public void EndTurn()
+    {
+        ReleasePath();
+        HandoverLease.Dispose();
+    }
+
+    /// <summary>Releases the lock on the write's path, if it holds one.</summary>
+    public void ReleasePath()
+    {
+        PathLease?.Dispose();
+        PathLease = null;
+    }
 
     /// <summary>Records that the write counts as under way at <paramref name="route"/>, until it is over.</summary>
     public void Entered(Route route) => _entered.Add(route);
@@ -74,6 +92,15 @@ internal sealed class Write : IDisposable
         if (_results.Remove(version, out WriteResult? before))
             before.Dispose();
         _results.Add(version, result);
+    }
+
+    /// <summary>Counts a 302 as a rejection if another version responded 2xx: it probably leads to a login page.</summary>
+    public void RejectLoneRedirects()
+    {
+        if (!_results.Values.Any(result => result.Status is >= 200 and < 300))
+            return;
+        foreach ((Version version, WriteResult result) in _results.Where(entry => entry.Value.Status == 302).ToArray())
+            _results[version] = result with { Outcome = WriteOutcome.Rejected };
     }
 
     /// <summary>Removes a result, so that the write is sent again.</summary>
@@ -119,7 +146,7 @@ internal sealed class Write : IDisposable
     /// <summary>The write as a divergence, with its outcomes so far.</summary>
     /// <param name="underWay">The versions that the write is being sent to.</param>
     public DivergenceInfo Describe(IEnumerable<Version>? underWay = null) =>
-        _draft with
+        (_draft ??= _divergences.Draft(Request.Method, Request.Target, Key?.Key)) with
         {
             Versions =
             [
@@ -133,6 +160,7 @@ internal sealed class Write : IDisposable
     /// <summary>Disposes of the answers, and ends the write's count at the versions.</summary>
     public void Dispose()
     {
+        ReleasePath();
         foreach (TranslationResult translation in Translations.Values)
             translation.Dispose();
         foreach (WriteResult result in _results.Values)

@@ -8,10 +8,8 @@ using VersionManager.GatewayService.Routes;
 namespace VersionManager.GatewayService.Writes;
 
 /// <summary>Ends a write on which all versions agree: saves the result, and gives the client a version's answer.</summary>
-internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergences, TimeProvider time)
+internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergences, ResponseRecorder recorder)
 {
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromMinutes(5);
-
     /// <summary>Acknowledges a write that every version has, with the newest version's answer.</summary>
     public async Task AcknowledgeAsync(Write write, RouteSnapshot routes)
     {
@@ -19,23 +17,26 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
             divergences.Forget(write.Describe());
         await EndOlderAsync(write);
         // A version that committed is preferred to one that had nothing to delete, and a running version to a draining one.
-        Version newest = write
-            .Results.Where(result => WriteVerdict.Has(result.Value.Outcome))
-            .OrderBy(result => result.Value.Outcome)
-            .ThenByDescending(result => routes.IsActive(result.Key))
-            .ThenByDescending(result => result.Key)
-            .First()
-            .Key;
+        Version newest =
+            write.Results.Count == 1
+                ? write.Results.First().Key
+                : write
+                    .Results.Where(result => WriteVerdict.Has(result.Value.Outcome))
+                    .OrderBy(result => result.Value.Outcome)
+                    .ThenByDescending(result => routes.IsActive(result.Key))
+                    .ThenByDescending(result => result.Key)
+                    .First()
+                    .Key;
         WriteResult result = write.Results[newest];
         if (result.Response is null)
         {
             KeptAnswer kept = result.Kept ?? new KeptAnswer(newest, result.Status ?? StatusCodes.Status200OK, [], null);
-            await RememberAsync(write, kept);
+            await recorder.StoreAsync(write, kept);
+            write.EndTurn();
             await kept.ReplayAsync(write.Request.Context);
             return;
         }
-        // On disk before the client is told, so that a retry finds it.
-        await SendAsync(write, newest, result.Response, write.Key is null ? null : kept => RememberAsync(write, kept));
+        await SendAsync(write, newest, result.Response, record: write.Key is not null);
     }
 
     /// <summary>Refuses a write that no version has, and each said why, with the newest version's answer.</summary>
@@ -47,7 +48,7 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
             .Results.Where(result => result.Value.Response is not null)
             .MaxBy(result => (routes.IsActive(result.Key), result.Key))
             .Key;
-        await SendAsync(write, newest, write.Results[newest].Response!, null);
+        await SendAsync(write, newest, write.Results[newest].Response!, record: false);
     }
 
     /// <summary>Ends the divergences that this write resolves.</summary>
@@ -67,27 +68,23 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
         }
     }
 
-    private async Task RememberAsync(Write write, KeptAnswer answer)
-    {
-        if (write.Remember(answer: answer) is { } record)
-            await keys.PutAsync(record);
-        write.EndTurn();
-    }
-
-    private async Task SendAsync(Write write, Version version, HttpResponseMessage response, Func<KeptAnswer, Task>? keep)
+    private async Task SendAsync(Write write, Version version, HttpResponseMessage response, bool record)
     {
         HttpContext context = write.Request.Context;
-        if (keep is null)
-            write.EndTurn();
-        using var limited = new CancellationTokenSource(AnswerTimeout, time);
-        using var linked = CancellationTokenSource.CreateLinkedTokenSource([
-            limited.Token,
-            write.Request.Aborted,
+        // On disk before the client is told, so that a retry finds it.
+        if (record)
+            await recorder.StoreAsync(write, KeptAnswer.HeadOf(version, response));
+        write.EndTurn();
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource([
+            record ? CancellationToken.None : write.Request.Aborted,
             .. write.CutOffs,
         ]);
         try
         {
-            await KeptAnswer.SendAsync(version, response, context, keep, linked.Token);
+            if (record)
+                await recorder.SendAsync(write, version, response, stop.Token);
+            else
+                await ResponseCopy.SendAsync(version, response, context, stop.Token);
         }
         catch (OperationCanceledException)
             when (!context.Response.HasStarted && write.CutOffs.Any(cutOff => cutOff.IsCancellationRequested))

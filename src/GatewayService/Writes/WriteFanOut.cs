@@ -15,6 +15,7 @@ internal sealed class WriteFanOut(
     HoldQueue queue,
     LiveRoutes routes,
     VersionMemory memory,
+    WriteOrder order,
     WriteTranslator translator,
     WriteSender sender,
     IdempotencyStore keys,
@@ -31,6 +32,25 @@ internal sealed class WriteFanOut(
     {
         try
         {
+            // The common case needs no agreement: one version, and nothing to translate or to complete.
+            RouteSnapshot current = routes.Current;
+            if (
+                current is { FansOut: true, Active: [var sole] }
+                && write is { Results.Count: 0, Request.Interface: null }
+                && !LacksLock(write)
+                && routes.TryEnter(sole)
+            )
+            {
+                write.Entered(sole);
+                WriteResult result = await sender.SendAsync(write, sole);
+                write.Set(sole.Version, result);
+                if (result.Outcome == WriteOutcome.Committed && routes.IsOnlyVersionInSync(sole.Version))
+                {
+                    await answer.AcknowledgeAsync(write, current);
+                    return;
+                }
+                await RecordCommitsAsync(write, [result]);
+            }
             await SendToAllAsync(write);
         }
         catch (OperationCanceledException)
@@ -48,13 +68,17 @@ internal sealed class WriteFanOut(
         {
             // Each round uses the versions that run by then: the write may have waited for its turn, or for a version.
             RouteSnapshot current = routes.Current;
-            if (current.IsExclusive)
+            if (!current.FansOut)
             {
                 if (await exclusive.TryRunAsync(write))
                     return;
                 continue;
             }
-            switch (WriteVerdict.Decide(write.Outcomes, [.. current.Active.Select(route => route.Version)]))
+            WriteStep step = WriteVerdict.Decide(write.Outcomes, [.. current.Active.Select(route => route.Version)]);
+            // New routes wait for overlapping writes, so such a write must give up its lock before it waits for new routes.
+            if (step is WriteStep.Wait or WriteStep.Fail && write.PathLease?.TryMakeExclusive() == false)
+                write.ReleasePath();
+            switch (step)
             {
                 case WriteStep.Wait:
                     if (await queue.WaitAsync(current.Replaced, patience.Left, Abandon(write)))
@@ -64,6 +88,9 @@ internal sealed class WriteFanOut(
                     }
                     await failure.FailAsync(write);
                     return;
+                case WriteStep.Send when LacksLock(write):
+                    write.PathLease = await order.EnterAsync(write.Request.Path, canShare: !write.WasSent, Abandon(write));
+                    continue;
                 case WriteStep.Send:
                     if (await SendAsync(write, current) is not { } untranslated)
                         continue;
@@ -110,10 +137,17 @@ internal sealed class WriteFanOut(
         WriteResult[] results = await Task.WhenAll(missing.Select(route => sender.SendAsync(write, route)));
         for (int i = 0; i < missing.Length; i++)
             write.Set(missing[i].Version, results[i]);
-        if (results.Any(result => result.Outcome == WriteOutcome.Committed) && write.Remember() is { } record)
-            await keys.PutAsync(record);
+        write.RejectLoneRedirects();
+        await RecordCommitsAsync(write, results);
         return null;
     }
+
+    private Task RecordCommitsAsync(Write write, WriteResult[] results) =>
+        results.Any(result => result.Outcome == WriteOutcome.Committed) && write.Remember() is { } record
+            ? keys.PutAsync(record)
+            : Task.CompletedTask;
+
+    private static bool LacksLock(Write write) => write is { PathLease: null, Request.IsOrdered: true };
 
     /// <summary>
     /// Gives a version whose connection failed a moment to leave the routes or come back, then retries where that is safe.

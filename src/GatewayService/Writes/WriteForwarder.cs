@@ -4,7 +4,7 @@ using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Problems;
-using VersionManager.Storage;
+using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Writes;
 
@@ -14,14 +14,14 @@ namespace VersionManager.GatewayService.Writes;
 internal sealed class WriteForwarder(
     IdempotencyStore keys,
     DivergenceLog divergences,
+    WriteOrder order,
+    LiveRoutes routes,
     WriteFanOut fanOut,
     HandoverState handover,
     LateRequests late,
     TimeProvider time
 )
 {
-    private readonly KeyedLock<string> _paths = new();
-
     /// <summary>Returns when the client has the answer.</summary>
     public async Task ForwardAsync(ClientRequest request)
     {
@@ -39,8 +39,9 @@ internal sealed class WriteForwarder(
         }
         using IDisposable turn = await keys.EnterAsync(key, request.Aborted);
         string fingerprint = IdempotencyKey.Fingerprint(request);
-        KeyRecord record = keys.Find(key) ?? new KeyRecord(key, fingerprint, time.GetUtcNow(), [], null);
-        if (record.Fingerprint != fingerprint)
+        KeyRecord record =
+            keys.Find(key) ?? new KeyRecord(key, fingerprint, time.GetUtcNow(), [], null) { Owner = RequestOwner.Of(request) };
+        if (record.Fingerprint != fingerprint || !RequestOwner.Matches(request, record.Owner))
             await ClientProblems.KeyReused().WriteAsync(request.Context.Response);
         else if (record.Answer is { } answer)
             await answer.ReplayAsync(request.Context);
@@ -51,18 +52,14 @@ internal sealed class WriteForwarder(
     private async Task SendAsync(ClientRequest request, KeyRecord? key, IDisposable underWay)
     {
         // Two concurrent writes must have the same order at every version.
-        using IDisposable? turn = request.IsOrdered ? await _paths.EnterAsync(request.Path, request.Aborted) : null;
+        using WriteOrder.Lease? lease =
+            request.IsOrdered && routes.Current.FansOut
+                ? await order.EnterAsync(request.Path, canShare: key is not { Done.Count: > 0 }, request.Aborted)
+                : null;
         await ForgetOverwrittenAsync(request);
         // An earlier write to the path may have changed the record while this one waited.
         key = key is null ? null : keys.Find(key.Key) ?? key;
-        using var write = new Write(request, key, divergences.Draft(request.Method, request.Target, key?.Key))
-        {
-            EndTurn = () =>
-            {
-                turn?.Dispose();
-                underWay.Dispose();
-            },
-        };
+        using var write = new Write(request, key, divergences) { HandoverLease = underWay, PathLease = lease };
         await fanOut.RunAsync(write);
     }
 

@@ -5,13 +5,14 @@ using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
 using VersionManager.GatewayService.Translation;
 using VersionManager.GatewayService.Upstream;
-using Yarp.ReverseProxy.Forwarder;
 
 namespace VersionManager.GatewayService.Writes;
 
 /// <summary>Sends a write to one version and returns its result.</summary>
 internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient translators, TimeProvider time)
 {
+    private const int MaxGrpcResponseBytes = 16 << 20;
+
     /// <summary>Ends within the version's time-out after the last byte was sent, whether or not the client is still
     /// there.</summary>
     public async Task<WriteResult> SendAsync(Write write, Route route)
@@ -30,17 +31,16 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
         try
         {
             using HttpRequestMessage message = translated is not null
-                ? TranslatorMessages.ToVersion(translated, route, write.Request.Client, Progress)
-                : await PlainAsync(write.Request, route, Progress);
-            message.Headers.ExpectContinue = null;
-            // Also a GET that writes has content, so that the HTTP client does not repeat it.
-            message.Content ??= new BufferedContent(BufferedBody.Empty, Progress);
+                ? TranslatorMessages.ToVersion(translated, route, write.Request.Context.Request, Progress)
+                : Plain(write.Request, route, Progress);
             HttpResponseMessage response = await upstream.Invoker.SendAsync(message, limited.Token);
             int status = (int)response.StatusCode;
             var result = new WriteResult(WriteVerdict.FromStatus(message.Method.Method, status), status, null)
             {
                 Response = response,
             };
+            if (Grpc.IsCall(write.Request.Context.Request))
+                return await CompleteCallAsync(result, response, limited.Token);
             return translated is null
                 ? result
                 : result with
@@ -56,6 +56,10 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
         {
             return new WriteResult(WriteOutcome.Unknown, null, $"did not answer within {route.Timeout.TotalSeconds:0.###} s");
         }
+        catch (HttpRequestException e) when (UpstreamClient.IsInvalidResponse(e))
+        {
+            return new WriteResult(WriteOutcome.Unknown, null, "sent an invalid response");
+        }
         catch (HttpRequestException e) when (UpstreamClient.IsUnsent(e))
         {
             return new WriteResult(WriteOutcome.Unsent, null, "could not be reached") { IsConnection = true };
@@ -67,17 +71,44 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
     }
 
     /// <summary>The message for a version that speaks the client's interface.</summary>
-    private static async Task<HttpRequestMessage> PlainAsync(ClientRequest request, Route route, Action progress)
+    private static HttpRequestMessage Plain(ClientRequest request, Route route, Action progress)
     {
         HttpRequest original = request.Context.Request;
-        var message = new HttpRequestMessage(new HttpMethod(request.Method), (Uri?)null)
+        var message = new HttpRequestMessage(HttpMethod.Parse(request.Method), RequestCopy.Address(route.Prefix, request.Target))
         {
-            Version = HttpVersion.Version11,
-            Content = request.HasBody ? new BufferedContent(request.Body, progress) : null,
+            Version = route.UsesHttp2 || Grpc.IsCall(original) ? HttpVersion.Version20 : HttpVersion.Version11,
         };
-        await HttpTransformer.Default.TransformRequestAsync(request.Context, message, route.Prefix, CancellationToken.None);
-        message.RequestUri = RequestUtilities.MakeDestinationAddress(route.Prefix, original.Path, original.QueryString);
+        message.Content = RequestCopy.CopyHeaders(
+            original,
+            message,
+            request.HasBody ? new BufferedContent(request.Body, progress) : null
+        );
         return message;
+    }
+
+    /// <summary>Buffers the response to a gRPC call, because its outcome is in the trailers.</summary>
+    private static async Task<WriteResult> CompleteCallAsync(
+        WriteResult result,
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            await response.Content.LoadIntoBufferAsync(MaxGrpcResponseBytes, cancellationToken);
+            return Grpc.StatusOf(response) is var status and not "0"
+                ? result with
+                {
+                    Outcome = WriteOutcome.Rejected,
+                    Reason = $"returned gRPC status {status}",
+                }
+                : result;
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The answer in the client's interface. The write's outcome is known by now, and a failed translation does not

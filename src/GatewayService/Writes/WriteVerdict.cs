@@ -56,6 +56,8 @@ internal static class WriteVerdict
         status switch
         {
             >= 200 and < 300 => WriteOutcome.Committed,
+            // Post/Redirect/Get. The other redirects ask the client to send the write elsewhere.
+            302 or 303 => WriteOutcome.Committed,
             404 or 410 when HttpMethods.IsDelete(method) => WriteOutcome.Absent,
             >= 500 => WriteOutcome.Failed,
             _ => WriteOutcome.Rejected,

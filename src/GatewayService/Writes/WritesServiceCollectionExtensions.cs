@@ -8,6 +8,8 @@ internal static class WritesServiceCollectionExtensions
         services
             .AddSingleton<WriteTranslator>()
             .AddSingleton<WriteSender>()
+            .AddSingleton<WriteOrder>()
+            .AddSingleton<ResponseRecorder>()
             .AddSingleton<WriteAnswer>()
             .AddSingleton<WriteFailure>()
             .AddSingleton<ExclusiveWriter>()

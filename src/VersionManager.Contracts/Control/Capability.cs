@@ -22,6 +22,9 @@ public static class Capability
     /// <summary>Configures HTTPS and trusted proxies for gateways.</summary>
     public const string GatewaySettings = "gateway-settings";
 
+    /// <summary>Supports <c>gateway.protocol</c> in <c>release.json</c>.</summary>
+    public const string GatewayProtocol = "gateway-protocol";
+
     /// <summary>Runs an operator's command in a guest.</summary>
     public const string GuestCommands = "guest-commands";
 
@@ -70,6 +73,7 @@ public static class Capability
         FileUpload,
         FleetKey,
         GatewaySettings,
+        GatewayProtocol,
         GuestCommands,
         GuestLogs,
         ReleaseClustered,

@@ -50,6 +50,12 @@ public static class GatewayChecks
                 ? "A gateway program translates by itself. Remove one of the two."
                 : null
         );
+        Check(
+            "protocol",
+            gateway.Protocol is null or GatewayManifest.Http2Protocol
+                ? null
+                : $"'{gateway.Protocol}' is not supported. Write \"h2c\" for HTTP/2, or remove the field for HTTP/1.1 and gRPC."
+        );
         Rules("reads", gateway.Reads, Check);
         Rules("writes", gateway.Writes, Check);
         for (int i = 0; i < gateway.Writes.Count; i++)

@@ -9,6 +9,9 @@ public sealed record GatewayManifest
     /// <summary>Seconds to wait for a version when the release does not say.</summary>
     public const int DefaultTimeoutSeconds = 10;
 
+    /// <summary>The <see cref="Protocol"/> for HTTP/2 without TLS.</summary>
+    public const string Http2Protocol = "h2c";
+
     /// <summary>The requests that read when the release does not say.</summary>
     public static IReadOnlyList<GatewayRule> DefaultReads { get; } = [new("GET", null), new("HEAD", null)];
 
@@ -32,6 +35,10 @@ public sealed record GatewayManifest
     /// <summary>The TCP port on which the application serves HTTP in its guest, 1 to 65535; 0 where a gateway program does not
     /// need it.</summary>
     public required int Upstream { get; init; }
+
+    /// <summary><see cref="Http2Protocol"/> to send all requests over HTTP/2; null for HTTP/1.1, except for gRPC.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Protocol { get; init; }
 
     /// <summary>The command line of a gateway for another protocol than HTTP; its path is relative to the release's path. Null
     /// for HTTP.</summary>

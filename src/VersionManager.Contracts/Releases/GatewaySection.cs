@@ -9,6 +9,7 @@ internal static class GatewaySection
     [
         "listen",
         "upstream",
+        "protocol",
         "reads",
         "writes",
         "older",
@@ -34,6 +35,7 @@ internal static class GatewaySection
         {
             Listen = cursor.String(fields, "listen", "gateway.listen") ?? "",
             Upstream = Number(cursor, fields, "upstream") ?? 0,
+            Protocol = cursor.String(fields, "protocol", "gateway.protocol"),
             Reads = Rules(cursor, fields, "reads") ?? GatewayManifest.DefaultReads,
             Writes = Rules(cursor, fields, "writes") ?? GatewayManifest.DefaultWrites,
             Older = Statuses(cursor, fields) ?? GatewayManifest.DefaultOlder,
@@ -50,6 +52,8 @@ internal static class GatewaySection
         json.WriteString("listen", gateway.Listen);
         if (gateway.Upstream != 0)
             json.WriteNumber("upstream", gateway.Upstream);
+        if (gateway.Protocol is { } protocol)
+            json.WriteString("protocol", protocol);
         Write(json, "reads", gateway.Reads);
         Write(json, "writes", gateway.Writes);
         json.WriteStartArray("older");

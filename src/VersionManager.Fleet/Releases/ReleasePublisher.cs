@@ -63,6 +63,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseWorkingFolder, "'workingFolder' in release.json");
         if ((release.Manifest.StartupTimeoutSeconds ?? release.Manifest.StopTimeoutSeconds) is not null)
             capabilities.Require(Capability.ReleaseTimeouts, "startup and stop timeouts in release.json");
+        if (release.Manifest.Gateway?.Protocol is not null)
+            capabilities.Require(Capability.GatewayProtocol, "'gateway.protocol' in release.json");
         if (release.Manifest.HostPorts.Count > 0)
             capabilities.Require(Capability.ReleaseHostPorts, "'hostPorts' in release.json");
         if (release.Manifest.Clustered)

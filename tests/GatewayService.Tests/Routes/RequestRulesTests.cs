@@ -11,6 +11,7 @@ public class RequestRulesTests
     [InlineData("POST", "/query/deep", "Read")]
     [InlineData("POST", "/query/deep/write", "Write")]
     [InlineData("POST", "/queryish", "Write")]
+    [InlineData("OPTIONS", "/", "Read")]
     [InlineData("BREW", "/", "Unknown")]
     public void Classify_SeveralRules_LongestPathDecides(string method, string path, string kind)
     {

@@ -78,6 +78,8 @@ public sealed class WriteOnceTests : IDisposable
             {
                 using TcpClient client = await _listener.AcceptTcpClientAsync();
                 using var reader = new StreamReader(client.GetStream());
+                if (await reader.ReadLineAsync() is null)
+                    continue;
                 while (await reader.ReadLineAsync() is { Length: > 0 }) { }
                 _requests++;
             }

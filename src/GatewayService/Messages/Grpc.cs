@@ -1,0 +1,35 @@
+using System.Net.Http.Headers;
+
+namespace VersionManager.GatewayService.Messages;
+
+/// <summary>Recognizes gRPC messages.</summary>
+internal static class Grpc
+{
+    private const string ContentType = "application/grpc";
+    private const string StatusHeader = "grpc-status";
+
+    /// <summary>Whether the request is a gRPC call. gRPC-Web is ordinary HTTP and does not count.</summary>
+    public static bool IsCall(HttpRequest request) =>
+        request.ContentType is { } type
+        && type.StartsWith(ContentType, StringComparison.OrdinalIgnoreCase)
+        && type.AsSpan(ContentType.Length) is [] or ['+' or ';', ..]
+        && HttpProtocol.IsHttp2(request.Protocol);
+
+    /// <summary>Reports an error of the gateway in the form that gRPC clients display.</summary>
+    public static void Fail(HttpResponse response, int httpStatus, string message)
+    {
+        const string FailedPrecondition = "9",
+            Unavailable = "14";
+        response.ContentType = ContentType;
+        response.Headers[StatusHeader] =
+            httpStatus >= StatusCodes.Status500InternalServerError ? Unavailable : FailedPrecondition;
+        response.Headers["grpc-message"] = Uri.EscapeDataString(message);
+    }
+
+    /// <summary>The call's status code; null if it has not arrived.</summary>
+    public static string? StatusOf(HttpResponseMessage response) =>
+        response.Headers.NonValidated.TryGetValues(StatusHeader, out HeaderStringValues status)
+        || response.TrailingHeaders.NonValidated.TryGetValues(StatusHeader, out status)
+            ? status.ToString()
+            : null;
+}

@@ -1,0 +1,33 @@
+using System.Text;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
+using VersionManager.GatewayService.Messages;
+
+namespace VersionManager.GatewayService;
+
+/// <summary>Kestrel's limits and threading.</summary>
+internal static class ServerSettings
+{
+    /// <summary>Runs requests on the threads that poll the sockets. Call it before the process opens a socket.</summary>
+    /// <remarks>This saves several thread switches per request. In return, request code must never block.</remarks>
+    public static void UseEventLoops() => Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
+
+    public static IServiceCollection AddServerSettings(this IServiceCollection services) =>
+        services
+            .Configure<SocketTransportOptions>(sockets => sockets.UnsafePreferInlineScheduling = true)
+            .Configure<KestrelServerOptions>(Configure);
+
+    // The limits exceed those of common application servers, so that the application decides what is too large.
+    private static void Configure(KestrelServerOptions kestrel)
+    {
+        // Latin-1 maps every byte to one character and back.
+        kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
+        kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;
+        kestrel.Limits.MaxRequestLineSize = 32 << 10;
+        kestrel.Limits.MaxRequestHeadersTotalSize = TransferHeaders.MaxTotalBytes;
+        kestrel.Limits.MaxRequestHeaderCount = 1000;
+        kestrel.Limits.MinResponseDataRate = null;
+        kestrel.Limits.Http2.MaxRequestHeaderFieldSize = TransferHeaders.MaxTotalBytes;
+        kestrel.Limits.Http2.MaxStreamsPerConnection = 1000;
+    }
+}

@@ -1,0 +1,34 @@
+using System.Net;
+using VersionManager.GatewayService.Messages;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace VersionManager.GatewayService.Upstream;
+
+/// <summary>Forwards a request with YARP, without an idle timeout.</summary>
+internal sealed class UpstreamForwarder(IHttpForwarder forwarder, UpstreamClient upstream)
+{
+    private static readonly ForwarderRequestConfig Http1 = new()
+    {
+        ActivityTimeout = Timeout.InfiniteTimeSpan,
+        Version = HttpVersion.Version11,
+        VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+    };
+    private static readonly ForwarderRequestConfig Http2 = Http1 with { Version = HttpVersion.Version20 };
+
+    /// <summary>Forwards to <paramref name="prefix"/>: over HTTP/2 for gRPC or if <paramref name="useHttp2"/> is set.</summary>
+    public ValueTask<ForwarderError> SendAsync(
+        HttpContext context,
+        string prefix,
+        VerbatimTransformer transformer,
+        bool useHttp2 = false,
+        CancellationToken cancellationToken = default
+    ) =>
+        forwarder.SendAsync(
+            context,
+            prefix,
+            upstream.Invoker,
+            useHttp2 || Grpc.IsCall(context.Request) ? Http2 : Http1,
+            transformer,
+            cancellationToken
+        );
+}

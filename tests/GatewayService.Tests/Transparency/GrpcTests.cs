@@ -1,0 +1,125 @@
+using System.Net;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using VersionManager.GatewayFakes;
+
+namespace VersionManager.GatewayService.Tests.Transparency;
+
+/// <summary>The parts of HTTP/2 that gRPC needs: duplex streams, early headers and trailers.</summary>
+public sealed class GrpcTests
+{
+    [Theory]
+    [InlineData("single")]
+    [InlineData("cutover")]
+    [InlineData("none")]
+    public async Task Call_Duplex_EchoesEachMessageAndEndsWithTrailers(string strategy)
+    {
+        await using FakeVersion echo = await StartEchoAsync("5");
+        await using TestGateway gateway = await Strategies.StartAsync(strategy, echo.Gateway.Upstream);
+        using var upload = new DuplexContent();
+        using HttpResponseMessage response = await CallAsync(gateway, upload);
+        Stream output = await upload.Opened.Task;
+        using var input = new StreamReader(await response.Content.ReadAsStreamAsync());
+
+        for (int i = 0; i < 3; i++)
+        {
+            await output.WriteAsync("ping\n"u8.ToArray());
+            await output.FlushAsync();
+            Assert.Equal("ping", await input.ReadLineAsync());
+        }
+        upload.Ended.SetResult();
+
+        Assert.Empty(await input.ReadToEndAsync());
+        Assert.Equal(["5"], response.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    [Theory]
+    [InlineData("0", "0", "0", 0)]
+    [InlineData("5", "5", "5", 0)]
+    [InlineData("5", "0", "14", 1)]
+    public async Task Call_TwoVersions_IsJudgedByItsTrailers(string oldStatus, string newStatus, string expected, int divergences)
+    {
+        await using FakeVersion older = await StartEchoAsync(oldStatus);
+        await using FakeVersion newer = await StartEchoAsync(newStatus);
+        await using TestGateway gateway = await Strategies.StartAsync("none", older.Gateway.Upstream, newer.Gateway.Upstream);
+
+        using HttpResponseMessage response = await CallAsync(gateway, new StringContent("ping"));
+
+        Assert.Equal(divergences == 0 ? "ping" : "", await response.Content.ReadAsStringAsync());
+        Assert.Equal(expected, Messages.Grpc.StatusOf(response));
+        Assert.Equal(divergences, (await gateway.DivergencesAsync()).Total);
+    }
+
+    [Fact]
+    public async Task Stream_SecondVersionNeedsItsWrites_IsCutOff()
+    {
+        await using FakeVersion echo = await StartEchoAsync("0");
+        await using TestGateway gateway = await Strategies.StartAsync("none", echo.Gateway.Upstream);
+        using var upload = new DuplexContent();
+        using HttpResponseMessage response = await CallAsync(gateway, upload);
+
+        await gateway.UseAsync("none", echo.Route, Strategies.RouteTo(echo.Gateway.Upstream, major: 2));
+
+        await Assert.ThrowsAsync<HttpRequestException>(() => response.Content.ReadAsStringAsync());
+        upload.Ended.SetResult();
+    }
+
+    [Theory]
+    [InlineData("single")]
+    [InlineData("none")]
+    public async Task Request_ProtocolH2c_ReachesAnHttp2Server(string strategy)
+    {
+        await using FakeVersion echo = await StartEchoAsync("0");
+        await using TestGateway gateway = await TestGateway.StartAsync();
+        await gateway.UseAsync(strategy, Strategies.RouteTo(echo.Gateway.Upstream, protocol: "h2c"));
+
+        Assert.Equal("ping", await (await gateway.PutAsync("a", "ping")).Content.ReadAsStringAsync());
+        Assert.Empty(await gateway.Client.GetStringAsync("a"));
+    }
+
+    private static async Task<FakeVersion> StartEchoAsync(string status)
+    {
+        var echo = new FakeVersion("1.0") { Protocols = HttpProtocols.Http2 };
+        echo.Before = async context =>
+        {
+            await context.Response.Body.FlushAsync();
+            await context.Request.Body.CopyToAsync(context.Response.Body);
+            context.Response.AppendTrailer("grpc-status", status);
+            return true;
+        };
+        await echo.StartAsync();
+        return echo;
+    }
+
+    private static Task<HttpResponseMessage> CallAsync(TestGateway gateway, HttpContent content)
+    {
+        content.Headers.ContentType = new("application/grpc");
+        var request = new HttpRequestMessage(HttpMethod.Post, "Echo/Chat")
+        {
+            Version = HttpVersion.Version20,
+            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = content,
+        };
+        return gateway.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+    }
+
+    private sealed class DuplexContent : HttpContent
+    {
+        public TaskCompletionSource<Stream> Opened { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Ended { get; } = new();
+
+        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            await stream.FlushAsync();
+            Opened.SetResult(stream);
+            await Ended.Task;
+        }
+
+        protected override bool TryComputeLength(out long length)
+        {
+            length = 0;
+            return false;
+        }
+    }
+}
