@@ -65,11 +65,13 @@ Describe '<Name> in <Width> columns, with a reason' -Tag Unit -ForEach $explaine
     }
 }
 
-Describe '<Name> without a reason' -Tag Unit -ForEach ($kept | Where-Object { $_.Type.GetProperty('Reason') }) {
-    It 'leaves room for the reasons of rows that arrive later' {
-        $lines = New-Record $Type @{ Node = 'n1'; Reason = '' } | Format-AtWidth 160
+Describe '<Name> from a slow node' -Tag Unit -ForEach ($kept | Where-Object { $_.Type.GetProperty('Reason') }) {
+    It 'has room for its reason in 80 columns, although the first row had none' {
+        $first = New-Record $Type @{ Node = 'n1'; Reason = '' }
+        $late = New-Record $Type @{ Node = 'n2'; Reason = 'eighteen-character' }
 
-        $lines -match 'Reason( {10}|$)' | Should -HaveCount 1
+        # PowerShell fixes the column widths at the first row that arrives after 300 ms.
+        & { $first; Start-Sleep -Milliseconds 310; $first; $late } | Out-String -Width 80 | Should -Match $late.Reason
     }
 }
 
