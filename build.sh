@@ -39,6 +39,7 @@ test_needs='command shellcheck = shellcheck
 file /usr/bin/flake8 = flake8
 file /usr/bin/mypy = mypy
 file /usr/lib/python3/dist-packages/redis-stubs = python3-typeshed
+command umoci = umoci
 command nats-server = nats-server
 command serf = serf
 command in.tftpd = tftpd-hpa

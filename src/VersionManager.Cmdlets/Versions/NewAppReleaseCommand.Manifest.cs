@@ -28,6 +28,8 @@ public sealed partial class NewAppReleaseCommand
             State = State ?? defaults?.State,
             Isolation = Isolation,
             Memory = Memory ?? defaults?.Memory,
+            Cpus = Cpus ?? defaults?.Cpus,
+            StopSignal = StopSignal ?? defaults?.StopSignal,
             Clustered = clustered,
             Strategy = Strategy ?? defaults?.Strategy,
             StartupTimeoutSeconds = StartupTimeoutSec,

@@ -155,6 +155,16 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ValidateNotNullOrEmpty]
     public string? Memory { get; set; }
 
+    /// <summary>The guest's CPU limit in cores, such as 0.5 or 2. Requires the isolation Namespace.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateRange(0.01, 1024.0)]
+    public double? Cpus { get; set; }
+
+    /// <summary>The signal that stops the application, such as <c>SIGQUIT</c>. The default is the image's, or SIGTERM.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateNotNullOrEmpty]
+    public string? StopSignal { get; set; }
+
     /// <summary>The application becomes healthy only together with its peers, as with a quorum: nodes announce the version as
     /// soon as it listens on its ports.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
@@ -250,6 +260,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
             Manifest(recipe?.Defaults) with
             {
                 Path = GuestPath ?? ImageRelease.TreePath,
+                // A recipe's start script does not expect the image's signal.
+                StopSignal = StopSignal ?? (recipe is null ? null : recipe.Defaults.StopSignal ?? "SIGTERM"),
             },
             User ?? recipe?.User,
             done => Progress.Report(folder, "Putting the image's layers together", done),

@@ -43,6 +43,9 @@ public static class Capability
     /// <summary>Supports symbolic links and empty folders in releases.</summary>
     public const string ReleaseLinks = "release-links";
 
+    /// <summary>Supports <c>cpus</c>, <c>stopSignal</c>, numeric users and any variable name in <c>release.json</c>.</summary>
+    public const string ReleaseProcess = "release-process";
+
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
@@ -80,6 +83,7 @@ public static class Capability
         ReleaseHostPorts,
         ReleaseLabel,
         ReleaseLinks,
+        ReleaseProcess,
         ReleaseRoot,
         ReleaseTimeouts,
         ReleaseWorkingFolder,

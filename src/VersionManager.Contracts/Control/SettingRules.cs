@@ -14,7 +14,7 @@ public static class SettingRules
     /// <summary>What is wrong with a name; null if it is valid.</summary>
     public static string? CheckName(string name) =>
         name.StartsWith("VM_", StringComparison.Ordinal) ? "Setting names that start with VM_ are reserved. Choose another name."
-        : name.Length > MaxNameLength || ReleaseRules.EnvironmentName(name) is not null
+        : name.Length > MaxNameLength || !ReleaseRules.IsShellName(name)
             ? $"A setting's name must be 1 to {MaxNameLength} letters, digits and underscores, and must not start with a digit."
         : null;
 

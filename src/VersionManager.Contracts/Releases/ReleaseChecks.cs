@@ -54,6 +54,7 @@ public static class ReleaseChecks
         }
         if (manifest.Memory is { } memory)
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
+        faults.AddRange(ProcessFields.Find(manifest));
         foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
             Hook("hooks." + name, command);
         Check("startupTimeoutSeconds", Timeout(manifest.StartupTimeoutSeconds, shortest: 1));

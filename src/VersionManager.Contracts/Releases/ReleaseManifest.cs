@@ -84,6 +84,12 @@ public sealed record ReleaseManifest
     /// <summary>The guest's memory limit: a number and <c>M</c> or <c>G</c>, such as <c>256M</c>; absent for none.</summary>
     public string? Memory { get; init; }
 
+    /// <summary>The guest's CPU limit in cores, from 0.01 to 1024; absent for none.</summary>
+    public double? Cpus { get; init; }
+
+    /// <summary>The signal that stops the application, such as <c>SIGQUIT</c>; absent for SIGTERM.</summary>
+    public string? StopSignal { get; init; }
+
     /// <summary>Whether the application becomes healthy only together with its peers, as with a quorum. Nodes announce the
     /// version as soon as it listens, and not once it is healthy.</summary>
     public bool Clustered { get; init; }

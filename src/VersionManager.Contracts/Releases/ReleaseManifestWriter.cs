@@ -48,6 +48,7 @@ public static class ReleaseManifestWriter
             json.WriteString("isolation", manifest.Isolation == Isolation.Uml ? "uml" : "namespace");
             if (manifest.Memory is { } memory)
                 json.WriteString("memory", memory);
+            ProcessFields.Write(json, manifest);
             if (manifest.Clustered)
                 json.WriteBoolean("clustered", true);
             if (manifest.Strategy is { } strategy)

@@ -74,23 +74,27 @@ public static class ReleaseRules
         return arguments.Any(HasNul) ? "has a NUL character, which no command line can carry. Remove it." : null;
     }
 
-    /// <summary>A user name in the guest, which has the node's users.</summary>
+    /// <summary>A user of the guest, and optionally a group after a colon: each a name or a number.</summary>
     public static string? User(string value) =>
+        value.Split(':') is { Length: <= 2 } parts && parts.All(IsAccount)
+            ? null
+            : $"'{Shorten(value)}' is not a user name or id. Write one such as \"www-data\", \"1000\" or \"1000:1000\".";
+
+    /// <summary>Whether a user is a lower-case name without a group, which daemons of every release accept.</summary>
+    public static bool IsPlainUser(string value) =>
         value.Length is > 0 and <= MaximalNameLength
         && value[0] is (>= 'a' and <= 'z') or '_'
-        && value.All(c => IsNameCharacter(c) || c == '_')
-            ? null
-            : $"'{Shorten(value)}' is not a user name. Write one that every node has, such as \"root\" or \"www-data\".";
+        && value.All(c => IsNameCharacter(c) || c == '_');
+
+    /// <summary>Whether a variable's name is valid in a shell, which daemons of every release accept.</summary>
+    public static bool IsShellName(string name) =>
+        name.Length > 0 && !char.IsDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
 
     /// <summary>The name of an environment variable.</summary>
     public static string? EnvironmentName(string name)
     {
-        if (
-            name.Length == 0
-            || char.IsDigit(name[0])
-            || !name.All(c => c is (>= 'A' and <= 'Z') or (>= 'a' and <= 'z') or (>= '0' and <= '9') or '_')
-        )
-            return $"'{Shorten(name)}' is not the name of an environment variable. Write letters, digits and underscores, not beginning with a digit.";
+        if (name.Length == 0 || name.Contains('=') || HasControl(name))
+            return $"'{Shorten(name)}' is not the name of an environment variable. Write it without '=' or control characters.";
         return name.StartsWith("VM_", StringComparison.Ordinal)
             ? $"'{Shorten(name)}' is reserved: names that begin with VM_ are the daemon's. Choose another name."
             : null;
@@ -223,6 +227,11 @@ public static class ReleaseRules
         && value[1..].Split('/').All(IsSegment)
             ? null
             : $"'{Shorten(value)}' is not an absolute folder. Write it from the root, with no '.', '..', '//' or '/' at its end, such as \"/srv/app\".";
+
+    private static bool IsAccount(string name) =>
+        name.Length is > 0 and <= MaximalNameLength
+        && name[0] != '-'
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '.' or '-');
 
     private static bool IsNameCharacter(char c) => c is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-';
 

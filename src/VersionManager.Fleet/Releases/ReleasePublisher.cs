@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Releases;
 
@@ -59,6 +60,12 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseLinks, $"symbolic links in releases, such as '{link.Path}'");
         if (release.Manifest.Root is not null)
             capabilities.Require(Capability.ReleaseRoot, "'root' in release.json");
+        if (release.Manifest.Cpus is not null || release.Manifest.StopSignal is not null)
+            capabilities.Require(Capability.ReleaseProcess, "'cpus' and 'stopSignal' in release.json");
+        if (!ReleaseRules.IsPlainUser(release.Manifest.User))
+            capabilities.Require(Capability.ReleaseProcess, $"the user '{release.Manifest.User}' in release.json");
+        if (release.Manifest.Environment.Keys.FirstOrDefault(name => !ReleaseRules.IsShellName(name)) is { } variable)
+            capabilities.Require(Capability.ReleaseProcess, $"the variable name '{variable}' in release.json");
         if (release.Manifest.WorkingFolder is not null)
             capabilities.Require(Capability.ReleaseWorkingFolder, "'workingFolder' in release.json");
         if ((release.Manifest.StartupTimeoutSeconds ?? release.Manifest.StopTimeoutSeconds) is not null)

@@ -1,0 +1,45 @@
+using System.Text.Json;
+
+namespace VersionManager.Contracts.Releases;
+
+/// <summary>Reads, writes and checks <c>cpus</c> and <c>stopSignal</c>.</summary>
+internal static class ProcessFields
+{
+    // The kernel's smallest quota is 1 ms, and the period is 100 ms.
+    private const double MinCpus = 0.01,
+        MaxCpus = 1024;
+
+    public static double? ReadCpus(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
+    {
+        if (!fields.TryGetValue("cpus", out JsonElement element))
+            return null;
+        if (element.ValueKind == JsonValueKind.Number && element.TryGetDouble(out double cpus))
+            return cpus;
+        cursor.Wrong("cpus", element, "a number with no quotes, such as 1.5");
+        return null;
+    }
+
+    public static void Write(Utf8JsonWriter json, ReleaseManifest manifest)
+    {
+        if (manifest.Cpus is { } cpus)
+            json.WriteNumber("cpus", cpus);
+        if (manifest.StopSignal is { } signal)
+            json.WriteString("stopSignal", signal);
+    }
+
+    public static IEnumerable<ReleaseFault> Find(ReleaseManifest manifest)
+    {
+        if (manifest.Cpus is not (null or (>= MinCpus and <= MaxCpus)))
+            yield return new(
+                "cpus",
+                FormattableString.Invariant($"is out of range. Write a number from {MinCpus} to {MaxCpus}.")
+            );
+        if (manifest is { Cpus: not null, Isolation: Isolation.Uml })
+            yield return new("cpus", "needs the isolation 'namespace': a 'uml' guest always has one CPU. Leave it out.");
+        if (manifest.StopSignal is { } signal && LinuxSignal.Parse(signal) is null)
+            yield return new(
+                "stopSignal",
+                "is not a signal. Write a name such as \"SIGQUIT\", or a number from \"1\" to \"64\"."
+            );
+    }
+}
