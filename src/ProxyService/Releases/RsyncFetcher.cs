@@ -62,8 +62,11 @@ internal sealed class RsyncFetcher(
 
     private ConfinedRsync Start(FetchRequest request, string socket)
     {
-        // rsync splits its -e at spaces and honours single quotes; none of these words has one.
-        string command = string.Join(' ', shell.Append(socket).Select(word => $"'{word}'"));
+        // rsync splits its -e at spaces and honours single quotes; a doubled one stands for itself.
+        string command = string.Join(
+            ' ',
+            shell.Append(socket).Select(word => $"'{word.Replace("'", "''", StringComparison.Ordinal)}'")
+        );
         List<string> arguments =
         [
             "-e",

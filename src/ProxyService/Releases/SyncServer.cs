@@ -36,6 +36,9 @@ internal sealed class SyncServer(
     /// <summary>The name of rsync's module.</summary>
     public const string ModuleName = "release";
 
+    // rsync expands %NAME% in its configuration, so a path with percent signs has to be a variable itself.
+    private const string FolderVariable = "VM_RELEASE_FOLDER";
+
     // This must be longer than a slow disk may keep a peer from reading.
     private static readonly TimeSpan PeerGone = TimeSpan.FromSeconds(60);
 
@@ -70,10 +73,13 @@ internal sealed class SyncServer(
         stream.EnableKeepAlive(PeerGone);
         ReleaseLog.Served(log, key.ToString(), request.Peer.ToString());
         string configuration = Path.Combine(SyncFiles.Folder(runFolder), $"{Guid.NewGuid():N}.conf");
-        await File.WriteAllTextAsync(configuration, Configuration(release), cancellation);
+        await File.WriteAllTextAsync(configuration, Configuration, cancellation);
         try
         {
-            using Process rsync = tools.Start("rsync", ["--server", "--daemon", "--config=" + configuration, "."]);
+            using Process rsync = tools.Start(
+                "env",
+                [$"{FolderVariable}={release.Folder}", "rsync", "--server", "--daemon", "--config=" + configuration, "."]
+            );
             try
             {
                 // rsync's own time-out begins only when the peer has asked for something.
@@ -138,7 +144,7 @@ internal sealed class SyncServer(
         }
     }
 
-    private static string Configuration(Release release) =>
+    private static string Configuration =>
         $"""
             use chroot = yes
             numeric ids = yes
@@ -146,7 +152,7 @@ internal sealed class SyncServer(
             log file = /dev/null
             timeout = 240
             [{ModuleName}]
-            path = {release.Folder}
+            path = %{FolderVariable}%
             read only = yes
             list = no
             uid = 0
