@@ -197,12 +197,14 @@ internal sealed class GuestTable
     private GuestSpec Shortened(GuestSpec spec) =>
         spec with
         {
-            Manifest = spec.Manifest with { Files = [] },
+            Manifest = spec.Manifest with { Files = [], Links = [], EmptyFolders = [] },
             Predecessor =
                 spec.Predecessor is { } predecessor && GuestFolders.HaveState(_options, predecessor)
                     ? predecessor with
                     {
                         Files = [],
+                        Links = [],
+                        EmptyFolders = [],
                     }
                     : null,
         };
