@@ -53,6 +53,7 @@
         'Stop-StateMigration'
         'Switch-AppVersion'
         'Sync-AppVersion'
+        'Test-AppRelease'
         'Test-VmNode'
         'Undo-AppUpgrade'
         'Uninstall-VmNode'

@@ -25,6 +25,7 @@ public static class Parsers
             ["client-packet"] = ReadClientPacket,
             ["configuration"] = ReadConfiguration,
             ["datagram-header"] = ReadDatagramHeader,
+            ["ignore-pattern"] = ReadIgnorePattern,
             ["image"] = ReadImage,
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,
@@ -55,6 +56,20 @@ public static class Parsers
         catch (InvalidDataException error)
         {
             Check(TerminalText.Escape(error.Message) == error.Message, "An error has no control characters.");
+        }
+    }
+
+    private static void ReadIgnorePattern(byte[] input)
+    {
+        string line = Encoding.UTF8.GetString(input);
+        try
+        {
+            if (IgnorePattern.Parse(line) is { } pattern && pattern.Matches(line.Split('/'), isFolder: false))
+                Check(pattern.Matches(line.Split('/'), isFolder: true), "A pattern for a file matches a folder too.");
+        }
+        catch (FormatException)
+        {
+            // The documented response to an incomplete pattern.
         }
     }
 

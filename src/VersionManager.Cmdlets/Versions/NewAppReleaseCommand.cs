@@ -50,7 +50,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
         OfImage = "Image",
         OfRecipe = "Recipe";
 
-    /// <summary>The folder with the application's files; its whole content becomes the release. With -Recipe or -Image, it
+    /// <summary>The folder with the application's files, symbolic links and empty folders. With -Recipe or -Image, it
     /// is created if it is missing.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
@@ -193,6 +193,12 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
+    /// <summary>Files and folders to leave out, as gitignore patterns such as <c>.git</c>, <c>*.log</c> or <c>/tests/</c>. They
+    /// take precedence over those in <c>.releaseignore</c> files.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [SupportsWildcards]
+    public string[]? Exclude { get; set; }
+
     /// <summary>Replaces an existing <c>release.json</c>, and its signature.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
@@ -243,14 +249,15 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     }
 
     private ReleaseFolder Build(string folder, Recipe? recipe) =>
-        ReleaseBuilder.Build(
-            folder,
-            ParameterSetName == OfImage ? ManifestOfImage(folder, recipe) : Manifest(recipe?.Defaults),
-            Force,
-            SigningKey is null ? null : new ReleaseSigner(SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)).Sign,
-            (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
-            Cancellation
-        );
+        new ReleaseBuilder(folder)
+        {
+            Overwrite = Force,
+            // A pattern such as *.py must not remove parts of the recipe.
+            Exclude = recipe is null ? Exclude ?? [] : [.. Exclude ?? [], $"!/{Fleet.Recipes.Recipe.FolderName}/**"],
+            Signer = SigningKey is null ? null : new(SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)),
+            Progress = (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
+            Warn = WriteWarning,
+        }.Build(ParameterSetName == OfImage ? ManifestOfImage(folder, recipe) : Manifest(recipe?.Defaults), Cancellation);
 
     private ReleaseManifest ManifestOfImage(string folder, Recipe? recipe)
     {

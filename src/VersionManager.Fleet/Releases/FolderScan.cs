@@ -10,8 +10,10 @@ internal static class FolderScan
 
     private static readonly string UnknownDigest = new('0', 64);
 
-    /// <summary>The files, links and empty folders.</summary>
-    public static IEnumerable<LocalEntry> Entries(string folder) => Entries(new DirectoryInfo(folder), "");
+    /// <summary>The files, links and empty folders that neither <paramref name="exclude"/> nor an ignore file excludes.</summary>
+    /// <exception cref="ReleaseException">A pattern is invalid.</exception>
+    public static IEnumerable<LocalEntry> Entries(string folder, IEnumerable<string> exclude) =>
+        Entries(new DirectoryInfo(folder), "", IgnoreRules.Of(folder, exclude));
 
     /// <summary>Adds entries to a manifest. The files' digests are placeholders.</summary>
     /// <exception cref="ReleaseException">An entry cannot be part of a release, or there are too many.</exception>
@@ -37,15 +39,18 @@ internal static class FolderScan
         return manifest with { Files = files, Links = links, EmptyFolders = folders };
     }
 
-    private static IEnumerable<LocalEntry> Entries(DirectoryInfo folder, string prefix)
+    private static IEnumerable<LocalEntry> Entries(DirectoryInfo folder, string prefix, IgnoreRules rules)
     {
+        rules = rules.Enter(folder.FullName, prefix.AsSpan().Count('/'));
         foreach (FileSystemInfo info in folder.EnumerateFileSystemInfos().OrderBy(info => info.Name, StringComparer.Ordinal))
         {
             var entry = new LocalEntry(prefix + info.Name, info);
             if (ReleaseFolder.NotInTree.Contains(entry.Path) || entry.Path == WellKnown.ManifestName + ".tmp")
                 continue;
+            if (info.Name == IgnoreRules.FileName || rules.Excludes(entry))
+                continue;
             IEnumerable<LocalEntry> content =
-                entry.IsFolder && !HasInvalidName(entry) ? Entries((DirectoryInfo)info, entry.Path + "/") : [];
+                entry.IsFolder && !HasInvalidName(entry) ? Entries((DirectoryInfo)info, entry.Path + "/", rules) : [];
             foreach (LocalEntry inner in content.DefaultIfEmpty(entry))
                 yield return inner;
         }

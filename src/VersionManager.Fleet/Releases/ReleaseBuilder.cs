@@ -4,24 +4,29 @@ using VersionManager.Contracts.Releases;
 namespace VersionManager.Fleet.Releases;
 
 /// <summary>Makes a release of a folder: hashes its files and writes <c>release.json</c> beside them.</summary>
-internal static class ReleaseBuilder
+/// <param name="folder">The folder.</param>
+internal sealed class ReleaseBuilder(string folder)
 {
+    /// <summary>Whether an existing <c>release.json</c> is replaced.</summary>
+    public bool Overwrite { get; init; }
+
+    /// <summary>Patterns of entries to leave out, in addition to those of the ignore files.</summary>
+    public IReadOnlyList<string> Exclude { get; init; } = [];
+
+    /// <summary>Signs the manifest; null for an unsigned release.</summary>
+    public ReleaseSigner? Signer { get; init; }
+
+    /// <summary>Gets the number of hashed bytes and the total.</summary>
+    public Action<long, long>? Progress { get; init; }
+
+    /// <summary>Gets each warning, before anything is written.</summary>
+    public Action<string>? Warn { get; init; }
+
     /// <summary>Makes the release.</summary>
-    /// <param name="folder">The folder; its whole content becomes the release tree.</param>
     /// <param name="manifest">The manifest without its files.</param>
-    /// <param name="overwrite">Whether an existing <c>release.json</c> is replaced.</param>
-    /// <param name="sign">Signs the manifest's bytes; null for a release without a signature.</param>
-    /// <param name="progress">Gets the number of hashed bytes and the total.</param>
     /// <param name="cancellation">Cancels; nothing is written then.</param>
     /// <exception cref="ReleaseException">The release cannot be made; nothing is written.</exception>
-    public static ReleaseFolder Build(
-        string folder,
-        ReleaseManifest manifest,
-        bool overwrite,
-        Func<byte[], CancellationToken, byte[]>? sign,
-        Action<long, long> progress,
-        CancellationToken cancellation
-    )
+    public ReleaseFolder Build(ReleaseManifest manifest, CancellationToken cancellation)
     {
         if (!Directory.Exists(folder))
             throw new ReleaseException(
@@ -29,20 +34,13 @@ internal static class ReleaseBuilder
                 folder,
                 $"The folder '{folder}' does not exist. Give the folder with the application's files."
             );
-        string target = TargetIn(folder, overwrite);
-        manifest = FolderScan.AddTo(manifest, FolderScan.Entries(folder), cancellation);
-        long total = manifest.Files.Sum(file => file.Size),
-            done = 0;
-        List<ReleaseFile> entries = new(manifest.Files.Count);
-        foreach (ReleaseFile file in manifest.Files)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            using FileStream content = File.OpenRead(Path.Combine(folder, file.Path));
-            entries.Add(file with { Size = content.Length, Sha256 = ContentDigest.Hex(content) });
-            progress(done += file.Size, total);
-        }
-        (byte[] bytes, ReleaseManifest read) = Write(manifest with { Files = entries }, target);
-        byte[]? signature = sign?.Invoke(bytes, cancellation);
+        string target = TargetIn(folder, Overwrite);
+        // Hashing can take minutes, so everything that can be refused is checked first.
+        manifest = Validate(FolderScan.AddTo(manifest, FolderScan.Entries(folder, Exclude), cancellation), target);
+        CheckContent(manifest, cancellation);
+        manifest = manifest with { Files = Hash(manifest.Files, cancellation) };
+        byte[] bytes = ReleaseManifestWriter.Write(manifest);
+        byte[]? signature = Signer?.Sign(bytes, cancellation);
         string temporary = target + ".tmp",
             signatureFile = Path.Combine(folder, ReleaseSignature.FileName);
         File.WriteAllBytes(temporary, bytes);
@@ -51,7 +49,7 @@ internal static class ReleaseBuilder
         File.Move(temporary, target, overwrite: true);
         if (signature is not null)
             File.WriteAllBytes(signatureFile, signature);
-        return new ReleaseFolder(folder, read, bytes, signature);
+        return new ReleaseFolder(folder, manifest, bytes, signature);
     }
 
     /// <summary>The path of the <c>release.json</c> that a release in a folder will have.</summary>
@@ -68,13 +66,42 @@ internal static class ReleaseBuilder
             );
     }
 
+    private void CheckContent(ReleaseManifest manifest, CancellationToken cancellation)
+    {
+        Finding[] findings =
+        [
+            .. ContentChecks.Find(folder, manifest),
+            .. ScriptChecks.Find(folder, manifest, manifest.Files.Select(file => file.Path), cancellation),
+        ];
+        foreach (string warning in Finding.Summarize(findings.Where(finding => !finding.IsError)))
+            Warn?.Invoke(warning);
+        string errors = string.Join('\n', Finding.Summarize(findings.Where(finding => finding.IsError)));
+        if (errors.Length > 0)
+            throw new ReleaseException(ReleaseErrorKind.InvalidScript, folder, $"No release was made of '{folder}'. {errors}");
+    }
+
+    private List<ReleaseFile> Hash(IReadOnlyList<ReleaseFile> files, CancellationToken cancellation)
+    {
+        long total = files.Sum(file => file.Size),
+            done = 0;
+        var hashed = new List<ReleaseFile>(files.Count);
+        foreach (ReleaseFile file in files)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            using FileStream content = File.OpenRead(Path.Combine(folder, file.Path));
+            hashed.Add(file with { Size = content.Length, Sha256 = ContentDigest.Hex(content) });
+            done += file.Size;
+            Progress?.Invoke(done, total);
+        }
+        return hashed;
+    }
+
     // Read back by the nodes' own rules, so that no node refuses a manifest made here.
-    private static (byte[] Bytes, ReleaseManifest Manifest) Write(ReleaseManifest manifest, string target)
+    private static ReleaseManifest Validate(ReleaseManifest manifest, string target)
     {
         try
         {
-            byte[] bytes = ReleaseManifestWriter.Write(manifest);
-            return (bytes, ReleaseManifestReader.Read(bytes));
+            return ReleaseManifestReader.Read(ReleaseManifestWriter.Write(manifest));
         }
         catch (ReleaseFormatException error)
         {

@@ -37,6 +37,15 @@ public enum ReleaseErrorKind
 
     /// <summary>Copying the recipe would overwrite the user's files.</summary>
     RecipeConflict,
+
+    /// <summary>A pattern of <c>-Exclude</c> or <c>.releaseignore</c> is malformed.</summary>
+    InvalidExclusion,
+
+    /// <summary>The release runs a script whose encoding or line endings Linux does not accept.</summary>
+    InvalidScript,
+
+    /// <summary>A required check of <c>Test-AppRelease</c> failed.</summary>
+    ReleaseCheckFailed,
 }
 
 /// <summary>A release in a folder cannot be made or read; the message says why and what to do.</summary>

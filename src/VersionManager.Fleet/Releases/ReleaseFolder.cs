@@ -33,6 +33,12 @@ internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte
                 path,
                 $"The folder '{path}' has no {WellKnown.ManifestName}. Make one with New-AppRelease -Path '{path}'."
             );
+        if (new FileInfo(file).Length is > ReleaseManifestReader.MaximalLength and long length)
+            throw new ReleaseException(
+                ReleaseErrorKind.InvalidRelease,
+                file,
+                $"'{file}' has {length} bytes; at most {ReleaseManifestReader.MaximalLength} are read. Put fewer files into the release."
+            );
         byte[] bytes = File.ReadAllBytes(file);
         string signature = System.IO.Path.Combine(path, ReleaseSignature.FileName);
         try
