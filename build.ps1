@@ -14,6 +14,7 @@
       Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
       Bench    builds, then measures the data path and HTTP clients (bench/, which takes the other arguments)
       Pauses   builds, then measures cutovers (scripts/Start-PauseBenchmark.ps1, which takes the other arguments)
+      Scale    builds, then measures large releases (scripts/Start-ReleaseBenchmark.ps1, which takes the other arguments)
       Paper    builds, then measures what the paper's evaluation did (scripts/Start-PaperEvaluation.ps1, which takes the other
                arguments)
       Package  builds, then makes one archive of what an operator needs
@@ -29,7 +30,7 @@
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
-        'Compat', 'Recipes', 'Pauses', 'Clean')]
+        'Compat', 'Recipes', 'Pauses', 'Scale', 'Clean')]
     [string] $Task = 'Build'
 )
 
@@ -144,6 +145,11 @@ function Invoke-Pauses {
     param()
     Invoke-Build
     & (Join-Path $PSScriptRoot 'scripts/Start-PauseBenchmark.ps1') -Artifacts $out @args
+}
+
+function Invoke-Scale {
+    Invoke-Build
+    & (Join-Path $PSScriptRoot 'scripts/Start-ReleaseBenchmark.ps1') -Artifacts $out @args
 }
 
 function Invoke-Paper {

@@ -36,6 +36,7 @@ etcd_needs='command etcd = etcd-server
 command etcdctl = etcd-client
 file /usr/lib/python3/dist-packages/etcd3 = python3-etcd3'
 test_needs='command shellcheck = shellcheck
+command git = git
 file /usr/bin/flake8 = flake8
 file /usr/bin/mypy = mypy
 file /usr/lib/python3/dist-packages/redis-stubs = python3-typeshed
@@ -67,7 +68,7 @@ recipe_needs() {
 needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
-        demo | faults | pauses) printf '%s\n' "$build_needs" "$node_needs" ;;
+        demo | faults | pauses | scale) printf '%s\n' "$build_needs" "$node_needs" ;;
         compat | recipes) printf '%s\n' "$build_needs" "$node_needs" "$redis_needs" 'command curl = curl' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
         test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
