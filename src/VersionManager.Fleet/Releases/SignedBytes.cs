@@ -4,7 +4,7 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Releases;
 
-/// <summary>Recovers the signed bytes of a <c>release.json</c> whose encoding or line endings Git or an editor changed.</summary>
+/// <summary>Recovers the signed bytes of a <c>release.json</c> that Git or an editor has converted or reformatted.</summary>
 /// <remarks>This makes no trust decision: nodes still verify the exact bytes that they receive.</remarks>
 internal static class SignedBytes
 {
@@ -56,6 +56,7 @@ internal static class SignedBytes
     private static IEnumerable<byte[]> FormsOf(byte[] manifest)
     {
         yield return manifest;
+        yield return ReleaseManifestWriter.Write(ReleaseManifestReader.Read(manifest));
         string unix = string.Join('\n', TextFile.Decode(manifest).Trim().Split('\n').Select(line => line.TrimEnd()));
         string windows = unix.Replace("\n", "\r\n", StringComparison.Ordinal);
         // On Windows, New-AppRelease writes CRLF and a final LF.

@@ -9,7 +9,11 @@ namespace VersionManager.Fleet.Tests.Ssh;
 /// <summary>Keys, signatures and SSH files after Git, an editor or a secret store has converted them.</summary>
 public sealed class SavedFileTests(SshFixture fixture) : IDisposable
 {
-    private const string Manifest = "{\n  \"version\": \"1.0\"\n}\n";
+    private const string Manifest = """
+        { "application": "web", "version": "1.0",
+          "start": ["/bin/true"], "files": [] }
+
+        """;
 
     private static readonly Dictionary<string, Func<string, byte[]>> Conversions = new()
     {
@@ -78,15 +82,26 @@ public sealed class SavedFileTests(SshFixture fixture) : IDisposable
     }
 
     [Theory]
-    [InlineData("{\r\n  \"version\": \"1.0\"\r\n}\n", true)]
-    [InlineData("{\n  \"version\": \"2.0\"\n}\n", false)]
-    public void Restore_OtherSignedText_NeverChangesAValue(string original, bool isRestored)
+    [InlineData("\n", "\r\n", true)]
+    [InlineData("1.0", "2.0", false)]
+    public void Restore_OtherSignedText_NeverChangesAValue(string saved, string signedAs, bool isRestored)
     {
+        string original = Manifest.Replace(saved, signedAs, StringComparison.Ordinal);
         byte[] signature = Encoding.ASCII.GetBytes(Sign(fixture.Ssh.KeyFile, original));
 
         byte[] manifest = SignedBytes.Restore(Encoding.UTF8.GetBytes(Manifest), signature).Manifest;
 
         Assert.Equal(isRestored ? original : Manifest, Encoding.UTF8.GetString(manifest));
+    }
+
+    [Fact]
+    public void Restore_ReformattedAfterSigning_ReturnsTheWrittenBytes()
+    {
+        byte[] reformatted = Encoding.UTF8.GetBytes(Manifest);
+        byte[] written = ReleaseManifestWriter.Write(ReleaseManifestReader.Read(reformatted));
+        byte[] signature = Encoding.ASCII.GetBytes(Sign(fixture.Ssh.KeyFile, Encoding.UTF8.GetString(written)));
+
+        Assert.Equal(written, SignedBytes.Restore(reformatted, signature).Manifest);
     }
 
     [Fact]
