@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using VersionManager.Contracts.Releases;
 
@@ -71,11 +70,11 @@ public sealed class ReleaseFormatSnapshotTests
     public void Schema_HasTheFieldsOfTheFormat()
     {
         JsonNode schema = JsonNode.Parse(File.ReadAllText(Path.Combine(Root(), "docs", "release.schema.json")))!;
-        IEnumerable<string> written = JsonDocument.Parse(Written).RootElement.EnumerateObject().Select(member => member.Name);
+        // The error for an unknown field lists every field that the reader accepts.
+        var error = Assert.Throws<ReleaseFormatException>(() => ReleaseManifestReader.Read("""{"?": 0}"""u8.ToArray()));
+        string[] accepted = error.Faults[0].Message.Split("The fields are ")[1].TrimEnd('.').Split(", ");
         Assert.Equal(
-            written
-                .Concat(["$schema", "gateway", "hostPorts", "label", "links", "migration", "root", "strategy", "workingFolder"])
-                .Order(),
+            accepted.Append("$schema").Order(),
             schema["properties"]!.AsObject().Select(member => member.Key).Order()
         );
         Assert.Equal(
