@@ -6,7 +6,7 @@ using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Control;
 
-/// <summary>Answers the daemon's requests, on the gateway's own socket only (docs/gateway.md, "Control").</summary>
+/// <summary>Answers the daemon's requests, on the gateway's own socket only (docs/gateway-internals.md).</summary>
 internal sealed class ControlEndpoint(
     ControlOptions options,
     LiveRoutes routes,

@@ -5,8 +5,8 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Gateways;
 
-/// <summary>What the daemon asks of one application's gateway, at the gateway's own socket (docs/gateway.md,
-/// "Control").</summary>
+/// <summary>What the daemon asks of one application's gateway, at the gateway's own socket (docs/gateway-internals.md).
+/// </summary>
 internal sealed class GatewayClient : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);

@@ -85,7 +85,7 @@ public sealed partial class NewAppReleaseCommand
     [ValidateSet("check", "migrate", "reverse", "verify", "pause", "resume", "cleanup")]
     public string[]? OncePerFleet { get; set; }
 
-    /// <summary>A command line that undoes a write which another version refused: docs/gateway.md, "The hard case".</summary>
+    /// <summary>A command line that undoes a write which another version refused: docs/gateway-fan-out.md.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? CompensateHook { get; set; }
 

@@ -63,7 +63,7 @@ public sealed record GatewayManifest
     public required bool Ordered { get; init; }
 }
 
-/// <summary>Turns requests in the predecessor's interface into this version's (docs/gateway.md, "Translators").</summary>
+/// <summary>Turns requests in the predecessor's interface into this version's (docs/gateway-extensions.md).</summary>
 /// <param name="Upstream">The TCP port of the guest on which the translator serves, 1 to 65535.</param>
 /// <param name="Answers">Whether it also translates this version's answers back; otherwise clients get them unchanged.</param>
 public sealed record GatewayTranslator(int Upstream, bool Answers);
