@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Install;
@@ -7,6 +8,7 @@ using VersionManager.Fleet.Ssh;
 namespace VersionManager.Fleet.Tests.Ssh;
 
 /// <summary>Keys, signatures and SSH files after Git, an editor or a secret store has converted them.</summary>
+[UnsupportedOSPlatform("windows")]
 public sealed class SavedFileTests(SshFixture fixture) : IDisposable
 {
     private const string Manifest = """
