@@ -44,6 +44,8 @@ def add_types(server: redis.Redis) -> None:
     server.move("sample:elsewhere", 15)
     server.function_load(LIBRARY)
     server.execute_command("ACL SETUSER", "reader", "on", ">sample", "~sample:*", "+get")
+    if server.config_get("aclfile")["aclfile"]:
+        server.execute_command("ACL SAVE")
 
 
 def fill(server: redis.Redis, megabytes: int) -> None:

@@ -147,7 +147,6 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag Recipes
 
     It 'leaves a source that restarts with all its data after an abort' {
         Invoke-DemoPython cutover.redis.sample (Get-Url $source) 1
-        Send-Command $source 'ACL SAVE' | Should -Be OK
         $expected = Get-Digest $source
         $source.Environment.VM_OUTCOME = 'aborted'
 
