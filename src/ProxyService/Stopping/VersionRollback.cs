@@ -60,6 +60,8 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
         using var late = new CancellationTokenSource(GatewayPatience, clock);
         try
         {
+            if (version is not null)
+                await gateways.WaitUntilUsedAsync(new ReleaseKey(application, version), late.Token);
             GatewayUsage? usage = await gateways.UsageAsync(application, late.Token);
             return usage?.Versions.FirstOrDefault(known => known.Version == version)?.BehindSince;
         }

@@ -1,7 +1,9 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Upgrades;
@@ -14,15 +16,19 @@ internal sealed class MigrateStep(
     MigrationSources sources,
     PeerWait peers,
     DefaultWait newer,
-    VersionTable versions
+    VersionTable versions,
+    IGateways gateways,
+    TimeProvider clock
 ) : IUpgradeStep
 {
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
+
     public UpgradeStep Step => UpgradeStep.Migrate;
 
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<string?> done = RunAsync(context.Key, context, over.Token);
+        Task<string?> done = PromoteAsync(context, over.Token);
         Task gone = versions.WaitAsync(view => !view.Running.Contains(context.Key), over.Token),
             first = await Task.WhenAny(done, gone);
         await over.CancelAsync();
@@ -30,6 +36,20 @@ internal sealed class MigrateStep(
         await first;
         // A migration goes on waiting for the guest, which the upgrade's next attempt boots again.
         return first == done ? await done : throw Ended(context.Key);
+    }
+
+    private async Task<string?> PromoteAsync(UpgradeContext context, CancellationToken cancellation)
+    {
+        string? detail = await RunAsync(context.Key, context, cancellation);
+        // A script that sees the upgrade succeed expects its next request to reach the new version.
+        if (versions.View.TrafficOf(context.Key.Application).IsSingle)
+            await Deadline.TryWaitAsync(
+                token => gateways.WaitUntilUsedAsync(context.Key, token),
+                GatewayTimeout,
+                clock,
+                cancellation
+            );
+        return detail;
     }
 
     private async Task<string?> RunAsync(ReleaseKey key, UpgradeContext context, CancellationToken cancellation)
