@@ -31,7 +31,7 @@ Describe 'Versions and labels' -Tag Unit {
         Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{ label = 'rc1' }, @{ version = '2.0'; label = 'a' * 40 })
         $versions = Get-AppVersion web v1.0, v2.0 -Node $name
 
-        "$($versions | Format-AtWidth 80)" | Should -Match '1.0 \(rc1\) +Running.*2.0 \(a{15}…\) +Running'
+        "$($versions | Format-AtWidth 80)" | Should -Match '1.0 \(rc1\) +Running.*2.0 \(a{15}\u2026\) +Running'
         "$($versions | Format-List | Format-AtWidth 80)" | Should -Match 'Label +: a{40}'
     }
 }
