@@ -14,7 +14,11 @@ namespace VersionManager.Bench.Web;
 /// <param name="Name">The column's name.</param>
 /// <param name="Endpoint">Where clients connect.</param>
 /// <param name="Proxies">The processes that requests pass through, if any.</param>
-internal sealed record WebTarget(string Name, IPEndPoint Endpoint, params int[] Proxies);
+internal sealed record WebTarget(string Name, IPEndPoint Endpoint, params int[] Proxies)
+{
+    /// <summary>Where wrk runs; null for the usual client.</summary>
+    public LabHost? Client { get; init; }
+}
 
 /// <summary>Starts the targets of a comparison, the baseline first, and stops them again.</summary>
 internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAsyncDisposable
@@ -77,6 +81,7 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
         [
             new("nginx on the host", At(NginxPort)),
             new("managed port", At(ManagedPort)),
+            new("managed port, routed client", At(ManagedPort)) { Client = await AddRoutedClientAsync() },
             new("host without a daemon", new IPEndPoint(bare.Address, NginxPort)),
             new("kernel NAT", new IPEndPoint(nat.Address, NginxPort)),
         ];
@@ -107,6 +112,17 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
 
     private Task<GuestInfo> RunAsync(ReleaseManifest release, int port) =>
         _node.RunAsync(release, "nginx.conf", Encoding.UTF8.GetBytes(Nginx.Configuration(port)));
+
+    /// <summary>A client whose address is outside the node's subnet, so that the flow cache does not carry it.</summary>
+    private async Task<LabHost> AddRoutedClientAsync()
+    {
+        const string Address = "192.0.2.1";
+        LabHost client = await lab.AddHostAsync("routed");
+        await Subprocess.RunAsync($"ip -n {client.Namespace} addr add {Address} dev eth0");
+        await Subprocess.RunAsync($"ip -n {client.Namespace} route add {host.Address} dev eth0 src {Address}");
+        await Subprocess.RunAsync($"ip -n {host.Namespace} route add {Address} via {client.Address}");
+        return client;
+    }
 
     private async Task<int> StartServerAsync(LabHost place, int port, string[] command)
     {

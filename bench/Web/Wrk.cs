@@ -31,7 +31,7 @@ internal sealed class Wrk(LabHost client)
     private async Task<WrkSummary> RunAsync(WebTarget target, int seconds, params string[] scriptArguments)
     {
         string[] wrk = ["wrk", "-t1", "-c32", $"-d{seconds}s", "-s", s_script, $"http://{target.Endpoint}/orders"];
-        string output = await Subprocess.RunAsync([.. client.Enter, .. wrk, "--", .. scriptArguments]);
+        string output = await Subprocess.RunAsync([.. (target.Client ?? client).Enter, .. wrk, "--", .. scriptArguments]);
         return
             JsonSerializer.Deserialize(output.TrimEnd().Split('\n')[^1], WrkJson.Default.WrkSummary)
                 is { Requests: > 0, Errors: 0 } summary

@@ -81,6 +81,7 @@ public sealed class Router : IAsyncDisposable
         {
             Uplink = _options.Uplink,
             Offload = _options.Offload,
+            CachedSubnet = _options is { Offload: true, FlowCache: true } ? _options.Subnet : null,
             SettingsRecord = _options.SettingsRecord,
         };
 

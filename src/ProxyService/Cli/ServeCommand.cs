@@ -115,6 +115,7 @@ internal static class ServeCommand
                         {
                             NodeAddress = network.Address,
                             Ip6Address = network.Ip6?.Address,
+                            Subnet = network.Subnet,
                             Uplink = network.Uplink,
                             Observer = observer,
                             Waiter = waiter,

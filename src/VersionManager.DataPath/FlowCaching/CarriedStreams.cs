@@ -52,6 +52,9 @@ internal sealed class CarriedStreams(BpfMap ways)
                 if (!isAnswered || ends == 2 || isTowardsGuest)
                     return;
                 bool isPlain = key.Slice(KeyPortsAt, sizeof(int)).SequenceEqual(way.Slice(PortsAt, sizeof(int)));
+                // Pools keep sockets that the server has closed. Connection tracking stops counting those, too.
+                if (isPlain && ends == 1 && silence > s_ended)
+                    return;
                 (int, uint, bool) group = (guest, BinaryPrimitives.ReadUInt32BigEndian(way[PeerAt..]), isPlain);
                 open[group] = open.GetValueOrDefault(group) + 1;
             }

@@ -130,6 +130,9 @@ INLINE bool count(struct __sk_buff *skb, const struct path *path)
 
 INLINE void rewrite_ports(struct __sk_buff *skb, const struct flow_key *key, __u32 ports)
 {
+    // A client's ports stay as they are, and writing them may copy the packet's headers.
+    if (ports == key->ports)
+        return;
     if (key->protocol == IPPROTO_TCP)
         replace_checksum(skb, PORTS + offsetof(struct tcphdr, check), key->ports, ports, sizeof(ports));
     else // The checksum of a UDP header is its last field, and may be none.

@@ -17,6 +17,9 @@ public sealed record RouterOptions
     /// <summary>The host's IPv6 address, which its guests have too; null where they have no IPv6.</summary>
     public IPAddress? Ip6Address { get; init; }
 
+    /// <summary>The network of the node's address; null if it is unknown.</summary>
+    public IPNetwork? Subnet { get; init; }
+
     /// <summary>The interface that leads to the peers, such as <c>eth0</c>.</summary>
     public required string Uplink { get; init; }
 

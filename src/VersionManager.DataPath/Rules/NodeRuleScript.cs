@@ -277,6 +277,7 @@ internal static class NodeRuleScript
                 ip ttl 254 ip ttl set 255
                 {{OffloadRuleScript.PassToGuest}}
                 ct state { established, related } accept
+                {{LocalClients.Rule(options)}}
                 ct status dnat accept
                 drop
               }

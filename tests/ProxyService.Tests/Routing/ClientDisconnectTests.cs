@@ -15,7 +15,8 @@ public sealed class ClientDisconnectTests : IDisposable
     private readonly Stack<IDisposable> _owned = [];
     private RoutedNode _node = null!,
         _peer = null!;
-    private NetworkNamespace _host = null!;
+    private NetworkNamespace _host = null!,
+        _inSubnet = null!;
     private Socket _listener = null!;
 
     public void Dispose()
@@ -41,6 +42,8 @@ public sealed class ClientDisconnectTests : IDisposable
             // Twice, since only the first connection from another node meets the rules before the flow cache takes it.
             (_peer.Namespace, Ip4),
             (_peer.Namespace, Ip4),
+            (_inSubnet, Ip4),
+            (_inSubnet, Ip4),
             (_host, Ip6),
         ];
         Connection[] idle = await ConnectAsync(paths),
@@ -85,7 +88,8 @@ public sealed class ClientDisconnectTests : IDisposable
     {
         TestSwitch network = Own(new TestSwitch());
         _host = Own(network.AddHost("h", IPAddress.Parse("10.77.9.9")));
-        _node = Own(new RoutedNode(network, "a", IPAddress.Parse(Ip4), option));
+        _inSubnet = Own(network.AddHost("l", IPAddress.Parse("10.77.9.5")));
+        _node = Own(new RoutedNode(network, "a", IPAddress.Parse(Ip4), option, "subnet=10.77.9.0/29"));
         _peer = Own(new RoutedNode(network, "b", IPAddress.Parse("10.77.9.2")));
         _host.Ip("addr", "add", "fd77::9/64", "dev", "eth0", "nodad");
         _node.Namespace.Ip("addr", "replace", $"{Ip6}/64", "dev", "eth0", "nodad");

@@ -6,6 +6,7 @@ using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Rules;
 using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Netlink;
+using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 
 namespace VersionManager.DataPath.Routing.Offload;
@@ -66,6 +67,7 @@ internal sealed class OffloadUsage(
                 string name = $"cached {past.Interface} {past.Peer} {past.Protocol} {past.TowardsGuest}";
                 if (
                     More(name, past.Packets, past.Bytes, past.Streams) is not var (packets, bytes, streams)
+                    || IsLocalClient(past.Peer)
                     || Count(guest, !past.TowardsGuest, past.Peer) is not { } counted
                 )
                     continue;
@@ -97,6 +99,10 @@ internal sealed class OffloadUsage(
 
     /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
+
+    // These counters are about other nodes. ClientFlows reports clients.
+    private bool IsLocalClient(uint address) =>
+        context.Options.Subnet?.Contains(Ipv4.ToAddress(address)) == true && !context.Peers.IsNode(address);
 
     private void Carried(Counted counted, bool datagrams, long packets, long bytes)
     {

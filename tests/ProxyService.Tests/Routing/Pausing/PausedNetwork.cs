@@ -11,6 +11,7 @@ internal sealed class PausedNetwork : IDisposable
     public const int Port = 7000;
     public const string Ip4 = "10.77.9.1",
         Ip6 = "fd77::1",
+        LocalAddress = "10.77.9.5",
         WithIp6 = "ip6=" + Ip6,
         WithoutOffload = "offload=false",
         Nobody = "-";
@@ -27,6 +28,9 @@ internal sealed class PausedNetwork : IDisposable
 
     public NetworkNamespace Host { get; private set; } = null!;
 
+    /// <summary>A client in what the node takes for its subnet, which <see cref="Host"/> is not in.</summary>
+    public NetworkNamespace LocalHost { get; private set; } = null!;
+
     public string Ports { get; set; } = $"tcp/{Port}=App udp/{Port}=App tcp/7010=App";
 
     /// <summary>Each client's place, the address that it connects to, and the address that the guest sees.</summary>
@@ -38,7 +42,8 @@ internal sealed class PausedNetwork : IDisposable
             (Node.Namespace, "127.0.0.1", WellKnown.DaemonAddress),
             (Node["other"], Ip4, WellKnown.DaemonAddress),
             (Node["other"], "127.0.0.1", WellKnown.DaemonAddress),
-            // The flow cache carries these two.
+            // The flow cache carries these three.
+            (LocalHost, Ip4, LocalAddress),
             (Peer.Namespace, Ip4, "10.77.9.2"),
             (Peer["other"], Ip4, "10.77.9.2"),
             (Host, Ip6, Node.Ip6 is null ? WellKnown.DaemonAddress : "fd77::9"),
@@ -52,7 +57,8 @@ internal sealed class PausedNetwork : IDisposable
     {
         TestSwitch network = Own(new TestSwitch());
         Host = Own(network.AddHost("h", IPAddress.Parse("10.77.9.9")));
-        Node = Own(new RoutedNode(network, "a", IPAddress.Parse(Ip4), option));
+        LocalHost = Own(network.AddHost("l", IPAddress.Parse(LocalAddress)));
+        Node = Own(new RoutedNode(network, "a", IPAddress.Parse(Ip4), option, "subnet=10.77.9.0/29"));
         Peer = Own(new RoutedNode(network, "b", IPAddress.Parse("10.77.9.2")));
         Host.Ip("addr", "add", "fd77::9/64", "dev", "eth0", "nodad");
         Node.Namespace.Ip("addr", "replace", $"{Ip6}/64", "dev", "eth0", "nodad");
