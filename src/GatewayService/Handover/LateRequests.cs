@@ -30,7 +30,9 @@ internal sealed class LateRequests(
     {
         context.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
         token.Attach(context);
-        ForwarderError error = await forwarder.SendAsync(context, options.Next, new VerbatimTransformer());
+        // The HTTP/1.1 client would take the writes of a TLS handshake for a request that was sent.
+        bool useHttp2 = options.Scheme == Uri.UriSchemeHttps;
+        ForwarderError error = await forwarder.SendAsync(context, options.Next, new VerbatimTransformer(), useHttp2);
         if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)
             return;
         await ClientProblems.NoVersion(hold.Settle).WriteAsync(context.Response);

@@ -54,6 +54,8 @@ internal sealed class UpstreamClient(TimeProvider? time = null) : IDisposable
             RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1,
             ResponseHeaderEncodingSelector = (_, _) => Encoding.Latin1,
             MaxResponseHeadersLength = TransferHeaders.MaxTotalBytes >> 10,
+            // Only late requests use TLS: to this node's own port, whose certificate is for other names.
+            SslOptions = { RemoteCertificateValidationCallback = (_, certificate, _, _) => certificate is not null },
             PooledConnectionIdleTimeout = idleTimeout,
             ConnectCallback = async (context, cancellationToken) =>
                 open(await ConnectAsync(context.DnsEndPoint, cancellationToken)),

@@ -1,6 +1,5 @@
 using System.Globalization;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 

@@ -21,13 +21,13 @@ public static class ProxyNetwork
     {
         network = default;
         string host = text.Split('/')[0];
-        if (!IPAddress.TryParse(host, out IPAddress? address))
+        if (
+            !text.All(c => char.IsAsciiHexDigit(c) || c is '.' or ':' or '/') || !IPAddress.TryParse(host, out IPAddress? address)
+        )
             return false;
         bool isIp4 = address.AddressFamily == AddressFamily.InterNetwork;
         // .NET reads "10.1" as 10.0.0.1 and "010.0.0.1" as 8.0.0.1, which would trust the wrong host.
-        bool isUnambiguous = isIp4
-            ? address.ToString() == host
-            : !address.IsIPv4MappedToIPv6 && host.All(c => c == ':' || char.IsAsciiHexDigit(c));
+        bool isUnambiguous = isIp4 ? address.ToString() == host : !address.IsIPv4MappedToIPv6;
         return isUnambiguous
             && IPNetwork.TryParse(host == text ? host + (isIp4 ? "/32" : "/128") : text, out network)
             && network.BaseAddress.Equals(address);

@@ -34,6 +34,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         foreach ($parameter in $needed.Name) {
             $arguments[$parameter] = $values[$parameter] ?? $(throw "Nothing is known for -$parameter.")
         }
+        if ($Name -eq 'Set-AppGateway') { $arguments.TrustedProxy = '10.0.0.5' }
         if ($Command.Parameters.ContainsKey('Force')) { $arguments.Force = $true }
         $files = Get-ChildItem $folder -Recurse -File | Get-FileHash
         $targets = $Command.Parameters.ContainsKey('Node') ? $nodes.name : $folder

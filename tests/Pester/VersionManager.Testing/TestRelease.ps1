@@ -17,6 +17,7 @@ function New-TestRelease {
     foreach ($name in $Files.Keys) {
         $path = Join-Path $folder $name
         Remove-Item $path -Force -ErrorAction Ignore
+        $null = [IO.Directory]::CreateDirectory((Split-Path $path))
         [IO.File]::WriteAllText($path, $Files[$name])
         if ($name -like '*.sh') { & chmod 555 $path }
     }

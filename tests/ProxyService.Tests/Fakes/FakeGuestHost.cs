@@ -76,6 +76,7 @@ internal sealed class FakeGuestHost : IGuestHost
         {
             _guests = _guests,
             _slot = _slot,
+            Address = Address,
             Predecessors = Predecessors,
             _seen = _seen,
             Commands = CommandsSurvive ? Commands : new FakeNamedCommands(),

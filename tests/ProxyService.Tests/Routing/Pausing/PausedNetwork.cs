@@ -42,7 +42,8 @@ internal sealed class PausedNetwork : IDisposable
             (Node.Namespace, "127.0.0.1", WellKnown.DaemonAddress),
             (Node["other"], Ip4, WellKnown.DaemonAddress),
             (Node["other"], "127.0.0.1", WellKnown.DaemonAddress),
-            // The flow cache carries these three.
+            // The flow cache carries these four. Only the first SYN from a host passes the rules.
+            (LocalHost, Ip4, LocalAddress),
             (LocalHost, Ip4, LocalAddress),
             (Peer.Namespace, Ip4, "10.77.9.2"),
             (Peer["other"], Ip4, "10.77.9.2"),
