@@ -25,9 +25,6 @@ namespace VersionManager.Guests;
 /// </summary>
 public sealed class GuestManager : IAsyncDisposable
 {
-    private static readonly TimeSpan KillPatience = TimeSpan.FromSeconds(5),
-        AgentPatience = TimeSpan.FromSeconds(2);
-
     private readonly GuestOptions _options;
     private readonly ImmutableDictionary<Isolation, IGuestDriver> _drivers;
     private readonly ToolRunner _tools;
@@ -123,6 +120,13 @@ public sealed class GuestManager : IAsyncDisposable
                 Watch(guest);
                 continue;
             }
+            var grace = TimeSpan.FromSeconds(guest.Spec.Manifest.StopTimeoutSeconds ?? 0);
+            if (grace > _options.RecoveryStopTimeout && guest.Record.Process?.IsAlive() == true && !runs)
+            {
+                Watch(guest);
+                FinishStopInBackground(guest, grace);
+                continue;
+            }
             if (guest.Record.Process is { } process)
                 await process.EndAsync(_options.RecoveryStopTimeout, _time, cancellation);
             await _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, cancellation);
@@ -149,10 +153,10 @@ public sealed class GuestManager : IAsyncDisposable
         if (driver.Obstacle is { } obstacle)
             throw new GuestException(ProblemCode.IsolationUnsupported, obstacle);
         // An operator may have chosen another isolation than the release's.
-        if (spec is { Isolation: Isolation.Uml, Manifest: { Root: not null } or { HostPorts.Count: > 0 } })
+        if (spec is { Isolation: Isolation.Uml, Manifest: { Root: not null } or { HostPorts.Count: > 0 } or { Cpus: not null } })
             throw new GuestException(
                 ProblemCode.IsolationUnsupported,
-                $"{spec.Application} {spec.Version} has 'root' or 'hostPorts' in release.json, "
+                $"{spec.Application} {spec.Version} has 'root', 'cpus' or 'hostPorts' in release.json, "
                     + "which need the isolation 'namespace'."
             );
         await ReleaseRoot.UnpackAsync(spec, _tools, _options.UnpackTimeout, cancellation);
@@ -165,6 +169,8 @@ public sealed class GuestManager : IAsyncDisposable
         try
         {
             await driver.CleanAsync(guest.Folders, both.Token);
+            ReleaseRoot.DeleteLegacy(spec);
+            await StateSeeder.SeedAsync(guest, user, _tools, both.Token);
             guest.Folders.Create(spec.Manifest, user);
             LogFile.Begin(guest.LogPath, _options.LogLimit);
             NodeProcess process = await driver.BootAsync(guest, user, both.Token);
@@ -242,7 +248,12 @@ public sealed class GuestManager : IAsyncDisposable
             record => record with { State = record.State == GuestState.Failed ? GuestState.Failed : GuestState.Stopping }
         );
         if (running && guest.Channel.Stage >= GuestStage.Booted)
-            await TellToStopAsync(guest, grace, cancellation);
+            await _commands.TellToStopAsync(guest, grace, cancellation);
+        if (running && cancellation.IsCancellationRequested && guest.Spec.Manifest.StopTimeoutSeconds > 0)
+        {
+            FinishStopInBackground(guest, grace);
+            throw new OperationCanceledException(cancellation);
+        }
         await guest.Stopping.CancelAsync();
         await DiscardAsync(guest);
         GuestLog.Stopped(_log, guest.Application, guest.Version, guest.Slot);
@@ -254,9 +265,7 @@ public sealed class GuestManager : IAsyncDisposable
     {
         if (Find(application, version) is not null)
             throw new GuestException(ProblemCode.VersionInUse, $"{application} {version} has a guest. Stop it first.");
-        string lasting = new GuestFolders(_options, application, version, 0).Lasting;
-        if (Directory.Exists(lasting))
-            Directory.Delete(lasting, recursive: true);
+        FolderTree.Delete(new GuestFolders(_options, application, version, 0).Lasting);
     }
 
     /// <summary>Whether a version has state folders on this node.</summary>
@@ -288,27 +297,21 @@ public sealed class GuestManager : IAsyncDisposable
             _table.Note(guest, record => record with { Stage = stage });
     }
 
-    private async Task TellToStopAsync(Guest guest, TimeSpan grace, CancellationToken cancellation)
+    // A release's stop timeout can be far longer than a daemon may wait while it starts or shuts down.
+    private void FinishStopInBackground(Guest guest, TimeSpan grace)
     {
-        using var late = new CancellationTokenSource(grace + KillPatience, _time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        Task heard = guest.Channel.WaitForListenerAsync(both.Token);
-        await Task.WhenAny(heard, guest.Ended, Task.Delay(AgentPatience, _time, both.Token));
-        if (heard.IsCompletedSuccessfully)
-        {
-            IReadOnlyList<string> hook = guest.Stage == GuestStage.Started ? guest.Spec.Manifest.Hooks.Stop ?? [] : [];
-            Task told = guest.Channel.SendAsync(guest.WithSettings(GuestCommand.Stop(hook, grace)), both.Token);
-            await Task.WhenAny(told, guest.Ended);
-        }
-        else
-        {
-            // The agent does not ask for commands, for nobody serves the guest API: so it is when the daemon is taken off the
-            // node. In a namespace the agent hears signals too.
-            guest.Record.Process?.Terminate();
-            await guest.Ended.WaitAsync(grace, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-        // What has not ended by then the caller kills.
-        await guest.Ended.WaitAsync(KillPatience, _time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // The agent may have missed the stop command. A User-mode Linux kernel would exit at once on the signal.
+        if (guest.Spec.Isolation == Isolation.Namespace)
+            guest.Record.Process!.Terminate();
+        _watches.Run(
+            async cancellation =>
+            {
+                await Task.WhenAny(guest.Ended, Task.Delay(grace, _time, cancellation));
+                cancellation.ThrowIfCancellationRequested();
+                await DiscardAsync(guest);
+            },
+            error => GuestLog.NotCleaned(_log, error, guest.Application, guest.Version, guest.Slot)
+        );
     }
 
     private async Task StepAsync(Guest guest, GuestCommand command, GuestStage stage, string what, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.State;
 using VersionManager.Storage;
 
@@ -25,7 +26,7 @@ internal sealed class ReleaseStore
         _releases = Scan(folder.Releases, log);
         // A daemon that was killed did not come to it, and the room may be needed.
         foreach (string trash in Directory.GetDirectories(folder.Uploads, TrashPrefix + "*"))
-            Directory.Delete(trash, recursive: true);
+            FolderTree.Delete(trash);
         RemoveAbandoned(folder.Uploads);
     }
 
@@ -150,7 +151,7 @@ internal sealed class ReleaseStore
     private static void Delete(string? trash)
     {
         if (trash is not null)
-            Directory.Delete(trash, recursive: true);
+            FolderTree.Delete(trash);
     }
 
     private static ImmutableDictionary<ReleaseKey, Release> Scan(string root, ILogger log)

@@ -4,6 +4,8 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using VersionManager.Contracts.Releases;
+using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 using VersionManager.Kernel.Processes;
@@ -16,8 +18,10 @@ namespace VersionManager.Guests.Agent;
 /// </summary>
 internal sealed class GuestAgent : IDisposable
 {
-    /// <summary>The stack of the agent's threads, in bytes: there are few, and they do little.</summary>
-    public const int ThreadStack = 256 * 1024;
+    private static readonly string[] ForwardedSignals = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGUSR1", "SIGUSR2"];
+
+    // Longer than any stop timeout: a daemon that sends SIGTERM kills the guest when the release's timeout expires.
+    private static readonly TimeSpan SignalledStopTimeout = TimeSpan.FromDays(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10),
         PollWait = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20),
@@ -29,21 +33,26 @@ internal sealed class GuestAgent : IDisposable
     private readonly AgentProcesses _processes;
     private readonly NamedCommands _named;
     private readonly ManualResetEventSlim _over = new();
-    private readonly AutoResetEvent _childEnded = new(false);
-    private Process? _application;
+    private readonly ChildTable _children = new();
+    private readonly GuestAccount _user;
+    private readonly LogPipe _log;
+    private ChildProcess? _application;
     private GuestStage _stage = GuestStage.Booted;
     private bool _stopping;
 
-    private GuestAgent(AgentSpec spec)
+    private GuestAgent(LogPipe log, AgentSpec spec)
     {
         _spec = spec;
-        _processes = new AgentProcesses(spec);
+        _log = log;
+        _user = RootAccounts.Find("/", spec.User) ?? throw new IOException($"The guest has no user '{spec.User}'.");
+        _processes = new AgentProcesses(spec, _user, _children);
         _named = new NamedCommands(_processes);
     }
 
     /// <summary>Asks the daemon what guest this is; waits where no daemon answers.</summary>
-    public static GuestAgent Connect() =>
+    public static GuestAgent Connect(LogPipe log) =>
         new(
+            log,
             Persist(
                 new DaemonClient(),
                 "GET",
@@ -60,32 +69,57 @@ internal sealed class GuestAgent : IDisposable
     /// <summary>Carries out commands; returns when the guest is to end.</summary>
     public void Run()
     {
-        using PosixSignalRegistration terminate = PosixSignalRegistration.Create(
-            PosixSignal.SIGTERM,
-            signal =>
-            {
-                signal.Cancel = true;
-                OnThread(
-                    "stop",
-                    () =>
-                    {
-                        Stop(GuestCommand.Stop([], TimeSpan.FromSeconds(10)));
-                        _over.Set();
-                    }
-                );
-            }
-        );
-        using PosixSignalRegistration child = PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => _childEnded.Set());
-        OnThread("reap", ReapForever);
-        OnThread("poll", Poll);
+        _processes.EnterWorkingFolder();
+        AssumeUser();
+        PosixSignalRegistration[] handlers =
+        [
+            PosixSignalRegistration.Create(PosixSignal.SIGTERM, Terminate),
+            .. ForwardedSignals.Select(name => Forward(LinuxSignal.Parse(name)!.Value)),
+        ];
+        _children.StartReaping();
+        AgentThread.Start("poll", Poll);
         _over.Wait();
+        Array.ForEach(handlers, handler => handler.Dispose());
     }
 
     /// <inheritdoc/>
-    public void Dispose()
+    public void Dispose() => _over.Dispose();
+
+    private void AssumeUser()
     {
-        _over.Dispose();
-        _childEnded.Dispose();
+        if (UmlBoot.IsHere)
+        {
+            // The agent needs root's privileges to power the guest off. Its children get only the real user.
+            ProcessCalls.SetRealUser(_user.Id, _user.Group, _user.Groups);
+            return;
+        }
+        ProcessCalls.BecomeUser(_user.Id, _user.Group, _user.Groups);
+        // Images log to /proc/1/fd/1. The agent now has no privilege that the application lacks.
+        InitCalls.MakeDumpable();
+    }
+
+    private PosixSignalRegistration Forward(int signal) =>
+        PosixSignalRegistration.Create(
+            (PosixSignal)signal,
+            context =>
+            {
+                context.Cancel = true;
+                if (_application is { } application)
+                    ProcessCalls.Kill(application.Id, signal);
+            }
+        );
+
+    private void Terminate(PosixSignalContext context)
+    {
+        context.Cancel = true;
+        AgentThread.Start(
+            "stop",
+            () =>
+            {
+                Stop(GuestCommand.Stop([], SignalledStopTimeout));
+                _over.Set();
+            }
+        );
     }
 
     private void Poll()
@@ -107,7 +141,7 @@ internal sealed class GuestAgent : IDisposable
             if (command is null)
                 continue;
             last = command.Number;
-            OnThread(command.Kind.ToString(), () => Answer(command));
+            AgentThread.Start(command.Kind.ToString(), () => Answer(command));
         }
     }
 
@@ -135,6 +169,8 @@ internal sealed class GuestAgent : IDisposable
         }
         if (result is null)
             return;
+        // The daemon quotes the end of the log when a command fails.
+        _log.Flush();
         TrySend(
             $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}",
             JsonSerializer.SerializeToUtf8Bytes(result, AgentJson.Default.CommandResult)
@@ -155,43 +191,41 @@ internal sealed class GuestAgent : IDisposable
 
     private CommandResult Start(GuestCommand command)
     {
-        Process application;
+        ChildProcess application;
         lock (_lock)
         {
             if (_stopping)
                 return CommandResult.NotDone("The guest is stopping.");
             if (_application is not null && _stage == GuestStage.Started)
                 return CommandResult.Done;
-            application = _application = _processes.Start(_spec.Start, command.Environment, capture: false);
+            application = _application = _processes.Start(_spec.Start, command.Environment, pipes: null);
         }
-        if (application.WaitForExit(_spec.ObservedMilliseconds))
+        if (application.ExitsWithin(TimeSpan.FromMilliseconds(_spec.ObservedMilliseconds)))
         {
             lock (_lock)
                 _application = null;
-            _processes.Forget(application);
-            return CommandResult.NotDone($"The application ended at once, with status {application.ExitCode}.");
+            return CommandResult.NotDone($"The application ended at once, with status {application.Wait()}.");
         }
         lock (_lock)
             _stage = GuestStage.Started;
-        OnThread("watch", () => Watch(application));
+        AgentThread.Start("watch", () => Watch(application));
         return CommandResult.Done;
     }
 
-    private void Watch(Process application)
+    private void Watch(ChildProcess application)
     {
-        application.WaitForExit();
+        int exitCode = application.Wait();
         lock (_lock)
         {
             if (_stopping)
                 return;
             _stopping = true;
         }
-        string reason =
-            $"The application ended by itself, with status {application.ExitCode.ToString(CultureInfo.InvariantCulture)}.";
-        Say(reason);
+        string reason = $"The application ended by itself, with status {exitCode.ToString(CultureInfo.InvariantCulture)}.";
+        _log.Say(reason);
         TrySend(
             "/v1/guest/ended",
-            JsonSerializer.SerializeToUtf8Bytes(new AgentEnd(reason, application.ExitCode), AgentJson.Default.AgentEnd)
+            JsonSerializer.SerializeToUtf8Bytes(new AgentEnd(reason, exitCode), AgentJson.Default.AgentEnd)
         );
         _over.Set();
     }
@@ -211,24 +245,17 @@ internal sealed class GuestAgent : IDisposable
     private CommandResult Execute(GuestCommand command)
     {
         var tail = new OutputTail(said => Report(command, said));
-        using Process process = _processes.Start(command.Arguments, command.Environment, capture: true);
-        return _processes.Collect(
-            process,
-            tail,
-            command.Timeout,
-            late =>
-            {
-                if (late)
-                    process.Kill(entireProcessTree: true);
-            }
-        );
+        using var pipes = new CommandPipes(input: null, tail.Read, tail.Read);
+        return AgentProcesses.Collect(_processes.Start(command.Arguments, command.Environment, pipes), pipes, tail, command);
     }
 
     private CommandResult Stop(GuestCommand command)
     {
-        Process? application;
+        ChildProcess? application;
+        bool isFirst;
         lock (_lock)
         {
+            isFirst = !_stopping;
             _stopping = true;
             application = _application;
         }
@@ -236,14 +263,15 @@ internal sealed class GuestAgent : IDisposable
         bool killed = false;
         if (application is not null)
         {
-            if (command.Arguments.Count == 0 || !RunStopHook(command))
-                ProcessCalls.Kill(application.Id, 15);
+            // Many programs take a second signal as the request to exit without saving.
+            if (isFirst && (command.Arguments.Count == 0 || !RunStopHook(command)))
+                ProcessCalls.Kill(application.Id, _spec.StopSignal ?? LinuxSignal.Terminate);
             TimeSpan left = command.Timeout - Stopwatch.GetElapsedTime(start);
-            killed = !application.WaitForExit(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+            killed = !application.ExitsWithin(left > TimeSpan.Zero ? left : TimeSpan.Zero);
             if (killed)
-                application.Kill(entireProcessTree: true);
+                application.Tree.Kill();
         }
-        Say(killed ? "The application was killed: it did not end in time." : "The guest was stopped.");
+        _log.Say(killed ? "The application was killed: it did not end in time." : "The guest was stopped.");
         return CommandResult.Done with { TimedOut = killed };
     }
 
@@ -255,17 +283,8 @@ internal sealed class GuestAgent : IDisposable
         }
         catch (Win32Exception error)
         {
-            Say("The stop hook did not start: " + error.Message);
+            _log.Say("The stop hook did not start: " + error.Message);
             return false;
-        }
-    }
-
-    private void ReapForever()
-    {
-        while (true)
-        {
-            _childEnded.WaitOne();
-            _processes.ReapOrphans();
         }
     }
 
@@ -311,9 +330,4 @@ internal sealed class GuestAgent : IDisposable
             Thread.Sleep(pause);
         }
     }
-
-    private static void Say(string text) => ProcessCalls.WriteLine(1, "vmproxy init: " + text);
-
-    private static void OnThread(string name, ThreadStart work) =>
-        new Thread(work, ThreadStack) { IsBackground = true, Name = name }.Start();
 }

@@ -16,11 +16,15 @@ public static class InitCommand
             return 2;
         }
         bool uml = UmlBoot.IsHere;
+        var log = new LogPipe();
+        // The runtime would report the crash into the pipe, which nobody reads afterwards.
+        AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.Say($"{crash.ExceptionObject}");
         try
         {
             if (uml)
                 UmlBoot.Prepare();
-            using GuestAgent agent = GuestAgent.Connect();
+            log.Start();
+            using GuestAgent agent = GuestAgent.Connect(log);
             if (uml)
             {
                 ProcessCalls.SetHostName(agent.Spec.HostName);
@@ -31,11 +35,12 @@ public static class InitCommand
         }
         catch (Exception error) when (error is Win32Exception or IOException or UnauthorizedAccessException)
         {
-            ProcessCalls.WriteLine(2, "vmproxy init: " + error.Message);
+            log.Say(error.Message);
             return 1;
         }
         finally
         {
+            log.Flush();
             if (uml)
                 ProcessCalls.PowerOff();
         }

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using VersionManager.Guests.Model;
 
 namespace VersionManager.Guests.Agent;
@@ -123,17 +122,15 @@ internal sealed class NamedCommand(AgentProcesses processes, GuestCommand comman
                 Monitor.PulseAll(_turn);
             }
         });
-        Process process;
-        ProcessTree tree;
+        using var pipes = new CommandPipes(input: null, tail.Read, tail.Read);
+        ChildProcess process;
         lock (_turn)
         {
             if (_ending)
                 return CommandResult.NotDone("It was ended before it had begun.");
-            process = processes.Start(command.Arguments, command.Environment, capture: true, ownSession: true);
-            tree = _tree = new ProcessTree(process.Id);
+            process = processes.Start(command.Arguments, command.Environment, pipes);
+            _tree = process.Tree;
         }
-        // What a named command left in the background is killed too: no process of it may run beside those of its next run.
-        using (process)
-            return processes.Collect(process, tail, command.Timeout, _ => tree.Kill());
+        return AgentProcesses.Collect(process, pipes, tail, command);
     }
 }

@@ -31,7 +31,7 @@ internal sealed class NamedCommands(AgentProcesses processes)
         if (named != before)
         {
             before?.End(ReplaceGrace);
-            new Thread(named.Execute, GuestAgent.ThreadStack) { IsBackground = true, Name = wanted.Name }.Start();
+            AgentThread.Start(wanted.Name, named.Execute);
         }
         return named.Wait(progress);
     }

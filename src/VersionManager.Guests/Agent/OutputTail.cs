@@ -19,11 +19,31 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
     private readonly Lock _lock = new();
     private readonly StringBuilder _text = new();
 
-    /// <summary>Takes a line of output; null, which stands for the end, is ignored.</summary>
-    public void Add(string? line)
+    /// <summary>Takes every line of a stream. Only the end of a very long line is kept: the agent's heap is small.</summary>
+    public void Read(TextReader reader)
     {
-        if (line is null)
-            return;
+        var line = new StringBuilder();
+        for (int previous = 0, next; (next = reader.Read()) >= 0; previous = next)
+        {
+            if (line.Length == 2 * Limit)
+                line.Remove(0, Limit);
+            if (next is not ('\r' or '\n'))
+            {
+                line.Append((char)next);
+            }
+            else if ((previous, next) != ('\r', '\n'))
+            {
+                Add(line.ToString());
+                line.Clear();
+            }
+        }
+        if (line.Length > 0)
+            Add(line.ToString());
+    }
+
+    /// <summary>Takes a line of output.</summary>
+    public void Add(string line)
+    {
         lock (_lock)
         {
             _text.Append(line).Append('\n');

@@ -65,12 +65,8 @@ internal sealed class ProcessTree(int root)
                 string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ', 5);
                 if (fields[0] is "Z" or "X")
                     continue;
-                int parent = parents[pid] = int.Parse(fields[1], CultureInfo.InvariantCulture);
-                // The root counts before it has made its session, too: then it is the agent's own child.
-                if (
-                    int.Parse(fields[3], CultureInfo.InvariantCulture) == root
-                    || (pid == root && parent == Environment.ProcessId)
-                )
+                parents[pid] = int.Parse(fields[1], CultureInfo.InvariantCulture);
+                if (int.Parse(fields[3], CultureInfo.InvariantCulture) == root)
                     found.Add(pid);
             }
             catch (IOException)

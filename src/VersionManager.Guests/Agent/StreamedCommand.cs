@@ -21,59 +21,40 @@ internal sealed class StreamedCommand(AgentProcesses processes, DaemonClient dae
         // The reader may be slow. The daemon says when it has left.
         Patience = TimeSpan.FromMinutes(5);
 
+    private volatile bool _isAbandoned;
+
     /// <summary>Runs the command line to its end.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">It cannot be started; the message says why.</exception>
     public CommandResult Execute()
     {
-        using Process process = processes.Start(command.Arguments, command.Environment, capture: true, ownSession: true);
-        var tree = new ProcessTree(process.Id);
-        Thread[] threads =
-        [
-            OnThread("output", () => Pass(process.StandardOutput, text => new GuestCommandOutput { Output = text }, tree)),
-            OnThread("errors", () => Pass(process.StandardError, text => new GuestCommandOutput { Error = text }, tree)),
-            OnThread("input", () => Feed(process)),
-        ];
+        using var pipes = new CommandPipes(
+            command.Input,
+            reader => Pass(reader, text => new GuestCommandOutput { Output = text }),
+            reader => Pass(reader, text => new GuestCommandOutput { Error = text })
+        );
+        ChildProcess process = processes.Start(command.Arguments, command.Environment, pipes);
         long start = Stopwatch.GetTimestamp();
         bool late = false;
-        while (!late && !process.WaitForExit(AskEvery))
+        while (!process.ExitsWithin(AskEvery))
         {
             late = Stopwatch.GetElapsedTime(start) >= command.Timeout;
             // Silent commands end, too, when the operator has left.
-            if (late || !TrySend(new GuestCommandOutput()))
-                tree.Kill();
+            if (late || _isAbandoned || !TrySend(new GuestCommandOutput()))
+                break;
         }
-        process.WaitForExit();
-        // What it left in the background would hold its output open.
-        tree.Kill();
-        foreach (Thread thread in threads)
-            thread.Join();
-        processes.Forget(process);
-        return new CommandResult(process.ExitCode, "", late);
+        // Also after a normal exit: what it left in the background would hold its output open.
+        process.Tree.Kill();
+        pipes.Drain(Timeout.InfiniteTimeSpan);
+        return new CommandResult(process.Wait(), "", late);
     }
 
-    private void Pass(StreamReader reader, Func<string, GuestCommandOutput> part, ProcessTree tree)
+    private void Pass(TextReader reader, Func<string, GuestCommandOutput> part)
     {
         char[] piece = new char[Piece];
-        int count;
-        while ((count = reader.Read(piece)) > 0)
+        while (!_isAbandoned && reader.Read(piece) is > 0 and var count)
         {
-            if (TrySend(part(new string(piece, 0, count))))
-                continue;
-            tree.Kill();
-            return;
-        }
-    }
-
-    private void Feed(Process process)
-    {
-        try
-        {
-            process.StandardInput.Write(command.Input);
-            process.StandardInput.Close();
-        }
-        catch (IOException)
-        {
-            // The command does not read its input.
+            if (!TrySend(part(new string(piece, 0, count))))
+                _isAbandoned = true;
         }
     }
 
@@ -96,12 +77,5 @@ internal sealed class StreamedCommand(AgentProcesses processes, DaemonClient dae
             // The daemon has ended, and with it the operator's connection.
             return false;
         }
-    }
-
-    private static Thread OnThread(string name, ThreadStart work)
-    {
-        var thread = new Thread(work, GuestAgent.ThreadStack) { IsBackground = true, Name = name };
-        thread.Start();
-        return thread;
     }
 }

@@ -35,6 +35,10 @@ internal static class UmlBoot
         InterfaceCalls.PassBytesUnchanged(1);
         ProcessCalls.Mount("proc", "/proc", "proc", data | MountFlags.NoExecute, null);
         ProcessCalls.Mount("sysfs", "/sys", "sysfs", data | MountFlags.NoExecute | MountFlags.ReadOnly, null);
+        File.CreateSymbolicLink("/dev/fd", "/proc/self/fd");
+        File.CreateSymbolicLink("/dev/stdin", "/proc/self/fd/0");
+        File.CreateSymbolicLink("/dev/stdout", "/proc/self/fd/1");
+        File.CreateSymbolicLink("/dev/stderr", "/proc/self/fd/2");
         Folder("/dev/shm", "tmpfs", data, "mode=1777");
         Folder("/dev/pts", "devpts", MountFlags.NoSetUser | MountFlags.NoExecute, "newinstance,ptmxmode=0666,mode=0620,gid=5");
         // In the guest's own memory, and not by hostfs: there a file belongs to the user that runs the kernel, whoever makes it.

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
@@ -83,6 +84,7 @@ public static class GuestApi
             Environment = GuestLayout.Environment(guest),
             ObservedMilliseconds = (int)guest.Folders.Options.ObservedStart.TotalMilliseconds,
             OpenFiles = guest.Folders.Options.OpenFiles,
+            StopSignal = guest.Spec.Manifest.StopSignal is { } signal ? LinuxSignal.Parse(signal) : null,
         };
 
     private static async Task NextAsync(HttpContext http, GuestManager guests, Guest guest)
@@ -150,7 +152,7 @@ public static class GuestApi
         if (await ReadAsync(http, AgentJson.Default.AgentEnd) is not { } end)
             return;
         // The reason is shown on terminals, and written to logs and state files. Any process of the guest may send one.
-        guest.EndReason = string.Concat(end.Reason.Where(character => !char.IsControl(character)).Take(MaximalReason));
+        guest.EndReason = string.Concat(TerminalText.EscapeLine(end.Reason).Take(MaximalReason));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 

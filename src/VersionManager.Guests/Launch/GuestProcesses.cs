@@ -13,6 +13,7 @@ internal static class GuestProcesses
     /// <summary>The numbers of the processes on the root that was mounted at <paramref name="mountPoint"/>.</summary>
     public static IReadOnlyList<int> Find(string mountPoint)
     {
+        string layers = string.Concat(mountPoint.Select(AsInMountOptions)) + "/layers/";
         var found = new List<int>();
         foreach (string folder in Directory.EnumerateDirectories("/proc"))
         {
@@ -20,7 +21,8 @@ internal static class GuestProcesses
                 continue;
             try
             {
-                if (File.ReadAllText(folder + "/mountinfo").Contains(mountPoint + "/layers/", StringComparison.Ordinal))
+                string mounts = File.ReadAllText(folder + "/mountinfo").Replace(@"\134", "", StringComparison.Ordinal);
+                if (mounts.Contains(layers, StringComparison.Ordinal))
                     found.Add(pid);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -45,4 +47,13 @@ internal static class GuestProcesses
             }
         }
     }
+
+    // Backslashes are left out of the comparison: only some kernels show those that escaped the options.
+    private static string AsInMountOptions(char character) =>
+        character switch
+        {
+            '\\' => "",
+            ' ' or '\t' or '\n' or ',' => "\\" + Convert.ToString(character, 8).PadLeft(3, '0'),
+            _ => $"{character}",
+        };
 }

@@ -12,6 +12,9 @@ namespace VersionManager.Guests.Launch;
 /// </remarks>
 internal sealed class GuestRoot
 {
+    private const UnixFileMode Readable = (UnixFileMode)0b111_101_101,
+        Temporary = (UnixFileMode)0b1_111_111_111;
+
     private readonly string _layers;
     private int _overlays;
 
@@ -26,6 +29,8 @@ internal sealed class GuestRoot
     /// <summary>Mounts the root that <paramref name="plan"/> describes and says where it is.</summary>
     public static string Mount(LaunchPlan plan)
     {
+        // The daemon's umask must not close mount points to the guest's user.
+        ProcessCalls.ResetUmask();
         // Read before anything is mounted here, so that these are the node's.
         IReadOnlyList<HostMount> hostMounts = plan.Root is null ? HostMount.ReadAll() : [];
         // An overlay's upper layer must not lie in its lower layer, which is the node's whole root: so it lies in memory.
@@ -41,9 +46,15 @@ internal sealed class GuestRoot
                 root.Submount(mount.Path);
         }
         if (plan.Root is null)
+        {
             HostSecrets.RemoveFrom(root.Location);
-        root.Own("/run", UnixFileMode.None);
-        root.Own("/tmp", UnixFileMode.StickyBit | UnixFileMode.GroupWrite | UnixFileMode.OtherWrite);
+            root.Own("/run", Readable);
+            root.Own("/tmp", Temporary);
+        }
+        else
+        {
+            root.PrepareImage();
+        }
         foreach (string hidden in plan.Hidden)
             root.Hide(hidden);
         foreach (LaunchBind bind in plan.Binds)
@@ -97,11 +108,34 @@ internal sealed class GuestRoot
     /// <summary>Where User-mode Linux keeps its control socket, in the guest's root as the node sees it.</summary>
     public const string UmlControlFolder = "/run/uml";
 
-    private void Overlay(string lower, string target)
+    // The image keeps its /run and /tmp. What it has in place of a system folder is removed, so that runc follows no link there.
+    private void PrepareImage()
     {
-        (string upper, string work) = NewLayer();
-        ProcessCalls.Mount("overlay", target, "overlay", MountFlags.None, $"lowerdir={lower},upperdir={upper},workdir={work}");
+        string run = RootedPath.Resolve(Location, "/run");
+        foreach (string folder in new[] { Location + "/dev", Location + "/proc", Location + "/sys", run, run + "/vm" })
+        {
+            if (File.Exists(folder) || new FileInfo(folder).LinkTarget is not null)
+                File.Delete(folder);
+            Directory.CreateDirectory(folder);
+        }
+        Own(GuestLayout.Folder, Readable);
+        Directory.CreateDirectory(RootedPath.Resolve(Location, "/tmp")).UnixFileMode = Temporary;
     }
+
+    // Other versions' state is mounted in the agent's folder. Their guests could swap in a link while the launcher works there.
+    private string MountTarget(string path)
+    {
+        string target = RootedPath.Resolve(Location, path);
+        return IsIn(path, GuestLayout.Folder) || !IsIn(target, RootedPath.Resolve(Location, GuestLayout.Folder))
+            ? target
+            : throw new IOException($"{path} is a link into {GuestLayout.Folder}, which is reserved. Remove the link.");
+    }
+
+    private bool TryOverlay(string lower, string target) =>
+        ProcessCalls.TryMount("overlay", target, "overlay", MountFlags.None, NewOverlayOptions(lower));
+
+    private void Overlay(string lower, string target) =>
+        ProcessCalls.Mount("overlay", target, "overlay", MountFlags.None, NewOverlayOptions(lower));
 
     private void Submount(string path)
     {
@@ -114,41 +148,31 @@ internal sealed class GuestRoot
         }
         if (!Directory.Exists(path) || !Directory.Exists(target))
             return;
-        (string upper, string work) = NewLayer();
-        bool plain = !path.AsSpan().ContainsAny(",:\\");
         // Some file systems cannot be the lower layer of an overlay: the guest sees those read-only.
-        if (
-            !plain
-            || !ProcessCalls.TryMount(
-                "overlay",
-                target,
-                "overlay",
-                MountFlags.None,
-                $"lowerdir={path},upperdir={upper},workdir={work}"
-            )
-        )
+        if (!TryOverlay(path, target))
             BindOver(path, target, readOnly: true);
     }
 
-    private (string Upper, string Work) NewLayer()
+    private string NewOverlayOptions(string lower)
     {
         string layer = Path.Combine(_layers, (_overlays++).ToString(System.Globalization.CultureInfo.InvariantCulture));
         string upper = Path.Combine(layer, "upper"),
             work = Path.Combine(layer, "work");
         Directory.CreateDirectory(upper);
         Directory.CreateDirectory(work);
-        return (upper, work);
+        return $"lowerdir={Escape(lower)},upperdir={Escape(upper)},workdir={Escape(work)}";
+
+        static string Escape(string path) => string.Concat(path.Select(c => c is '\\' or ',' or ':' ? $"\\{c}" : $"{c}"));
     }
 
     // An empty folder beside the overlays' layers, so that one limit counts for all that the guest writes.
-    private void Own(string path, UnixFileMode further)
+    private void Own(string path, UnixFileMode mode)
     {
-        const UnixFileMode readable = (UnixFileMode)0b111_101_101;
         string target = RootedPath.Resolve(Location, path),
             folder = _layers + path;
         Directory.CreateDirectory(target);
         Directory.CreateDirectory(folder);
-        File.SetUnixFileMode(folder, readable | further);
+        File.SetUnixFileMode(folder, mode);
         BindOver(folder, target, readOnly: false);
     }
 
@@ -167,7 +191,7 @@ internal sealed class GuestRoot
 
     private void Bind(LaunchBind bind)
     {
-        string target = RootedPath.Resolve(Location, bind.Target);
+        string target = MountTarget(bind.Target);
         if (Directory.Exists(bind.Source))
         {
             Directory.CreateDirectory(target);
@@ -180,10 +204,18 @@ internal sealed class GuestRoot
         BindOver(bind.Source, target, bind.ReadOnly);
     }
 
+    // Through an overlay the guest sees edits of the node's file until it writes to it, as entrypoint scripts do.
     private void Share(string file)
     {
-        if (File.Exists(file))
-            Bind(new LaunchBind(file, file, ReadOnly: true));
+        string source = RootedPath.Resolve("/", file);
+        if (!File.Exists(source))
+            return;
+        string folder = Directory.CreateDirectory(Path.Combine(_layers, Path.GetFileName(file))).FullName,
+            copy = Path.Combine(folder, Path.GetFileName(source));
+        // An overlay does not show a file that is itself a mount, as on a node in a container.
+        if (!TryOverlay(Path.GetDirectoryName(source)!, folder) || File.ReadAllText(copy) != File.ReadAllText(source))
+            File.Copy(source, copy, overwrite: true);
+        Bind(new LaunchBind(copy, file, ReadOnly: false));
     }
 
     // The guest has a /run of its own. It gets the file's folder, so that it sees the file that replaces this one.
@@ -197,7 +229,7 @@ internal sealed class GuestRoot
                 : new LaunchBind(folder, GuestLayout.Resolver, ReadOnly: true)
         );
         string usual = Path.Combine(
-            RootedPath.Resolve(Location, Path.GetDirectoryName(ResolverFile.Usual)!),
+            MountTarget(Path.GetDirectoryName(ResolverFile.Usual)!),
             Path.GetFileName(ResolverFile.Usual)
         );
         try

@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Tools;
 using VersionManager.Kernel.Users;
 using VersionManager.Storage;
@@ -13,9 +14,13 @@ namespace VersionManager.Guests.Launch;
 /// </summary>
 internal static class ReleaseRoot
 {
+    // Only root may enter this folder: an image's setuid programs, devices and writable folders are not for the node's users.
+    private const string Unpacked = "unpacked";
+    private const string Root = "root";
+
     /// <summary>The folder of the unpacked root; null where the guest has its node's.</summary>
     public static string? FolderOf(GuestSpec spec) =>
-        spec.Manifest.Root is null ? null : Path.Combine(Path.GetDirectoryName(spec.ReleaseTree)!, "root");
+        spec.Manifest.Root is null ? null : Path.Combine(Beside(spec, Unpacked), Root);
 
     /// <summary>Unpacks the root of a release if it has one, and nobody has done so yet.</summary>
     /// <exception cref="GuestException">The archive cannot be unpacked, or not within <paramref name="timeout"/>.</exception>
@@ -23,60 +28,39 @@ internal static class ReleaseRoot
     {
         if (FolderOf(spec) is not { } folder || Directory.Exists(folder))
             return;
-        string half = folder + ".new";
-        // Of an attempt that was interrupted.
-        if (Directory.Exists(half))
-            Directory.Delete(half, recursive: true);
-        Directory.CreateDirectory(half);
+        string staging = Beside(spec, Root + ".new");
+        FolderTree.Delete(staging);
         try
         {
-            await tools.CheckAsync(
-                "tar",
-                [
-                    "--extract",
-                    "--file",
-                    Path.Combine(spec.ReleaseTree, spec.Manifest.Root!),
-                    "--directory",
-                    half,
-                    "--preserve-permissions",
-                    "--numeric-owner",
-                    // Guests have devices of their own.
-                    "--exclude=./dev/*",
-                    "--exclude=dev/*",
-                ],
-                timeout: timeout,
-                cancellation: cancellation
-            );
+            DirectoryInfo root = Directory.CreateDirectory(staging, (UnixFileMode)0b111_000_000).CreateSubdirectory(Root);
+            await new RootArchive(spec, tools).ExtractAsync(root.FullName, timeout, cancellation);
+            FolderSync.FlushFileSystem(staging);
+            DurableRename.Folder(staging, Beside(spec, Unpacked));
         }
-        catch (ToolException error)
+        finally
         {
-            Directory.Delete(half, recursive: true);
-            throw new GuestException(
-                ProblemCode.GuestFailed,
-                $"The guest's root, '{spec.Manifest.Root}' of the release, cannot be unpacked: {error.Message}"
-            );
+            FolderTree.Delete(staging);
         }
-        FolderSync.FlushFileSystem(half);
-        DurableRename.Folder(half, folder);
     }
+
+    /// <summary>Deletes the root that 139efe0 unpacked, in which every folder named <c>dev</c> is empty. The version must have no
+    /// running guest.</summary>
+    public static void DeleteLegacy(GuestSpec spec) => FolderTree.Delete(Beside(spec, Root));
 
     /// <summary>The user that runs the release: of its own root if it has one, and else of the node.</summary>
     /// <exception cref="GuestException">There is no such user.</exception>
     public static HostUser RequireUser(GuestSpec spec)
     {
         string name = spec.Manifest.User;
-        if (FolderOf(spec) is not { } root)
-            return HostUser.Find(name)
-                ?? throw new GuestException(
-                    ProblemCode.GuestFailed,
-                    $"'user' is '{name}', and this node has no such user. Create it on the node, or name another in release.json."
-                );
-        string users = RootedPath.Resolve(root, "/etc/passwd"),
-            groups = RootedPath.Resolve(root, "/etc/group");
-        return (File.Exists(users) && File.Exists(groups) ? HostUser.Find(name, users, groups) : null)
-            ?? throw new GuestException(
-                ProblemCode.GuestFailed,
-                $"'user' is '{name}', and the release's root has no such user. Name one of its /etc/passwd in release.json."
-            );
+        if (RootAccounts.Find(FolderOf(spec) ?? "/", name) is { } user)
+            return new HostUser(user.Name ?? name, user.Id, user.Group, user.Home, user.Groups);
+        throw new GuestException(
+            ProblemCode.GuestFailed,
+            spec.Manifest.Root is null
+                ? $"'user' is '{name}', and this node has no such user. Create it on the node, or name another in release.json."
+                : $"'user' is '{name}', and the release's root has no such user. Name one of its /etc/passwd in release.json."
+        );
     }
+
+    private static string Beside(GuestSpec spec, string name) => Path.Combine(Path.GetDirectoryName(spec.ReleaseTree)!, name);
 }

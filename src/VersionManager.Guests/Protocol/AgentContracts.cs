@@ -14,7 +14,7 @@ internal sealed record AgentSpec
     /// <summary>The host's name, which is the guest's too.</summary>
     public required string HostName { get; init; }
 
-    /// <summary>The beginning of the agent's own command lines; null where that is the agent's path.</summary>
+    /// <summary>How an agent of 139efe0 runs its own program; null where that is the agent's path.</summary>
     public IReadOnlyList<string>? Agent { get; init; }
 
     /// <summary>The release tree.</summary>
@@ -34,6 +34,9 @@ internal sealed record AgentSpec
     public required int ObservedMilliseconds { get; init; }
 
     public required int OpenFiles { get; init; }
+
+    /// <summary>The number of the signal that stops the application; null for SIGTERM.</summary>
+    public int? StopSignal { get; init; }
 }
 
 /// <summary>The application has ended, and the guest is about to: <c>POST /v1/guest/ended</c>.</summary>

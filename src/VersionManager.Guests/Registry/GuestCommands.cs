@@ -6,7 +6,8 @@ namespace VersionManager.Guests.Registry;
 /// <summary>Sends commands to guests' agents, and waits for the results no longer than the guests live.</summary>
 internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
 {
-    private static readonly TimeSpan KillPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan KillPatience = TimeSpan.FromSeconds(5),
+        AgentPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>Has a guest's agent carry a command out, and returns the result.</summary>
     /// <param name="guest">A guest that has booted.</param>
@@ -40,6 +41,30 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     /// <inheritdoc cref="GuestManager.EndCommandAsync"/>
     public Task EndAsync(Guest guest, string name, TimeSpan grace, CancellationToken cancellation) =>
         SendAsync(guest, GuestCommand.End(name, grace), grace + KillPatience, "end its " + name, cancellation);
+
+    /// <summary>Asks the agent to stop the application, and waits until the guest exits or the grace period is over.</summary>
+    public async Task TellToStopAsync(Guest guest, TimeSpan grace, CancellationToken cancellation)
+    {
+        using var late = new CancellationTokenSource(grace + KillPatience, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        Task heard = guest.Channel.WaitForListenerAsync(both.Token);
+        await Task.WhenAny(heard, guest.Ended, Task.Delay(AgentPatience, time, both.Token));
+        if (heard.IsCompletedSuccessfully)
+        {
+            IReadOnlyList<string> hook = guest.Stage == GuestStage.Started ? guest.Spec.Manifest.Hooks.Stop ?? [] : [];
+            Task told = guest.Channel.SendAsync(guest.WithSettings(GuestCommand.Stop(hook, grace)), both.Token);
+            await Task.WhenAny(told, guest.Ended);
+        }
+        else
+        {
+            // The agent does not ask for commands, for nobody serves the guest API: so it is when the daemon is taken off the
+            // node. In a namespace the agent hears signals too.
+            guest.Record.Process?.Terminate();
+            await guest.Ended.WaitAsync(grace, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        // What has not ended by then the caller kills.
+        await guest.Ended.WaitAsync(KillPatience, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
 
     // A guest keeps its agent when the daemon is upgraded, and the agent of 904ad65 would silently run the command without its
     // input. It does not stream either, which shows in a result that has output.

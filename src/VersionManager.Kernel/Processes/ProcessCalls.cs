@@ -112,16 +112,27 @@ internal static unsafe partial class ProcessCalls
             _ = WriteNative(descriptor, first, (nuint)bytes.Length);
     }
 
+    /// <summary>Sets the umask to 022.</summary>
+    public static void ResetUmask() => _ = SetMaskNative(0b000_010_010);
+
     public static void NewSession() => _ = SetSessionNative();
 
     /// <summary>Becomes another user for good, in all threads (glibc does this).</summary>
     public static void BecomeUser(uint user, uint group, IReadOnlyList<uint> groups)
     {
+        SetRealUser(user, group, groups);
+        Check(SetUserNative(user), "setuid");
+    }
+
+    /// <summary>Changes the groups and the real user. The process keeps root's privileges.</summary>
+    public static void SetRealUser(uint user, uint group, IReadOnlyList<uint> groups)
+    {
+        const uint unchanged = uint.MaxValue;
         uint[] all = [.. groups];
         fixed (uint* first = all)
             Check(SetGroupsNative((nuint)all.Length, first), "setgroups");
         Check(SetGroupNative(group), "setgid");
-        Check(SetUserNative(user), "setuid");
+        Check(SetUsersNative(user, unchanged, unchanged), "setresuid");
     }
 
     /// <summary>Becomes another user for good, without any capability and any way to gain one, even as root.</summary>
@@ -211,30 +222,28 @@ internal static unsafe partial class ProcessCalls
 
     public static void Kill(int pid, int signal) => _ = KillNative(pid, signal);
 
-    /// <summary>Reaps an ended child, so that it does not stay a zombie.</summary>
-    public static void Reap(int pid)
-    {
-        const int noHang = 1;
-        _ = WaitNative(pid, null, noHang);
-    }
-
     /// <summary>A descriptor that becomes readable when the process ends; -1 when there is no such process.</summary>
     public static int OpenProcess(int pid) => (int)ProcessDescriptorNative(434, pid, 0);
 
     /// <summary>Waits until the process behind <see cref="OpenProcess"/>'s descriptor has ended; closes the descriptor.</summary>
     public static void WaitAndClose(int descriptor)
     {
+        WaitUntilReadable(descriptor);
+        _ = LibC.Close(descriptor);
+    }
+
+    public static void WaitUntilReadable(int descriptor)
+    {
         PollDescriptor poll = new() { Descriptor = descriptor, Events = 1 };
         while (PollNative(&poll, 1, -1) < 0 && Marshal.GetLastPInvokeError() == 4)
         {
             // A signal arrived: go on waiting.
         }
-        _ = LibC.Close(descriptor);
     }
 
-    private static nint[] Vector(IReadOnlyList<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
+    internal static nint[] Vector(IReadOnlyList<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
 
-    private static void Check(int result, string what)
+    internal static void Check(int result, string what)
     {
         if (result >= 0)
             return;
@@ -272,7 +281,7 @@ internal static unsafe partial class ProcessCalls
     private static partial int OpenNative(string path, int flags, int mode);
 
     [LibraryImport("libc", EntryPoint = "signal")]
-    private static partial nint SignalNative(int signal, nint handler);
+    internal static partial nint SignalNative(int signal, nint handler);
 
     [LibraryImport("libc", EntryPoint = "write")]
     private static partial nint WriteNative(int descriptor, byte* bytes, nuint count);
@@ -293,7 +302,7 @@ internal static unsafe partial class ProcessCalls
     private static partial int ExecuteNative(string path, nint* arguments, nint* environment);
 
     [LibraryImport("libc", EntryPoint = "posix_spawn", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SpawnNative(
+    internal static partial int SpawnNative(
         int* process,
         string path,
         nint actions,
@@ -303,7 +312,7 @@ internal static unsafe partial class ProcessCalls
     );
 
     [LibraryImport("libc", EntryPoint = "prctl", SetLastError = true)]
-    private static partial int ControlNative(int option, nuint second, nuint third, nuint fourth, nuint fifth);
+    internal static partial int ControlNative(int option, nuint second, nuint third, nuint fourth, nuint fifth);
 
     [LibraryImport("libc", EntryPoint = "capset", SetLastError = true)]
     private static partial int SetCapabilitiesNative(uint* header, uint* data);
@@ -335,8 +344,11 @@ internal static unsafe partial class ProcessCalls
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int KillNative(int pid, int signal);
 
-    [LibraryImport("libc", EntryPoint = "waitpid", SetLastError = true)]
-    private static partial int WaitNative(int pid, int* status, int options);
+    [LibraryImport("libc", EntryPoint = "setresuid", SetLastError = true)]
+    private static partial int SetUsersNative(uint real, uint effective, uint saved);
+
+    [LibraryImport("libc", EntryPoint = "umask")]
+    private static partial uint SetMaskNative(uint mask);
 
     [LibraryImport("libc", EntryPoint = "poll", SetLastError = true)]
     private static partial int PollNative(PollDescriptor* descriptors, nuint count, int milliseconds);

@@ -14,6 +14,7 @@ using VersionManager.Guests.Drivers.Uml;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.State;
@@ -36,13 +37,13 @@ internal sealed class GuestNode : IAsyncDisposable
     // Kept: the server uses its handle, and does not own it.
     private Socket? _listener;
 
-    private GuestNode(IPAddress address, GuestOptions? options)
+    private GuestNode(IPAddress address, GuestOptions? options, string folderPrefix)
     {
         Address = address;
         Network = _switch.AddHost("node", address);
         Network.Ip("route", "add", "default", "via", "10.77.9.254");
         string id = RandomNumberGenerator.GetHexString(8, lowercase: true);
-        Folder = Directory.CreateTempSubdirectory("vmguest").FullName;
+        Folder = Directory.CreateTempSubdirectory(folderPrefix).FullName;
         File.SetUnixFileMode(Folder, (UnixFileMode)0b111_101_101);
         Options = (options ?? new GuestOptions { NodeId = "" }) with
         {
@@ -69,9 +70,13 @@ internal sealed class GuestNode : IAsyncDisposable
 
     public RecordingPorts Ports { get; } = new();
 
-    public static async Task<GuestNode> StartAsync(string address = "10.77.9.1", GuestOptions? options = null)
+    public static async Task<GuestNode> StartAsync(
+        string address = "10.77.9.1",
+        GuestOptions? options = null,
+        string folderPrefix = "vmguest"
+    )
     {
-        var node = new GuestNode(IPAddress.Parse(address), options);
+        var node = new GuestNode(IPAddress.Parse(address), options, folderPrefix);
         try
         {
             await node.StartDaemonAsync();
@@ -288,7 +293,7 @@ internal sealed class GuestNode : IAsyncDisposable
             await StopDaemonAsync();
             Network.Dispose();
             _switch.Dispose();
-            Directory.Delete(Folder, recursive: true);
+            FolderTree.Delete(Folder);
         }
     }
 }

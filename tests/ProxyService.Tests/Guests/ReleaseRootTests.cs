@@ -2,8 +2,10 @@ using System.Formats.Tar;
 using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
+using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.TestNetwork;
 
 namespace VersionManager.ProxyService.Tests.Guests;
 
@@ -79,8 +81,79 @@ public sealed class ReleaseRootTests
         Assert.Equal(["tree"], Directory.GetFileSystemEntries(Path.GetDirectoryName(spec.ReleaseTree)!).Select(Path.GetFileName));
     }
 
+    [Fact]
+    public async Task Boot_AfterAnInterruptedCopy_SeedsStateExactlyOnce()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        GuestSpec spec = Release(node, "web", new PaxTarEntry(TarEntryType.RegularFile, "srv/state/initial"));
+        Directory.CreateDirectory(Path.Combine(GuestFolders.Versions(node.Options, "app"), "1.0/seed/partial"));
+
+        Guest guest = await node.RunAsync(spec, Cancellation);
+        Assert.Equal("initial", await node.ShellAsync(guest, "ls /srv/state; rm -f /srv/state/initial"));
+        await node.Guests.StopAsync(guest, TimeSpan.FromSeconds(5), Cancellation);
+        Assert.Equal("", await node.ShellAsync(await node.RunAsync(spec, Cancellation), "ls /srv/state"));
+    }
+
+    [Fact]
+    public async Task Boot_WithARootUnpackedBy139efe0_UnpacksItAgainForRootOnly()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        GuestSpec spec = Release(node, "web", new PaxTarEntry(TarEntryType.RegularFile, "srv/dev/kept"));
+        string release = Path.GetDirectoryName(spec.ReleaseTree)!;
+        Directory.CreateDirectory(release + "/root/srv/dev");
+
+        Assert.Equal("kept", await node.ShellAsync(await node.RunAsync(spec, Cancellation), "ls /srv/dev"));
+        Assert.False(Directory.Exists(release + "/root"));
+        Assert.Equal((UnixFileMode)0b111_000_000, File.GetUnixFileMode(release + "/unpacked"));
+    }
+
+    [Fact]
+    public async Task Boot_WithAbsoluteLinksAtMountPoints_FollowsNoneOnTheNode()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        string outside = Directory.CreateDirectory(node.Folder + "/outside").FullName;
+        await File.WriteAllTextAsync(outside + "/ptmx", "the node's", Cancellation);
+        GuestSpec spec = Release(
+            node,
+            "root",
+            Link("dev", ""),
+            Link("run/vm", ""),
+            Link("srv/state", ""),
+            Link("etc/hosts", "/hosts")
+        );
+
+        Assert.Equal("hosts", await node.ShellAsync(await node.RunAsync(spec, Cancellation), "ls /srv/state/"));
+        Assert.Equal(
+            "the node's",
+            await File.ReadAllTextAsync(Assert.Single(Directory.GetFileSystemEntries(outside)), Cancellation)
+        );
+
+        TarEntry Link(string name, string below) =>
+            new PaxTarEntry(TarEntryType.SymbolicLink, name) { LinkName = outside + below };
+    }
+
+    [Fact]
+    public async Task Boot_OfAnArchiveBeyondTheSizeLimit_IsRefused()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        GuestSpec spec = Release(node, "web");
+        Tool.Run("truncate", "--size=33G", node.Folder + "/large");
+        Tool.Run("tar", "--sparse", "-czf", spec.ReleaseTree + "/root.tar", "-C", node.Folder, "large");
+
+        GuestException error = await Assert.ThrowsAsync<GuestException>(() => node.Guests.BootAsync(spec, Cancellation));
+        Assert.Contains("limit of 32 GiB", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Guest_InFoldersWithSpecialCharacters_RunsAndIsFound()
+    {
+        await using GuestNode node = await GuestNode.StartAsync(folderPrefix: @"vm ö,a:b=\t");
+        Guest guest = await node.RunAsync(Release(node, "web"), Cancellation);
+        Assert.Contains(guest.Record.Process!.Id, GuestProcesses.Find(guest.Folders.MountPoint));
+    }
+
     // A root that has busybox and one user.
-    private static GuestSpec Release(GuestNode node, string user)
+    private static GuestSpec Release(GuestNode node, string user, params TarEntry[] more)
     {
         var manifest = new ReleaseManifest
         {
@@ -98,6 +171,7 @@ public sealed class ReleaseRootTests
             root.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, "bin/" + tool) { LinkName = "busybox" });
         Add("etc/passwd", Encoding.ASCII.GetBytes("root:x:0:0::/:/bin/sh\nweb:x:4711:4711::/srv:/bin/sh\n"));
         Add("etc/group", Encoding.ASCII.GetBytes("root:x:0:\nweb:x:4711:\n"));
+        Array.ForEach(more, root.WriteEntry);
         return spec;
 
         void Add(string path, byte[] content, bool executable = false) =>

@@ -50,11 +50,13 @@ internal sealed record OciLinux(
 
 internal sealed record OciNamespace(string Type, string? Path);
 
-internal sealed record OciResources(IReadOnlyList<OciDevice> Devices, OciMemory? Memory, OciPids Pids);
+internal sealed record OciResources(IReadOnlyList<OciDevice> Devices, OciMemory? Memory, OciCpu? Cpu, OciPids Pids);
 
 internal sealed record OciDevice(bool Allow, string? Type, long? Major, long? Minor, string? Access);
 
 internal sealed record OciMemory(long Limit);
+
+internal sealed record OciCpu(long Quota, long Period);
 
 internal sealed record OciPids(long Limit);
 

@@ -9,6 +9,8 @@ namespace VersionManager.Guests.Drivers.Namespace;
 /// mounted.</summary>
 internal static class OciConfigBuilder
 {
+    private const long CpuPeriodMicroseconds = 100_000;
+
     // What container engines commonly leave to root in a container: it may switch users and bind low ports, not reconfigure its
     // host.
     private static readonly string[] Capabilities =
@@ -60,6 +62,8 @@ internal static class OciConfigBuilder
                 ),
                 new("/dev/mqueue", "mqueue", "mqueue", ["nosuid", "noexec", "nodev"]),
                 new("/sys", "sysfs", "sysfs", ["nosuid", "noexec", "nodev", "ro"]),
+                // Runtimes read their limits here. The cgroup namespace hides all groups but the guest's own.
+                new("/sys/fs/cgroup", "cgroup", "cgroup", ["nosuid", "noexec", "nodev", "ro"]),
             ],
             new OciLinux(
                 [
@@ -67,12 +71,16 @@ internal static class OciConfigBuilder
                     new("ipc", null),
                     new("uts", null),
                     new("mount", null),
+                    new("cgroup", null),
                     new("network", "/run/netns/" + networkNamespace),
                 ],
                 controlGroup,
                 new OciResources(
                     [new OciDevice(false, null, null, null, "rwm")],
                     memory is { } limit ? new OciMemory(limit) : null,
+                    guest.Spec.Manifest.Cpus is { } cpus
+                        ? new OciCpu((long)Math.Round(cpus * CpuPeriodMicroseconds), CpuPeriodMicroseconds)
+                        : null,
                     new OciPids(guest.Folders.Options.Processes)
                 ),
                 OciFilter.Filter,
@@ -86,7 +94,6 @@ internal static class OciConfigBuilder
                     "/proc/sched_debug",
                     "/proc/scsi",
                     "/sys/firmware",
-                    "/sys/fs/cgroup",
                 ],
                 ["/proc/asound", "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"],
                 guest.Link.GuestSettings

@@ -1,0 +1,69 @@
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+using VersionManager.Kernel.Processes;
+
+namespace VersionManager.Guests.Agent;
+
+/// <summary>A command's standard streams and the threads that serve them. The threads start first, because the command may use
+/// up the guest's process limit.</summary>
+internal sealed class CommandPipes : IDisposable
+{
+    private readonly List<Thread> _readers = [];
+
+    public CommandPipes(string? input, Action<TextReader> output, Action<TextReader> error) =>
+        ChildEnds = [Feed(input), Read(output), Read(error)];
+
+    /// <summary>The command's standard input, output and error.</summary>
+    public IReadOnlyList<SafeFileHandle> ChildEnds { get; }
+
+    /// <summary>Waits for the rest of the output after the command has exited, up to the timeout for each stream.</summary>
+    public void Drain(TimeSpan timeout)
+    {
+        Dispose();
+        foreach (Thread reader in _readers)
+            reader.Join(timeout);
+    }
+
+    /// <summary>Closes the agent's copies of the child's ends. Each thread closes its own end.</summary>
+    public void Dispose()
+    {
+        foreach (SafeFileHandle end in ChildEnds)
+            end.Dispose();
+    }
+
+    private static SafeFileHandle Feed(string? input)
+    {
+        var pipe = StandardPipe.Create();
+        if (string.IsNullOrEmpty(input))
+            pipe.Writer.Dispose();
+        else
+            AgentThread.Start("input", () => Write(pipe.Writer, input));
+        return pipe.Reader;
+    }
+
+    private static void Write(SafeFileHandle pipe, string input)
+    {
+        try
+        {
+            using var stream = new FileStream(pipe, FileAccess.Write, bufferSize: 0);
+            stream.Write(Encoding.UTF8.GetBytes(input));
+        }
+        catch (IOException)
+        {
+            // The command does not read its input.
+        }
+    }
+
+    private SafeFileHandle Read(Action<TextReader> consume)
+    {
+        var pipe = StandardPipe.Create();
+        _readers.Add(AgentThread.Start("output", Consume));
+        return pipe.Writer;
+
+        void Consume()
+        {
+            using var reader = new StreamReader(new FileStream(pipe.Reader, FileAccess.Read, bufferSize: 0));
+            consume(reader);
+        }
+    }
+}

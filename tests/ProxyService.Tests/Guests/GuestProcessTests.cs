@@ -1,0 +1,127 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
+using VersionManager.Guests.Model;
+using VersionManager.Guests.Registry;
+
+namespace VersionManager.ProxyService.Tests.Guests;
+
+/// <summary>The application's identity, output, signals and limits.</summary>
+public sealed class GuestProcessTests
+{
+    private const string Idle = "echo ready; while :; do sleep 0.05; done",
+        WaitForGo = "until [ -e /srv/state/go ]; do sleep 0.05; done";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(Isolation.Namespace)]
+    [InlineData(Isolation.Uml)]
+    public async Task Application_OfANumericUser_HasNoPrivilegesAndGetsItsSignals(Isolation isolation)
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        ReleaseManifest manifest = Script($"trap 'echo reload' HUP; trap 'echo quit >/dev/stderr; exit' QUIT; {Idle}") with
+        {
+            User = "4242:4343",
+            StopSignal = "SIGQUIT",
+        };
+        Guest guest = await node.RunAsync(node.Release(manifest, isolation), Cancellation);
+        await LoggedAsync(guest, "ready");
+
+        Assert.Equal(
+            "Uid: 4242 4242 4242 4242 Groups: 4343 CapPrm: 0000000000000000",
+            await node.ShellAsync(guest, "echo $(grep -E '^(Uid|Groups|CapPrm)' /proc/$$/status) >/dev/stdout; kill -HUP 1")
+        );
+        await LoggedAsync(guest, "reload");
+        await node.Guests.StopAsync(guest, Timeout, Cancellation);
+        Assert.Contains("ready\nreload\nquit\n", Log(guest), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Log_OfACrashWhileTheDaemonIsDown_IsComplete()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        const string asNobody = "setpriv --reuid=65534 sh -c 'seq 100000 >/dev/stdout'";
+        Guest guest = await node.RunAsync(
+            node.Release(Script($"echo 0; {WaitForGo}; {asNobody}; kill -9 $$"), Isolation.Namespace),
+            Cancellation
+        );
+        await node.StopDaemonAsync();
+
+        Go(node, guest);
+        await guest.Record.Process!.WaitAsync().WaitAsync(Timeout, Cancellation);
+        await node.StartDaemonAsync();
+        Assert.Equal(
+            string.Join('\n', Enumerable.Range(0, 100_001))
+                + "\nvmproxy init: The application ended by itself, with status 137.\n",
+            Log(guest)
+        );
+    }
+
+    [Fact]
+    public async Task Stop_InterruptedByADaemonRestart_KeepsTheReleasesTimeout()
+    {
+        await using GuestNode node = await GuestNode.StartAsync(
+            options: new GuestOptions { NodeId = "", RecoveryStopTimeout = TimeSpan.Zero }
+        );
+        ReleaseManifest manifest = Script($"trap 'echo saving; {WaitForGo}; echo saved; exit' TERM; {Idle}") with
+        {
+            StopTimeoutSeconds = 3600,
+        };
+        Guest guest = await node.RunAsync(node.Release(manifest, Isolation.Namespace), Cancellation);
+        await LoggedAsync(guest, "ready");
+        using var shutdown = new CancellationTokenSource();
+        Task stop = node.Guests.StopAsync(guest, TimeSpan.FromHours(1), shutdown.Token);
+        await LoggedAsync(guest, "saving");
+        await shutdown.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stop);
+        await node.StopDaemonAsync();
+        await node.StartDaemonAsync();
+
+        Go(node, guest);
+        await Wait.UntilAsync(() => node.Guests.Guests.Count == 0);
+        Assert.StartsWith("ready\nsaving\nsaved\n", Log(guest), StringComparison.Ordinal);
+        node.AssertNothingLeft(guest.Slot);
+    }
+
+    [Fact]
+    public async Task Limits_AreVisibleToJava()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        Guest guest = await node.RunAsync(
+            node.Release(Script(Idle) with { Memory = "256M", Cpus = 0.9 }, Isolation.Namespace),
+            Cancellation
+        );
+
+        string settings = await node.ShellAsync(guest, "java -Xlog:gc+init -XX:+UseG1GC -version");
+        Assert.Contains(" 1 available", settings, StringComparison.Ordinal);
+        Assert.Contains("Memory: 256M", settings, StringComparison.Ordinal);
+        Assert.Equal("", await node.ShellAsync(guest, "find /sys/fs/cgroup -writable -o -name 'vmproxy-*'"));
+    }
+
+    [Fact]
+    public async Task Hook_WithALineLargerThanTheAgentsHeap_ReturnsItsEnd()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        Guest guest = await node.RunAsync(node.Release(Script(Idle), Isolation.Namespace), Cancellation);
+        Assert.EndsWith("end", await node.ShellAsync(guest, "head -c 20000000 /dev/zero; echo end"), StringComparison.Ordinal);
+    }
+
+    private static ReleaseManifest Script(string script) =>
+        new()
+        {
+            Application = "app",
+            Version = new Version(1, 0),
+            Start = ["/bin/sh", "-c", script],
+            State = ["/srv/state"],
+        };
+
+    private static void Go(GuestNode node, Guest guest) =>
+        File.WriteAllText(Path.Combine(GuestFolders.State(node.Options, guest.Application, guest.Version, 0), "go"), "");
+
+    private static string Log(Guest guest) => File.ReadAllText(guest.LogPath);
+
+    private static Task LoggedAsync(Guest guest, string line) =>
+        Wait.UntilAsync(() => Log(guest).Contains(line + "\n", StringComparison.Ordinal));
+}
