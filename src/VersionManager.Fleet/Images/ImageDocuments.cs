@@ -58,6 +58,9 @@ internal sealed record ImageProcess
     [JsonPropertyName("Volumes")]
     public IReadOnlyDictionary<string, JsonElement>? Volumes { get; init; }
 
+    [JsonPropertyName("StopSignal")]
+    public string? StopSignal { get; init; }
+
     [JsonPropertyName("Healthcheck")]
     public ImageHealth? Health { get; init; }
 }

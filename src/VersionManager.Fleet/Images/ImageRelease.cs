@@ -89,10 +89,8 @@ internal sealed class ImageRelease
             WorkingFolder = folder,
             Root = RootName,
             Ports = given.Ports.Count > 0 ? given.Ports : Ports(),
-            State =
-                given.State.Count > 0
-                    ? given.State
-                    : [.. (_image.Volumes?.Keys ?? []).Select(volume => "/" + ImagePath.Of(volume)).Distinct()],
+            State = given.State.Count > 0 ? given.State : Volumes(),
+            StopSignal = UnlessDefault(given.StopSignal ?? _image.StopSignal),
             Hooks = given.Hooks with { Health = given.Hooks.Health ?? Health() },
         };
 
@@ -113,6 +111,29 @@ internal sealed class ImageRelease
                 ["CMD-SHELL", string line] => [Shell, "-c", line],
                 _ => null,
             };
+    }
+
+    // Older daemons accept a release without the field.
+    private static string? UnlessDefault(string? signal) =>
+        string.IsNullOrEmpty(signal) || LinuxSignal.Parse(signal) == LinuxSignal.Terminate ? null : signal;
+
+    private List<string> Volumes()
+    {
+        List<string> state = [];
+        // Sorted, so that a volume is mounted before those inside it.
+        foreach (
+            string volume in (_image.Volumes?.Keys ?? [])
+                .Select(path => "/" + ImagePath.Of(path))
+                .Order(StringComparer.Ordinal)
+                .DistinctBy(_root.Resolve)
+        )
+        {
+            if (_root.Resolve(volume).Split('/') is ["run"] or ["dev" or "proc" or "sys", ..])
+                _warnings.Add($"The image's volume '{volume}' is not a state folder: it is reset when the guest starts.");
+            else
+                state.Add(volume);
+        }
+        return state;
     }
 
     private Dictionary<string, string> Environment()

@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text;
+using VersionManager.Contracts.Releases;
 using ZstdSharp;
 
 namespace VersionManager.Fleet.Images;
@@ -8,14 +9,10 @@ namespace VersionManager.Fleet.Images;
 /// <summary>A container image's root file system, and who runs in it.</summary>
 internal sealed class ImageRoot
 {
-    private const string Users = "etc/passwd",
-        Groups = "etc/group";
-
     private readonly ContainerImage _image;
     private readonly ImageTree _tree;
-    private readonly ImageAccounts _accounts;
 
-    /// <summary>Puts an image's layers together, and reads no file's content yet.</summary>
+    /// <summary>Merges the headers of an image's layers.</summary>
     /// <param name="image">The image.</param>
     /// <param name="user">Who shall run in it; null for the image's own choice.</param>
     /// <param name="cancellation">Gives up.</param>
@@ -24,25 +21,32 @@ internal sealed class ImageRoot
     {
         _image = image;
         _tree = new ImageTree(image.Archive);
-        ReadLayers((source, entry) => _tree.Add(source, entry), cancellation);
-        user ??= image.Process.User;
-        _accounts =
-            ImageAccounts.Find(user, _tree.ReadText(Users), _tree.ReadText(Groups))
-            ?? throw image.Archive.Fault($"has no user '{user}'. Name one of its /etc/passwd, or a number, with -User.");
+        for (int layer = 0; layer < image.Layers.Count; layer++)
+            ReadLayer(layer, Range.All, (file, _) => _tree.Add(file), cancellation);
+        _tree.EnsureFolder(LayerEntry.Encode(ImagePath.Of(image.Process.WorkingFolder ?? "")));
+        User = FindUser(user ?? image.Process.User ?? "", cancellation);
     }
 
-    /// <summary>The name of the user who runs in it.</summary>
-    public string User => _accounts.User;
+    /// <summary>Who runs in it, as <c>user</c> in <c>release.json</c>.</summary>
+    public string User { get; }
 
-    /// <summary>Finds a program as a shell in the image would.</summary>
+    /// <inheritdoc cref="ImageTree.Resolve"/>
+    public string Resolve(string path) => LayerEntry.Decode(_tree.Resolve(LayerEntry.Encode(path)));
+
+    /// <summary>Finds a program as a shell in the image would: executable files come first.</summary>
     /// <param name="program">A path, or a name that is looked for in the folders of <c>PATH</c>.</param>
     /// <param name="folder">The working folder.</param>
     /// <param name="path">The value of <c>PATH</c>.</param>
     /// <returns>The absolute path; null where there is no such program.</returns>
     public string? FindProgram(string program, string folder, string path) =>
-        (program.Contains('/') ? [folder] : path.Split(':'))
-            .Select(place => "/" + ImagePath.Of(program.StartsWith('/') ? program : $"{place}/{program}"))
-            .FirstOrDefault(_tree.HasFile);
+        (
+            from place in program.Contains('/') ? [folder] : path.Split(':')
+            let candidate = Absolute(Absolute(folder, place), program)
+            let entry = _tree.Find(LayerEntry.Encode(candidate))?.Entry
+            where entry?.Type == TarEntryType.RegularFile
+            orderby (entry!.Mode & 0b001_001_001) == 0
+            select candidate
+        ).FirstOrDefault();
 
     /// <summary>Writes the root as a tar archive, the same for the same image.</summary>
     /// <param name="target">The archive's file.</param>
@@ -50,89 +54,112 @@ internal sealed class ImageRoot
     /// <param name="cancellation">Gives up, with the file half written.</param>
     public void Write(string target, Action<int> progress, CancellationToken cancellation)
     {
-        IReadOnlyDictionary<(int, int), IReadOnlyList<string>> paths = _tree.Paths();
-        using FileStream file = File.Create(target);
-        using TarWriter writer = new(file, TarEntryFormat.Gnu);
-        ReadLayers(
-            (source, entry) =>
+        (string Path, ImageFile File)[] all = [.. _tree.List().Where(item => !IsDevice(item.Path, item.File.Entry))];
+        ILookup<(int, int), string> paths = all.ToLookup(item => (item.File.Layer, item.File.Number), item => item.Path);
+        // Preallocation fails at once if the disk is too small.
+        long size = all.DistinctBy(item => (item.File.Layer, item.File.Number)).Sum(item => item.File.Entry.Size);
+        using var stream = new FileStream(
+            target,
+            new FileStreamOptions
             {
-                progress(source.Layer);
-                if (!paths.TryGetValue(source, out IReadOnlyList<string>? names))
-                    return;
-                string[] own = [.. names.Where(name => name is not (Users or Groups))];
-                if (own.Length == 0)
-                    return;
-                writer.WriteEntry(Copy(entry, own[0]));
-                foreach (string other in own.Skip(1))
-                    writer.WriteEntry(Made(TarEntryType.HardLink, other, entry.Mode, link: own[0]));
-            },
-            cancellation
+                Mode = FileMode.Create,
+                Access = FileAccess.Write,
+                PreallocationSize = size,
+            }
         );
-        foreach ((string name, string text) in new[] { (Users, _accounts.Users), (Groups, _accounts.Groups) })
+        var writer = new RootWriter(stream);
+        foreach ((string path, ImageFile folder) in all.Where(item => item.File.Entry.Type == TarEntryType.Directory))
+            writer.Write(folder.Entry with { Name = path });
+        for (int layer = 0; layer < _image.Layers.Count; layer++)
         {
-            const UnixFileMode readable =
-                UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-            GnuTarEntry entry = Made(TarEntryType.RegularFile, name, readable);
-            entry.DataStream = new MemoryStream(Encoding.UTF8.GetBytes(text));
-            writer.WriteEntry(entry);
+            progress(layer);
+            ReadLayer(layer, Range.All, Copy, cancellation);
+        }
+        writer.Finish();
+
+        void Copy(ImageFile file, LayerReader reader)
+        {
+            if (
+                file.Entry.Type == TarEntryType.Directory
+                || paths[(file.Layer, file.Number)].ToArray() is not [var first, .. var others]
+            )
+                return;
+            writer.Write(file.Entry with { Name = first }, content => reader.CopyContent(content, cancellation));
+            foreach (string other in others)
+                writer.Write(file.Entry with { Type = TarEntryType.HardLink, Name = other, Link = first, Size = 0 });
         }
     }
 
-    private static GnuTarEntry Copy(TarEntry entry, string name)
+    private static string Absolute(string folder, string path) =>
+        "/" + ImagePath.Of(path.StartsWith('/') ? path : $"{folder}/{path}");
+
+    // Guests have their own /dev.
+    private static bool IsDevice(string path, LayerEntry entry) =>
+        path.StartsWith("dev/", StringComparison.Ordinal)
+        || entry.Type is TarEntryType.CharacterDevice or TarEntryType.BlockDevice;
+
+    private string FindUser(string user, CancellationToken cancellation)
     {
-        // An entry of any other type is a file (POSIX pax, ustar interchange format).
-        TarEntryType type = entry.EntryType is TarEntryType.Directory or TarEntryType.SymbolicLink or TarEntryType.Fifo
-            ? entry.EntryType
-            : TarEntryType.RegularFile;
-        GnuTarEntry copy = Made(type, name, entry.Mode, type == TarEntryType.SymbolicLink ? entry.LinkName : null);
-        (copy.Uid, copy.Gid, copy.ModificationTime) = (entry.Uid, entry.Gid, entry.ModificationTime);
-        if (type == TarEntryType.RegularFile)
-            copy.DataStream = entry.DataStream;
-        return copy;
+        user = (user is "" or [':', ..] ? "0" + user : user).TrimEnd(':');
+        string[] passwd = ReadLines("etc/passwd", cancellation),
+            groups = ReadLines("etc/group", cancellation);
+        GuestAccount account =
+            GuestAccount.Find(user, passwd, groups)
+            ?? throw _image.Archive.Fault($"has no user '{user}'. Name one of its /etc/passwd, or a number, with -User.");
+        // A plain name also works with older daemons, provided that the image has both files.
+        if (
+            account.Name is { } name
+            && ReleaseRules.IsPlainUser(name)
+            && groups.Length > 0
+            && GuestAccount.Find(name, passwd, groups) is { } named
+            && named.Id == account.Id
+            && named.Groups.SequenceEqual(account.Groups)
+        )
+            return name;
+        return user.Contains(':') ? $"{account.Id}:{account.Group}" : $"{account.Id}";
     }
 
-    private static GnuTarEntry Made(TarEntryType type, string name, UnixFileMode mode, string? link = null)
+    private string[] ReadLines(string path, CancellationToken cancellation)
     {
-        GnuTarEntry entry = new(type, name)
-        {
-            Mode = mode,
-            ModificationTime = DateTimeOffset.UnixEpoch,
-            // Not written: the same image gives the same bytes.
-            AccessTime = default,
-            ChangeTime = default,
-        };
-        if (link is not null)
-            entry.LinkName = link;
-        return entry;
+        if (_tree.Find(path) is not { Entry.Type: TarEntryType.RegularFile } file)
+            return [];
+        if (file.Entry.Size > RootLimits.MaxAccountFileBytes)
+            throw _image.Archive.Fault($"has a /{path} larger than the limit of {RootLimits.MaxAccountFileBytes >> 20} MiB.");
+        string text = "";
+        ReadLayer(
+            file.Layer,
+            file.Number..(file.Number + 1),
+            (_, reader) => text = reader.ReadContent(Encoding.UTF8, cancellation),
+            cancellation
+        );
+        return text.Split('\n');
     }
 
-    private void ReadLayers(Action<(int Layer, int Number), TarEntry> read, CancellationToken cancellation)
+    private void ReadLayer(int layer, Range entries, Action<ImageFile, LayerReader> read, CancellationToken cancellation)
     {
-        for (int layer = 0; layer < _image.Layers.Count; layer++)
+        Stream data = _image.Archive.Read(_image.Layers[layer]);
+        try
         {
-            Stream data = _image.Archive.Read(_image.Layers[layer]);
-            try
+            using Stream? unpacked = Compression.Of(data) switch
             {
-                using Stream? unpacked = Compression.Of(data) switch
-                {
-                    CompressionKind.None => null,
-                    CompressionKind.Gzip => new GZipStream(data, CompressionMode.Decompress, leaveOpen: true),
-                    _ => new DecompressionStream(data, leaveOpen: true),
-                };
-                using TarReader reader = new(unpacked ?? data, leaveOpen: true);
-                for (int number = 0; reader.GetNextEntry() is { } entry; number++)
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    read((layer, number), entry);
-                }
-            }
-            catch (Exception error) when (ImageArchive.IsUnreadable(error))
+                CompressionKind.None => null,
+                CompressionKind.Gzip => new GZipStream(data, CompressionMode.Decompress, leaveOpen: true),
+                _ => new DecompressionStream(data, leaveOpen: true),
+            };
+            var reader = new LayerReader(unpacked ?? data);
+            for (int number = 0; number < entries.End.GetOffset(int.MaxValue) && reader.Next(cancellation) is { } entry; number++)
             {
-                throw _image.Archive.Fault(
-                    $"has a layer '{_image.Layers[layer]}' that cannot be read ({error.Message}). Save the image again.",
-                    error
-                );
+                cancellation.ThrowIfCancellationRequested();
+                if (number >= entries.Start.Value)
+                    read(new ImageFile(layer, number, entry), reader);
             }
+        }
+        catch (Exception error) when (ImageArchive.IsUnreadable(error))
+        {
+            throw _image.Archive.Fault(
+                $"has a layer '{_image.Layers[layer]}' that cannot be read ({error.Message}). Save the image again.",
+                error
+            );
         }
     }
 }

@@ -1,168 +1,193 @@
 using System.Formats.Tar;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Images;
 
+/// <summary>An entry and its position in the image. A file with hard links has several paths in the tree.</summary>
+internal sealed record ImageFile(int Layer, int Number, LayerEntry Entry);
+
 /// <summary>
 /// The files that an image's layers make together (OCI image layer specification): each layer adds to those below it, replaces
-/// files, and hides files by entries that begin with <c>.wh.</c>.
+/// files, and deletes files by whiteouts. Paths are encoded as in <see cref="LayerEntry"/>.
 /// </summary>
 /// <param name="archive">The image, for messages.</param>
 internal sealed class ImageTree(ImageArchive archive)
 {
-    private const string Hides = ".wh.",
-        HidesAll = ".wh..wh..opq";
-    private const int MostLinks = 40,
-        MostFolders = 1000,
-        LongestText = 1 << 20;
+    private const string Whiteout = ".wh.",
+        Opaque = ".wh..wh..opq";
+    private const int MaxLinks = 40,
+        MaxDepth = 1000,
+        MaxName = 255,
+        MaxPath = 4095,
+        MaxMetadata = 256 << 20;
 
-    private readonly Node _root = new(null, null) { Entries = [] };
+    private static readonly ImageFile ImpliedFolder = new(
+        -1,
+        0,
+        new LayerEntry(TarEntryType.Directory, "") { Mode = 0b111_101_101 }
+    );
 
-    /// <summary>Adds an entry of the layer that is being read.</summary>
-    /// <param name="source">The layer's number, from 0 for the lowest, and the entry's number in it.</param>
-    /// <param name="entry">The entry.</param>
-    /// <exception cref="ReleaseException">The entry is a link to nothing, or below too many folders.</exception>
-    public void Add((int Layer, int Number) source, TarEntry entry)
+    private readonly Node _root = new(ImpliedFolder, -1, []);
+    private long _bytes,
+        _entries,
+        _metadata;
+
+    /// <summary>Applies an entry of the layer that is being read.</summary>
+    /// <exception cref="ReleaseException">The entry is invalid, or the image exceeds a limit.</exception>
+    public void Add(ImageFile file)
     {
-        string path = ImagePath.Of(entry.Name),
-            name = path[(path.LastIndexOf('/') + 1)..];
+        LayerEntry entry = file.Entry;
+        string path = ResolveParent(entry.Name);
+        (string parent, string name) = Split(path);
+        Count(entry.Size, entry.TextLength + path.Length);
+        if (name.StartsWith(Whiteout, StringComparison.Ordinal))
+        {
+            if (At(parent)?.Children is { } siblings)
+                Delete(siblings, name == Opaque ? [.. siblings.Keys] : [name[Whiteout.Length..]], file.Layer);
+            return;
+        }
         if (name.Length == 0)
             return;
-        Node folder = FolderAt(path[..^name.Length]);
-        if (folder.Depth > MostFolders)
-            throw archive.Fault($"has a file below more than {MostFolders} folders. Make it anew without that file.");
-        Dictionary<string, Node> entries = folder.Entries!;
-        if (name == HidesAll)
-            HideEntries(folder, source.Layer);
-        else if (name.StartsWith(Hides, StringComparison.Ordinal))
-            Hide(folder, name[Hides.Length..], source.Layer);
-        else if (entry.EntryType == TarEntryType.Directory)
-            entries[name] = new Node(folder, new ImageFile(source)) { Entries = entries.GetValueOrDefault(name)?.Entries ?? [] };
-        else if (entry.EntryType == TarEntryType.HardLink)
-            entries[name] = new Node(folder, Find(entry.LinkName)?.File ?? throw Broken(path, entry.LinkName));
-        // Guests have devices of their own.
-        else if (entry.EntryType is not (TarEntryType.CharacterDevice or TarEntryType.BlockDevice))
-            entries[name] = new Node(
-                folder,
-                new ImageFile(source)
-                {
-                    Link = entry.EntryType == TarEntryType.SymbolicLink ? entry.LinkName : null,
-                    Text = name is "passwd" or "group" && entry.Length <= LongestText ? TextOf(entry) : null,
-                }
-            );
+        CheckPath(path, entry.Link);
+        Dictionary<string, Node> folder = MakeFolders(parent);
+        folder[name] = entry.Type switch
+        {
+            TarEntryType.Directory => new Node(file, file.Layer, folder.GetValueOrDefault(name)?.Children ?? []),
+            TarEntryType.HardLink => new Node(LinkTarget(entry), file.Layer, null),
+            _ => new Node(file, file.Layer, null),
+        };
     }
 
-    /// <summary>The paths of every file, link and folder, by the entry that has the content. A file with several paths has
-    /// several hard links.</summary>
-    public IReadOnlyDictionary<(int Layer, int Number), IReadOnlyList<string>> Paths()
+    /// <summary>Adds a folder unless something is at its path.</summary>
+    public void EnsureFolder(string path)
     {
-        Dictionary<(int, int), IReadOnlyList<string>> paths = [];
+        if (Find(path) is null)
+            Add(ImpliedFolder with { Entry = ImpliedFolder.Entry with { Name = Resolve(path) } });
+    }
+
+    /// <summary>Every path, with folders before their content.</summary>
+    public IReadOnlyList<(string Path, ImageFile File)> List()
+    {
+        List<(string, ImageFile)> all = [];
         Collect(_root, "");
-        return paths;
+        return all;
 
         void Collect(Node folder, string prefix)
         {
-            foreach ((string name, Node node) in folder.Entries!.OrderBy(entry => entry.Key, StringComparer.Ordinal))
+            foreach ((string name, Node node) in folder.Children!.OrderBy(child => child.Key, StringComparer.Ordinal))
             {
-                if (node.File is { } file)
-                    paths[file.Source] = [.. paths.GetValueOrDefault(file.Source) ?? [], prefix + name];
-                if (node.Entries is not null)
+                all.Add((prefix + name, node.File));
+                if (node.Children is not null)
                     Collect(node, prefix + name + "/");
             }
         }
     }
 
-    /// <summary>Whether a path leads to a file, also by links.</summary>
-    public bool HasFile(string path) => Find(path) is { Entries: null };
+    /// <summary>What a path leads to, following symbolic links; null for nothing.</summary>
+    public ImageFile? Find(string path) => At(Resolve(path))?.File;
 
-    /// <summary>The content of <c>/etc/passwd</c> or <c>/etc/group</c>; null where the image has no such file.</summary>
-    public string? ReadText(string path) => Find(path)?.File?.Text;
-
-    private static string TextOf(TarEntry entry)
+    /// <summary>A path with its symbolic links followed inside the image. It need not exist.</summary>
+    public string Resolve(string path)
     {
-        if (entry.DataStream is not { } data)
-            return "";
-        using StreamReader reader = new(data, leaveOpen: true);
-        return reader.ReadToEnd();
-    }
-
-    private static void Hide(Node folder, string name, int layer)
-    {
-        if (!folder.Entries!.TryGetValue(name, out Node? hidden))
-            return;
-        HideEntries(hidden, layer);
-        // What the same layer adds stays, whichever comes first.
-        if (hidden.File?.Source.Layer != layer && hidden.Entries is null or { Count: 0 })
-            folder.Entries.Remove(name);
-    }
-
-    private static void HideEntries(Node folder, int layer)
-    {
-        foreach (string name in folder.Entries?.Keys.ToArray() ?? [])
-            Hide(folder, name, layer);
-    }
-
-    private ReleaseException Broken(string path, string target) =>
-        archive.Fault($"has a link '{path}' to '{target}', which is not there. Save the image again.");
-
-    /// <summary>The folder at a path, which is made where the layers only imply it.</summary>
-    private Node FolderAt(string path)
-    {
-        Node folder = _root;
-        int left = MostLinks;
-        foreach (string name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        var left = new Stack<string>(Enumerable.Reverse(Names(path)));
+        Stack<(string Name, Node? Node)> done = [];
+        for (int links = 0; left.TryPop(out string? name); )
         {
-            // A layer may write through a link of a lower one, such as that from /bin to /usr/bin.
-            Node? next = Enter(folder, name, ref left);
-            if (next?.Entries is null)
-                folder.Entries![name] = next = new Node(folder, null) { Entries = [] };
+            Node? next = (done.Count == 0 ? _root : done.Peek().Node)?.Children?.GetValueOrDefault(name);
+            if (next?.File.Entry is { Type: TarEntryType.SymbolicLink, Link: var target })
+            {
+                if (++links > MaxLinks)
+                    throw Invalid(path, "leads through a loop of symbolic links");
+                if (target.StartsWith('/'))
+                    done.Clear();
+                foreach (string part in Enumerable.Reverse(Names(target)))
+                    left.Push(part);
+            }
+            else if (name == "..")
+                done.TryPop(out _);
+            else if (name != ".")
+                done.Push((name, next));
+        }
+        return string.Join('/', done.Reverse().Select(step => step.Name));
+    }
+
+    private static string[] Names(string path) => path.Split('/', StringSplitOptions.RemoveEmptyEntries);
+
+    private static (string Parent, string Name) Split(string path)
+    {
+        int name = path.LastIndexOf('/') + 1;
+        return (path[..name], path[name..]);
+    }
+
+    // A whiteout spares what its own layer adds, whichever comes first.
+    private static void Delete(Dictionary<string, Node> folder, string[] names, int layer)
+    {
+        foreach (string name in names.Where(folder.ContainsKey))
+        {
+            Node node = folder[name];
+            if (node.Children is { } children)
+                Delete(children, [.. children.Keys], layer);
+            if (node.Layer != layer && node.Children is null or { Count: 0 })
+                folder.Remove(name);
+        }
+    }
+
+    // A layer may write through a link of a lower one, such as that from /bin to /usr/bin.
+    private string ResolveParent(string path)
+    {
+        (string parent, string name) = Split(ImagePath.Of(path));
+        return $"{Resolve(parent)}/{name}".TrimStart('/');
+    }
+
+    private Node? At(string resolved) =>
+        Names(resolved).Aggregate((Node?)_root, (node, name) => node?.Children?.GetValueOrDefault(name));
+
+    private ImageFile LinkTarget(LayerEntry link) =>
+        At(ResolveParent(link.Link)) is { Children: null } target
+            ? target.File
+            : throw Invalid(link.Name, $"is a hard link to the missing file '{LayerEntry.Decode(link.Link)}'");
+
+    private Dictionary<string, Node> MakeFolders(string resolved)
+    {
+        Dictionary<string, Node> folder = _root.Children!;
+        foreach (string name in Names(resolved))
+        {
+            if (folder.GetValueOrDefault(name)?.Children is not { } next)
+            {
+                Count(0, resolved.Length);
+                folder[name] = new Node(ImpliedFolder, -1, next = []);
+            }
             folder = next;
         }
         return folder;
     }
 
-    private Node? Find(string path)
+    private void CheckPath(string path, string link)
     {
-        int left = MostLinks;
-        return Walk(_root, path, ref left);
+        string[] names = Names(path);
+        if (names.Length - 1 > MaxDepth)
+            throw Invalid(path, $"is below more than {MaxDepth} folders");
+        if (Math.Max(path.Length, link.Length) > MaxPath || names.Any(name => name.Length > MaxName))
+            throw Invalid(path, $"exceeds Linux's limit of {MaxName} bytes per name or {MaxPath} per path");
+        if (path.Contains('\0') || link.Contains('\0'))
+            throw Invalid(path, "contains a NUL character");
     }
 
-    /// <summary>What a path leads to, over as many links as are left.</summary>
-    private Node? Walk(Node from, string path, ref int left)
+    private void Count(long bytes, long metadata)
     {
-        Node? at = path.StartsWith('/') ? _root : from;
-        foreach (string name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
-        {
-            if (at is null)
-                return null;
-            if (name != ".")
-                at = name == ".." ? at.Parent ?? at : Enter(at, name, ref left);
-        }
-        return at;
+        _bytes += Math.Min(bytes, RootLimits.MaxBytes + 1);
+        _metadata += metadata;
+        if (RootLimits.Check(_bytes, ++_entries) is { } limit)
+            throw archive.Fault(limit);
+        if (_metadata > MaxMetadata)
+            throw archive.Fault($"has more than the limit of {MaxMetadata >> 20} MiB of paths and extended attributes.");
     }
 
-    private Node? Enter(Node folder, string name, ref int left) =>
-        folder.Entries?.GetValueOrDefault(name) is not { } next ? null
-        : next.File?.Link is not { } link ? next
-        : left-- <= 0 ? null
-        : Walk(folder, link, ref left);
+    private ReleaseException Invalid(string path, string why) =>
+        archive.Fault(
+            $"has a path '{LayerEntry.Decode(path[..Math.Min(path.Length, MaxName)])}' that {why}. Rebuild the image without it."
+        );
 
-    /// <summary>A path. Folders have entries; those that the layers only imply have no file.</summary>
-    private sealed class Node(Node? parent, ImageFile? file)
-    {
-        public Node? Parent => parent;
-
-        public int Depth { get; } = parent is null ? 0 : parent.Depth + 1;
-
-        public ImageFile? File => file;
-
-        public Dictionary<string, Node>? Entries { get; init; }
-    }
-
-    /// <summary>What an entry of a layer holds; a file with hard links has several paths.</summary>
-    private sealed record ImageFile((int Layer, int Number) Source)
-    {
-        public string? Link { get; init; }
-
-        public string? Text { get; init; }
-    }
+    /// <summary>A path and the layer that added it. Only folders have children.</summary>
+    private sealed record Node(ImageFile File, int Layer, Dictionary<string, Node>? Children);
 }

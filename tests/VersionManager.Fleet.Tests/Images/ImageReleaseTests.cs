@@ -8,7 +8,11 @@ namespace VersionManager.Fleet.Tests.Images;
 
 public sealed class ImageReleaseTests : IDisposable
 {
-    private static readonly TarEntry[] Users = [FileOf("etc/passwd", "root:x:0:0::/root:/bin/sh\nweb:x:33:33::/srv:/bin/sh")];
+    private static readonly TarEntry[] Users =
+    [
+        FileOf("etc/group", ""),
+        FileOf("etc/passwd", "root:x:0:0::/root:/bin/sh\nweb:x:33:33::/srv:/bin/sh"),
+    ];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("vm-image-").FullName;
 
@@ -43,17 +47,7 @@ public sealed class ImageReleaseTests : IDisposable
         );
 
         Make(image);
-        Assert.Equal(
-            [
-                "bin -> usr/bin",
-                "etc/group = root:x:0:\n",
-                "etc/passwd = root:x:0:0:root:/:/bin/sh\n",
-                "srv/all/three = y",
-                "usr/bin/kept = old",
-                "usr/bin/run = new",
-            ],
-            Unpack()
-        );
+        Assert.Equal(["bin -> usr/bin", "srv/all/three = y", "usr/bin/kept = old", "usr/bin/run = new"], Unpack());
     }
 
     [Fact]
@@ -96,7 +90,8 @@ public sealed class ImageReleaseTests : IDisposable
             ["WorkingDir"] = "/srv/",
             ["Env"] = new JsonArray("PATH=/opt:/usr/bin", "MODE=first", "MODE=last", "a.b=c"),
             ["ExposedPorts"] = new JsonObject { ["80/tcp"] = new JsonObject(), ["7000-7001/udp"] = new JsonObject() },
-            ["Volumes"] = new JsonObject { ["/data/"] = new JsonObject() },
+            ["Volumes"] = new JsonObject { ["/data/"] = new JsonObject(), ["/run"] = new JsonObject() },
+            ["StopSignal"] = "SIGQUIT",
             ["Healthcheck"] = new JsonObject { ["Test"] = new JsonArray("CMD-SHELL", "start.sh health") },
         };
         string image = Write(In("image"), settings, Gzip, [FileOf("opt/start.sh", "")], Users);
@@ -106,7 +101,8 @@ public sealed class ImageReleaseTests : IDisposable
         Assert.Equal(["/opt/start.sh", "serve"], manifest.Start);
         Assert.Equal(("web", "/srv", "root.tar"), (manifest.User, manifest.WorkingFolder, manifest.Root));
         Assert.Equal("last", manifest.Environment["MODE"]);
-        Assert.Contains("a.b", Assert.Single(release.Warnings), StringComparison.Ordinal);
+        Assert.Equal(("c", "SIGQUIT"), (manifest.Environment["a.b"], manifest.StopSignal));
+        Assert.Contains("/run", Assert.Single(release.Warnings), StringComparison.Ordinal);
         Assert.Equal(["tcp/80", "udp/7000", "udp/7001"], manifest.Ports);
         Assert.Equal(["/data"], manifest.State);
         Assert.Equal(["/bin/sh", "-c", "start.sh health"], manifest.Hooks.Health!);
@@ -114,8 +110,19 @@ public sealed class ImageReleaseTests : IDisposable
         manifest = Make(image, Given with { Start = ["own"], Ports = ["tcp/81"] }, "1001:0").Manifest;
         Assert.Equal(["own"], manifest.Start);
         Assert.Equal(["tcp/81"], manifest.Ports);
-        Assert.Equal("image-user", manifest.User);
-        Assert.Contains(Unpack(), line => line.EndsWith("\nimage-user:x:1001:0::/:/bin/sh\n", StringComparison.Ordinal));
+        Assert.Equal("1001:0", manifest.User);
+    }
+
+    [Theory]
+    [InlineData(TarEntryType.RegularFile, RootLimits.MaxBytes + 1, "limit of 32 GiB")]
+    [InlineData(TarEntryType.ExtendedAttributes, 2 << 20, "limit of 1 MiB")]
+    [InlineData(TarEntryType.SparseFile, 0, "sparse tar entry")]
+    public void Write_OfAnOversizedOrSparseEntry_IsRefusedBeforeItsContentIsRead(TarEntryType type, long size, string said)
+    {
+        using var header = new MemoryStream();
+        new RootWriter(header).Write(new LayerEntry(type, "large") { Size = size });
+        string image = Write(In("image"), [], _ => Gzip(header.ToArray()), Users);
+        Assert.Contains(said, Assert.Throws<ReleaseException>(() => Make(image)).Message, StringComparison.Ordinal);
     }
 
     [Theory]
