@@ -2,6 +2,7 @@
 # Lints, type-checks and tests the Python code with Debian's tools.
 set -eu
 cd "$(dirname "$0")/.."
-/usr/bin/python3 -m flake8 --config cutover/setup.cfg --jobs 1 cutover
-/usr/bin/python3 -m mypy --config-file cutover/setup.cfg cutover
+generator=../tests/ProxyService.Tests/Guests/Parity/generate_image.py
+/usr/bin/python3 -m flake8 --config cutover/setup.cfg --jobs 1 cutover "$generator"
+/usr/bin/python3 -m mypy --config-file cutover/setup.cfg cutover "$generator"
 /usr/bin/python3 -B -m unittest cutover.checker.test_checks

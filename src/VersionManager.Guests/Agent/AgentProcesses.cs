@@ -108,7 +108,8 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
                 ?? path;
         why =
             !File.Exists(path)
-                ? $"The program '{program}' is neither in the release tree ({path}) nor one of the guest's that '{spec.User}' can reach."
+                ? $"The program '{program}' is neither in the release tree ({path}) nor one of the guest's "
+                    + $"that '{spec.User}' can reach."
             : !IsExecutable(path) ? $"The program {path} is not executable. Give it mode 0755 and make the release again."
             : null;
         return why is null ? path : null;

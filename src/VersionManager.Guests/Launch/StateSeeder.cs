@@ -7,7 +7,7 @@ using VersionManager.Storage;
 
 namespace VersionManager.Guests.Launch;
 
-/// <summary>Creates state folders from the content that a release's root has at their paths, as Docker does for volumes.</summary>
+/// <summary>Creates state folders from what a release's root has at their paths, as Docker does for volumes.</summary>
 internal static class StateSeeder
 {
     /// <summary>Seeds the state folders that do not exist yet. After a crash, each is either complete or missing.</summary>

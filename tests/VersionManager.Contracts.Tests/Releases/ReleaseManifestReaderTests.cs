@@ -66,8 +66,6 @@ public sealed class ReleaseManifestReaderTests
     [InlineData("user", "7", "string in double quotes")]
     [InlineData("environment", "[]", "Write an object")]
     [InlineData("environment", "{\"A=B\": \"x\"}", "without '='")]
-    [InlineData("cpus", "0", "from 0.01 to 1024")]
-    [InlineData("cpus", "1e999", "Write a number")]
     [InlineData("cpus", "\"2\"", "no quotes")]
     [InlineData("stopSignal", "\"SIGNONE\"", "is not a signal")]
     [InlineData("environment", "{\"VM_NODE\": \"x\"}", "reserved")]

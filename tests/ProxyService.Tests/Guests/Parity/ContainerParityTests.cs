@@ -83,7 +83,7 @@ public sealed class ContainerParityTests
         JsonNode config = JsonNode.Parse(File.ReadAllText(file))!;
         config["hostname"] = Environment.MachineName;
         config["process"]!["terminal"] = false;
-        // Like Docker, and unlike umoci: root overrides file permissions, other users do not, and a volume shows the image's files.
+        // Like Docker, and unlike umoci: only root overrides file permissions, and a volume shows the image's files.
         config["process"]!["capabilities"] = JsonNode.Parse(
             """{"bounding":["CAP_DAC_OVERRIDE"],"permitted":["CAP_DAC_OVERRIDE"]}"""
         );
