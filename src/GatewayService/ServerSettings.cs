@@ -14,7 +14,10 @@ internal static class ServerSettings
 
     public static IServiceCollection AddServerSettings(this IServiceCollection services) =>
         services
-            .Configure<SocketTransportOptions>(sockets => sockets.UnsafePreferInlineScheduling = true)
+            .AddSingleton(provider => new SocketConnectionContextFactory(
+                new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true },
+                provider.GetRequiredService<ILogger<SocketConnectionContextFactory>>()
+            ))
             .Configure<KestrelServerOptions>(Configure);
 
     // The limits exceed those of common application servers, so that the application decides what is too large.

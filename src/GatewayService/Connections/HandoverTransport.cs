@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Win32.SafeHandles;
 using VersionManager.GatewayService.Handover;
+using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Connections;
 
@@ -11,14 +12,18 @@ internal sealed class HandoverTransport(
     HandoverState handover,
     ConnectionOptions options,
     TimeProvider time,
-    SocketTransportFactory sockets
+    SocketTransportFactory sockets,
+    SocketConnectionContextFactory connections,
+    HoldQueue queue
 ) : IConnectionListenerFactory, IConnectionListenerFactorySelector
 {
     public bool CanBind(EndPoint endpoint) => sockets.CanBind(endpoint);
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
-        IConnectionListener listener = await sockets.BindAsync(endpoint, cancellationToken);
+        IConnectionListener listener = endpoint is IPEndPoint or FileHandleEndPoint
+            ? ParkingListener.Bind(endpoint, connections, queue)
+            : await sockets.BindAsync(endpoint, cancellationToken);
         handover.Listening();
         return new Listener(
             listener,

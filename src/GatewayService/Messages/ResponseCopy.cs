@@ -1,8 +1,6 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
@@ -58,7 +56,10 @@ internal static class ResponseCopy
     /// <summary>Copies the trailers after the body has been read. Kestrel sends trailers only over HTTP/2.</summary>
     public static void CopyTrailers(HttpResponseMessage message, HttpContext context)
     {
-        if (context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers is { IsReadOnly: false } trailers)
+        if (
+            HttpProtocol.IsHttp2(context.Request.Protocol)
+            && context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers is { IsReadOnly: false } trailers
+        )
             Copy(message.TrailingHeaders, trailers);
     }
 
@@ -73,25 +74,9 @@ internal static class ResponseCopy
         CancellationToken cancellationToken
     )
     {
-        DetectDeadClient(context);
         Stream body = await message.Content.ReadAsStreamAsync(cancellationToken);
         Task readable = body.ReadAsync(Memory<byte>.Empty, cancellationToken).AsTask();
         await (readable.IsCompleted ? readable : Task.WhenAll(readable, context.Response.Body.FlushAsync(cancellationToken)));
-    }
-
-    /// <summary>Enables TCP keepalive. Streams have no idle timeout, so nothing else would notice a vanished client.</summary>
-    public static void DetectDeadClient(HttpContext context)
-    {
-        try
-        {
-            context
-                .Features.Get<IConnectionSocketFeature>()
-                ?.Socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        }
-        catch (ObjectDisposedException)
-        {
-            // The client has already left.
-        }
     }
 
     private static void Copy(HttpHeaders source, IHeaderDictionary target)

@@ -17,6 +17,9 @@ internal sealed record HoldOptions
     /// <summary>Replaces <see cref="Limit"/> while clients are paused.</summary>
     public int PausedLimit { get; init; } = 10_000;
 
+    /// <summary>How many requests are held in a pause before new connections are parked unread.</summary>
+    public int ParkingThreshold { get; init; } = 500;
+
     /// <summary>How long an unreachable version may take to leave the routes, or to come back.</summary>
     public TimeSpan Settle { get; init; } = TimeSpan.FromSeconds(3);
 

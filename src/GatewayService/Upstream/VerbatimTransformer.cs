@@ -49,12 +49,10 @@ internal class VerbatimTransformer(string? version = null, BufferedBody? body = 
         ResponseCopy.CopyHeaders(proxyResponse, headers);
         if (version is not null)
             headers[GatewayHeaders.Version] = version;
-        if (
+        bool isTunnel =
             proxyResponse.StatusCode == HttpStatusCode.SwitchingProtocols
-            || proxyResponse.RequestMessage?.Method == HttpMethod.Connect
-        )
-            ResponseCopy.DetectDeadClient(httpContext);
-        else if (ResponseCopy.IsStream(proxyResponse, httpContext))
+            || proxyResponse.RequestMessage?.Method == HttpMethod.Connect;
+        if (!isTunnel && ResponseCopy.IsStream(proxyResponse, httpContext))
             return BeginStreamAsync(httpContext, proxyResponse, cancellationToken);
         return new(true);
     }
