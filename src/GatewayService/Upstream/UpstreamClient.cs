@@ -12,6 +12,8 @@ internal sealed class UpstreamClient(TimeProvider? time = null) : IDisposable
     public static readonly HttpRequestOptionsKey<HttpContent?> ReplacementContent = new(nameof(ReplacementContent));
 
     private const int KeepAliveSeconds = 10;
+    private const int TcpUserTimeout = 18;
+    private const int StallMilliseconds = 300_000;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Http2IdleTimeout = TimeSpan.FromSeconds(30);
 
@@ -73,6 +75,8 @@ internal sealed class UpstreamClient(TimeProvider? time = null) : IDisposable
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+            // While an application does not read an upload, the gateway cannot notice that the client has left.
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, TcpUserTimeout, BitConverter.GetBytes(StallMilliseconds));
             return socket;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
