@@ -32,12 +32,11 @@ function Get-Usage([psobject] $Node) {
     @{ Cpu = $ticks.Sum / 100; Peak = [int]("$($lines -match '^VmHWM')" -replace '\D') / 1KB }
 }
 
-# With -ReportsTime, the action returns the seconds to report.
-function Measure-Step([string] $Name, [psobject] $Node, [scriptblock] $Action, [switch] $ReportsTime) {
+function Measure-Step([string] $Name, [psobject] $Node, [scriptblock] $Action) {
     $daemonBefore, $moduleBefore = (Get-Usage $Node), (Get-Usage)
     $watch = [Diagnostics.Stopwatch]::StartNew()
-    $result = & $Action
-    $seconds = $ReportsTime ? $result : $watch.Elapsed.TotalSeconds
+    $null = & $Action
+    $seconds = $watch.Elapsed.TotalSeconds
     $module, $daemon = (Get-Usage), (Get-Usage $Node)
     '| {0:N0} | {1} | {2:F1} | {3:F1} | {4:F0} | {5:F1} | {6:F0} |' -f $Files, $Name, $seconds,
         ($module.Cpu - $moduleBefore.Cpu), $module.Peak, ($daemon.Cpu - $daemonBefore.Cpu), $daemon.Peak
@@ -50,19 +49,16 @@ try {
     $first, $second = & (Join-Path $PSScriptRoot '../New-Testbed.ps1') -Name $testbed -Nodes 2
     $nodes = $first, $second | Connect-VmNode
     $null = $nodes | Install-VmNode -DaemonPath (Join-Path $Artifacts 'vmproxy/vmproxy') -WarningAction SilentlyContinue
-    $null = New-AppRelease @release -Version 1.0 | Publish-AppVersion -Node $nodes
-    $null = Wait-AppUpgrade -Application scale -Version 1.0 -Node $nodes
     Write-Tree $folder $Files
 
-    Measure-Step 'make' $first { New-AppRelease @release -Version 2.0 }
+    Measure-Step 'make' $first { New-AppRelease @release -Version 1.0 }
     Measure-Step 'publish' $first { Publish-AppVersion $folder -Node $nodes[0] -NoStart }
-    Measure-Step 'spread' $second -ReportsTime {
-        $null = Publish-AppVersion $folder -Node $nodes[0]
-        $upgrade = Wait-AppUpgrade -Application scale -Version 2.0 -Node $nodes[1]
-        ($upgrade.Finished - $upgrade.Started).TotalSeconds
+    Measure-Step 'spread' $second {
+        Sync-AppVersion scale 1.0 -Node $nodes[1] -Source $first.Address
+        Wait-AppUpgrade scale 1.0 -Node $nodes[1]
     }
     Set-Content "$folder/modules/package-0/file-1.js" 'changed'
-    $null = New-AppRelease @release -Version 3.0
+    $null = New-AppRelease @release -Version 2.0
     Measure-Step 'publish one change' $first { Publish-AppVersion $folder -Node $nodes[0] -NoStart }
 }
 finally {
