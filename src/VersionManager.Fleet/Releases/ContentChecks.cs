@@ -28,7 +28,8 @@ internal static class ContentChecks
         foreach ((string path, string target) in manifest.Links)
         {
             if (IsBuildPath(folder, manifest, target))
-                yield return $"The link '{path}' points to '{target}', but the guest has these files in {manifest.Path}. Make it relative.";
+                yield return $"The link '{path}' points to '{target}', "
+                    + $"but the guest has these files in {manifest.Path}. Make it relative.";
             else if (LeavesTree(path, target))
                 yield return $"The link '{path}' points to '{target}', outside the release. Its target is not included.";
         }

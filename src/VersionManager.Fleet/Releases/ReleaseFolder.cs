@@ -37,7 +37,8 @@ internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte
             throw new ReleaseException(
                 ReleaseErrorKind.InvalidRelease,
                 file,
-                $"'{file}' has {length} bytes; at most {ReleaseManifestReader.MaximalLength} are read. Put fewer files into the release."
+                $"'{file}' has {length} bytes; at most {ReleaseManifestReader.MaximalLength} are read. "
+                    + "Put fewer files into the release."
             );
         byte[] bytes = File.ReadAllBytes(file);
         string signature = System.IO.Path.Combine(path, ReleaseSignature.FileName);
