@@ -73,7 +73,7 @@ function Invoke-Test {
             Get-ChildItem tests -Directory -Filter '*.Tests' | ForEach-Object { New-XunitSuite $_.Name }
         }
     )
-    # The long ones first, so that both ends are busy to the end.
+    # The long ones first, so that no suite runs alone at the end.
     $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Demo', 'Pester.Unit'
     # Only the demos need these samples. Compiling them takes minutes, so it uses the time in which other suites wait.
     $demos = $suites | Where-Object Name -EQ 'Pester.Demo'

@@ -25,7 +25,7 @@ function New-PesterSuite {
         '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-ResultPath')
 }
 
-# Runs suites in this order, two at a time, passing over those that are not ready. Most suites wait more than they compute.
+# Runs suites in this order, three at a time, passing over those that are not ready. Most wait more than they compute.
 function Invoke-Suite {
     param([object[]] $Suites)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
@@ -33,7 +33,7 @@ function Invoke-Suite {
     try {
         while ($waiting.Count + $running.Count -gt 0) {
             $ready = $waiting.Where({ -not $_.Prerequisite -or $_.Prerequisite.Finished.WaitOne(0) })
-            foreach ($suite in $ready | Select-Object -First (2 - $running.Count)) {
+            foreach ($suite in $ready | Select-Object -First (3 - $running.Count)) {
                 if ($suite.Prerequisite) { Receive-Job $suite.Prerequisite -ErrorAction Stop }
                 $null = $waiting.Remove($suite)
                 $running.Add((Start-Suite $suite))
