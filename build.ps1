@@ -6,7 +6,8 @@
       Build    makes the daemon, the gateway, the module and the samples in out/
       Test     builds, then runs all tests, or with -Tag Unit, Integration or Demo some; the last line counts the results
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
-               cfs or irislog the upgrade of an application with state, or with redis, postgresql or etcd a cutover under load
+               cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
+               or with django, nodejs, grpc or nginx the upgrade of a web application
       Recipes  builds, then runs the recipes' long tests (Pester tag Recipes), which Test leaves out
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
@@ -95,7 +96,7 @@ function Invoke-Recipes {
 
 function Invoke-Demo {
     param(
-        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd')]
+        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx')]
         [string] $Application = 'sourcerouter'
     )
     Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' })

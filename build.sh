@@ -35,6 +35,17 @@ file /usr/lib/python3/dist-packages/psycopg2 = python3-psycopg2'
 etcd_needs='command etcd = etcd-server
 command etcdctl = etcd-client
 file /usr/lib/python3/dist-packages/etcd3 = python3-etcd3'
+web_client_needs='file /usr/lib/python3/dist-packages/requests = python3-requests'
+django_needs='file /usr/lib/python3/dist-packages/django = python3-django
+file /usr/bin/gunicorn = gunicorn
+file /usr/bin/curl = curl'
+nodejs_needs='file /usr/bin/node = nodejs
+command npm = npm
+file /usr/lib/python3/dist-packages/websocket = python3-websocket'
+grpc_needs='file /usr/lib/python3/dist-packages/grpc = python3-grpcio
+command openssl = openssl'
+nginx_needs='file /usr/sbin/nginx = nginx
+command umoci = umoci'
 test_needs='command shellcheck = shellcheck
 command git = git
 file /usr/bin/flake8 = flake8
@@ -67,6 +78,14 @@ recipe_needs() {
     [[ $1 != *etcd* ]] || printf '%s\n' "$etcd_needs"
 }
 
+# Prints the needs of each web demo whose name occurs in the text.
+web_needs() {
+    [[ $1 != *django* ]] || printf '%s\n' "$web_client_needs" "$postgresql_needs" "$django_needs"
+    [[ $1 != *nodejs* ]] || printf '%s\n' "$web_client_needs" "$postgresql_needs" "$nodejs_needs"
+    [[ $1 != *grpc* ]] || printf '%s\n' "$web_client_needs" "$postgresql_needs" "$grpc_needs"
+    [[ $1 != *nginx* ]] || printf '%s\n' "$web_client_needs" "$nginx_needs"
+}
+
 needs() {
     case $task in
         build | package | shell | simulate) printf '%s\n' "$build_needs" ;;
@@ -80,6 +99,11 @@ needs() {
     case $task in
         demo | faults) recipe_needs "$arguments" ;;
         test | recipes | pauses) recipe_needs 'redis postgresql etcd' ;;
+    esac
+    case $task in
+        demo) web_needs "$arguments" ;;
+        test) web_needs django ;;
+        recipes) web_needs 'django nodejs grpc nginx' ;;
     esac
 }
 
@@ -125,7 +149,7 @@ find_powershell() {
     PATH=$(dirname "$pwsh"):$PATH
 }
 
-mapfile -t packages < <(missing_packages)
+mapfile -t packages < <(missing_packages | sort --unique)
 [ ${#packages[@]} -eq 0 ] || scripts/build/install-packages.sh "${packages[@]}"
 require_dotnet
 find_powershell

@@ -15,6 +15,9 @@
 
     With redis, postgresql and etcd, the demo instead uses the program's recipe to cut over to 2.0, back to 1.0 and forward again
     under real clients. It prints the pauses, and fails if the clients' history shows a lost write or another violation.
+
+    With django, nodejs, grpc and nginx, it upgrades a web application with the single strategy, rolls back, upgrades again and
+    stops 1.0. It fails if a request fails, or if an acknowledged order is not stored exactly once.
 .EXAMPLE
     ./build.sh demo -Application postgresql -Megabytes 50
 .EXAMPLE
@@ -26,10 +29,11 @@
 #>
 [CmdletBinding()]
 param(
-    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd')]
+    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx')]
     [string] $Application = 'sourcerouter',
 
-    # The default is 8 for cfs and irislog, 1 for redis and postgresql, and otherwise 3. cfs, irislog and etcd need at least 3.
+    # The default is 8 for cfs and irislog, 1 for redis and postgresql, 2 for web applications, and otherwise 3.
+    # cfs, irislog and etcd need at least 3.
     [ValidateRange(1, 32)]
     [int] $Nodes,
 
@@ -64,6 +68,12 @@ param(
     # redis: upgrades without the cutover strategy. This loses writes, so the history check fails.
     [switch] $WithoutCutover,
 
+    # Web applications: upgrades without the single strategy. This duplicates rows, so the check fails.
+    [switch] $WithoutStrategy,
+
+    # Web applications: also kills the new version's guest and the daemon on one node.
+    [switch] $Faults,
+
     # Prints only the summary, as JSON; progress goes to standard error.
     [switch] $Json,
 
@@ -75,13 +85,18 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
-$kind = $Application -in 'redis', 'postgresql', 'etcd' ? 'Cutover' : $Application
+$kind = switch ($Application) {
+    { $_ -in 'redis', 'postgresql', 'etcd' } { 'Cutover' }
+    { $_ -in 'django', 'nodejs', 'grpc', 'nginx' } { 'Web' }
+    default { $Application }
+}
+if ($kind -eq 'Web') { Import-Module (Join-Path $PSScriptRoot 'web/VersionManager.Web.psm1') }
 if ($kind -eq 'Cutover') { Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1') }
 
 # An option that only some applications have is a parameter of their demos.
 $run = Get-Command "Invoke-${kind}Demo"
 $options = @{}
-foreach ($name in 'Concurrency', 'Transport', 'Pause', 'OffSeconds', 'Megabytes', 'WithoutCutover') {
+foreach ($name in 'Concurrency', 'Transport', 'Pause', 'OffSeconds', 'Megabytes', 'WithoutCutover', 'WithoutStrategy', 'Faults') {
     if (-not $PSBoundParameters.ContainsKey($name)) { continue }
     if (-not $run.Parameters.ContainsKey($name)) { throw "The demo of '$Application' has no -$name. Leave it out." }
     $options[$name] = $PSBoundParameters[$name]

@@ -3,6 +3,6 @@
 set -eu
 cd "$(dirname "$0")/.."
 generator=../tests/ProxyService.Tests/Guests/Parity/generate_image.py
-/usr/bin/python3 -m flake8 --config cutover/setup.cfg --jobs 1 cutover "$generator"
-/usr/bin/python3 -m mypy --config-file cutover/setup.cfg cutover "$generator"
-/usr/bin/python3 -B -m unittest cutover.checker.test_checks
+/usr/bin/python3 -m flake8 --config cutover/setup.cfg --jobs 1 cutover web ../samples/Django "$generator"
+/usr/bin/python3 -m mypy --config-file cutover/setup.cfg cutover web "$generator"
+/usr/bin/python3 -B -m unittest cutover.checker.test_checks web.test_checker

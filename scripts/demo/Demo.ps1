@@ -21,6 +21,10 @@ function New-Demo {
         redis        = @{ Title = 'Redis'; Nodes = 1; Least = 1 }
         postgresql   = @{ Title = 'PostgreSQL'; Nodes = 1; Least = 1 }
         etcd         = @{ Title = 'etcd'; Nodes = 3; Least = 3 }
+        django       = @{ Title = 'Django'; Nodes = 2; Least = 1 }
+        nodejs       = @{ Title = 'Node.js'; Nodes = 2; Least = 1 }
+        grpc         = @{ Title = 'gRPC'; Nodes = 2; Least = 1 }
+        nginx        = @{ Title = 'nginx'; Nodes = 2; Least = 1 }
     }[$Application]
     if ($Nodes -eq 0) { $Nodes = $kind.Nodes }
     if ($Nodes -lt $kind.Least) { throw "$($kind.Title) is shown on $($kind.Least) nodes or more. Say -Nodes $($kind.Least)." }
@@ -48,7 +52,7 @@ function New-Demo {
         PowerCuts      = [Collections.Generic.List[object]]::new()
         # Each node's migration, once all have succeeded.
         Migrations     = @()
-        # For the drivers in scripts/cutover: their own state, and whether to make releases without a strategy.
+        # For the drivers in scripts/cutover and scripts/web: their own state, and whether to make releases without a strategy.
         Driver         = @{}
         WithoutCutover = $false
     }

@@ -10,6 +10,7 @@
         'Assert-CfsSummary'
         'Assert-IrisLogSummary'
         'Assert-SourceRouterSummary'
+        'Assert-VersionGone'
         'Close-Demo'
         'Format-CfsSummary'
         'Format-IrisLogSummary'
@@ -42,6 +43,7 @@
         'Suspend-Query'
         'Wait-Condition'
         'Wait-DemoClient'
+        'Wait-FleetVersion'
         'Write-Done'
         'Write-PaperEvaluation'
     )

@@ -1,0 +1,8 @@
+# Upgrades of web applications under load, with the single strategy. README.md describes the drivers.
+Set-StrictMode -Version 3.0
+$ErrorActionPreference = 'Stop'
+
+Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot '../cutover/VersionManager.Cutover.psm1')
+foreach ($part in Get-ChildItem $PSScriptRoot -Depth 1 -Filter '*.ps1') { . $part.FullName }

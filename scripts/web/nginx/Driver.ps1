@@ -1,0 +1,28 @@
+# An OCI image that runs nginx without root. Its orders are the lines of an access log in a volume.
+
+function Get-NginxRelease {
+    param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
+    $image = "$Tree-image"
+    $null = Invoke-Tool (Join-Path $PSScriptRoot 'build-image.sh') $image "$Version"
+    @{ Image = $image }
+}
+
+function Get-NginxOrder {
+    param([pscustomobject] $Demo)
+    foreach ($node in $Demo.Hosts) {
+        Invoke-NodeCommand -Node $node -Command 'find /var/lib/vmproxy -xdev -name orders.log -exec cat {} +'
+    }
+}
+
+function Assert-NginxService {
+    param([pscustomobject] $Demo)
+    foreach ($node in $Demo.VmNodes) {
+        if (-not (Get-VmLog $Demo.Application 2.0 -Node $node | Out-String -Width 500 | Select-String 'POST /orders')) {
+            throw "Get-VmLog does not show the requests that nginx logged to /dev/stdout on $($node.Name)."
+        }
+    }
+    foreach ($node in $Demo.Hosts) {
+        $users = @(Invoke-NodeCommand -Node $node -Command 'ps -C nginx -o uid=').Trim()
+        if ($users -ne '101') { throw "nginx runs as $users on $($node.Name), but the image's user is 101." }
+    }
+}
