@@ -4,44 +4,18 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
-    $page = [IO.File]::ReadAllText((Resolve-Path "$PSScriptRoot/../../../docs/your-own-application.md"))
-    $blocks = @([regex]::Matches($page, '(?s)```powershell\n(.*?)```') | ForEach-Object { $_.Groups[1].Value })
     $testbed = "page-$PID"
     $hosts = & (Get-RepositoryScript 'New-Testbed.ps1') -Name $testbed -Nodes 3
-    $keys = (New-Item -ItemType Directory "$TestDrive/home/.ssh").FullName
-    foreach ($index in 0..2) {
-        $at = $hosts[$index]
-        Add-Content "$keys/config" "Host n$($index + 1)", "HostName $($at.Address)", 'User root', 'IdentitiesOnly yes',
-            "IdentityFile $($at.KeyFile)", "UserKnownHostsFile $($at.KnownHostsPath)"
-    }
 
     # What the workload functions need to know.
     $demo = [pscustomobject]@{
         Application = 'redis'; Hosts = $hosts; Folder = "$TestDrive"; TimeoutSeconds = 60; Driver = @{}; Client = $null
     }
 
-    # Starts a session that runs one block for each line on its input, and prints a separator with the password after it.
-    function Start-Page {
-        $module = (Resolve-Path "$PSScriptRoot/../../../out/module/VersionManager/VersionManager.psd1").Path
-        $lines = "Import-Module '$module'", '$ErrorActionPreference = "Stop"', '$PSNativeCommandUseErrorActionPreference = 1'
-        $lines += foreach ($block in $blocks) {
-            '$null = [Console]::In.ReadLine()', ". {`n$block} | Out-Host", '"=====$env:REDISCLI_AUTH"'
-        }
-        Set-Content "$TestDrive/page.ps1" $lines
-        $start = [Diagnostics.ProcessStartInfo]::new((Join-Path $PSHOME pwsh))
-        '-NoProfile', '-NonInteractive', '-File', "$TestDrive/page.ps1" | ForEach-Object { $start.ArgumentList.Add($_) }
-        $start.WorkingDirectory = (New-Item -ItemType Directory "$TestDrive/work").FullName
-        $start.Environment['HOME'] = "$TestDrive/home"
-        $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
-        [Diagnostics.Process]::Start($start)
-    }
-
     # Runs the next block, and returns its output.
     function Invoke-NextBlock {
-        $session.StandardInput.WriteLine()
-        $output = while ($null -ne ($line = $session.StandardOutput.ReadLine()) -and $line -notlike '=====*') { $line }
-        if ($null -eq $line) { throw "The page failed:`n$($output -join "`n")" }
-        $demo.Driver.Password = $line.TrimStart('=')
+        $output = @(Invoke-GuideBlock $guide)
+        $demo.Driver.Password = $output[-1]
         $output
     }
 
@@ -52,18 +26,19 @@ BeforeAll {
         Wait-Workload -Demo $demo
     }
 
-    $session = Start-Page
+    $page = "$PSScriptRoot/../../../docs/your-own-application.md"
+    $guide = Start-TestGuide -Path $page -Hosts $hosts -Folder $TestDrive -AfterEach '"$env:REDISCLI_AUTH"'
 }
 
 AfterAll {
-    if ($session) { $session.Kill() }
+    if ($guide) { $guide.Process.Kill() }
     if ($demo.Client) { $demo.Client.Process.Kill() }
     & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name $testbed
 }
 
 Describe 'docs/your-own-application.md' -Tag Integration {
     It 'upgrades, rolls back and upgrades again without losing a write' {
-        $blocks.Count | Should -Be 7
+        $guide.Blocks | Should -Be 7
         1..3 | ForEach-Object { Invoke-NextBlock } | Should -Contain OK
         Start-Workload -Demo $demo
         Wait-Workload -Demo $demo
