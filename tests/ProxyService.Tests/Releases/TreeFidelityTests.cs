@@ -2,7 +2,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Releases;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.TestNetwork;
 
