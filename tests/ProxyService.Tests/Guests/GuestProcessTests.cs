@@ -97,7 +97,8 @@ public sealed class GuestProcessTests
         string settings = await node.ShellAsync(guest, "java -Xlog:gc+init -XX:+UseG1GC -version");
         Assert.Contains(" 1 available", settings, StringComparison.Ordinal);
         Assert.Contains("Memory: 256M", settings, StringComparison.Ordinal);
-        Assert.Equal("", await node.ShellAsync(guest, "find /sys/fs/cgroup -writable -o -name 'vmproxy-*'"));
+        // With cgroup v1, the top folder is only a tmpfs that runc creates for the mount points.
+        Assert.Equal("", await node.ShellAsync(guest, "find /sys/fs/cgroup -mindepth 1 -writable -o -name 'vmproxy-*'"));
     }
 
     [Fact]
