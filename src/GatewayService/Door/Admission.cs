@@ -38,7 +38,10 @@ internal sealed class Admission(
             body = await ReadBodyAsync(context, routes);
             if (body is null)
                 return null;
-            // The routes may have changed while the body arrived, so the request is parsed anew by the current ones.
+            request.SetBody(body);
+            // If the routes changed while the body arrived, the request is parsed again.
+            if (live.Current == routes)
+                return request;
         }
     }
 

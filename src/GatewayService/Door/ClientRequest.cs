@@ -18,6 +18,7 @@ internal sealed class ClientRequest
     {
         (Context, Routes) = (context, routes);
         Target = RequestCopy.TargetOf(context);
+        HasBody = context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false };
     }
 
     /// <summary>The server's request, to forward and to answer it.</summary>
@@ -36,10 +37,10 @@ internal sealed class ClientRequest
     public string? Key { get; private init; }
 
     /// <summary>The buffered body; empty when there is none.</summary>
-    public BufferedBody Body { get; private init; } = BufferedBody.Empty;
+    public BufferedBody Body { get; private set; } = BufferedBody.Empty;
 
     /// <summary>Whether the request can have a body, which may be empty.</summary>
-    public bool HasBody => Context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: false };
+    public bool HasBody { get; }
 
     /// <summary>The method.</summary>
     public string Method => Context.Request.Method;
@@ -110,6 +111,9 @@ internal sealed class ClientRequest
         };
         return true;
     }
+
+    /// <summary>Adds the body once it is buffered.</summary>
+    public void SetBody(BufferedBody body) => Body = body;
 
     /// <summary>
     /// Whether by these newer routes a version still takes new requests, and the request still has its <see cref="Kind"/>.

@@ -32,7 +32,9 @@ internal sealed class RequestRules
     public RequestKind Classify(HttpRequest request)
     {
         // A WebSocket opens with GET in HTTP/1.1 and with CONNECT in HTTP/2.
-        bool isWebSocket = request.HttpContext.Features.Get<IHttpExtendedConnectFeature>() is { IsExtendedConnect: true };
+        bool isWebSocket =
+            HttpMethods.IsConnect(request.Method)
+            && request.HttpContext.Features.Get<IHttpExtendedConnectFeature>() is { IsExtendedConnect: true };
         string method = isWebSocket ? HttpMethods.Get : request.Method;
         RequestKind kind = Classify(method, request.Path.Value ?? "/");
         if (_areDefaults)

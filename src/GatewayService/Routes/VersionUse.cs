@@ -13,6 +13,7 @@ internal sealed class VersionUse(TimeProvider time)
     private readonly LinkedList<IPAddress> _clients = [];
     private volatile CancellationTokenSource _cutOff = new();
     private TaskCompletionSource? _idle;
+    private volatile IPAddress? _latestClient;
     private int _inFlight;
     private long _reads,
         _writes,
@@ -81,19 +82,22 @@ internal sealed class VersionUse(TimeProvider time)
 
     private void Leave()
     {
+        if (Interlocked.Decrement(ref _inFlight) > 0)
+            return;
         lock (_gate)
         {
-            if (Interlocked.Decrement(ref _inFlight) == 0)
+            if (InFlight == 0)
                 _idle?.TrySetResult();
         }
     }
 
     private void Remember(IPAddress client)
     {
+        if (client.Equals(_latestClient))
+            return;
         lock (_gate)
         {
-            if (client.Equals(_clients.First?.Value))
-                return;
+            _latestClient = client;
             _clients.Remove(client);
             _clients.AddFirst(client);
             if (_clients.Count > ClientLimit)
