@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace VersionManager.GatewayService.Messages;
 
@@ -20,10 +21,13 @@ internal static class Grpc
     {
         const string FailedPrecondition = "9",
             Unavailable = "14";
-        response.ContentType = ContentType;
-        response.Headers[StatusHeader] =
-            httpStatus >= StatusCodes.Status500InternalServerError ? Unavailable : FailedPrecondition;
-        response.Headers["grpc-message"] = Uri.EscapeDataString(message);
+        if (!response.HasStarted)
+            response.ContentType = ContentType;
+        IHeaderDictionary fields = response.HasStarted
+            ? response.HttpContext.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers
+            : response.Headers;
+        fields[StatusHeader] = httpStatus >= StatusCodes.Status500InternalServerError ? Unavailable : FailedPrecondition;
+        fields["grpc-message"] = Uri.EscapeDataString(message);
     }
 
     /// <summary>The call's status code; null if it has not arrived.</summary>

@@ -22,13 +22,18 @@ internal sealed class UpstreamForwarder(IHttpForwarder forwarder, UpstreamClient
         VerbatimTransformer transformer,
         bool useHttp2 = false,
         CancellationToken cancellationToken = default
-    ) =>
-        forwarder.SendAsync(
+    )
+    {
+        bool isGrpc = Grpc.IsCall(context.Request);
+        if (isGrpc)
+            GrpcStreamReset.Install(context);
+        return forwarder.SendAsync(
             context,
             prefix,
             upstream.Invoker,
-            useHttp2 || Grpc.IsCall(context.Request) ? Http2 : Http1,
+            useHttp2 || isGrpc ? Http2 : Http1,
             transformer,
             cancellationToken
         );
+    }
 }

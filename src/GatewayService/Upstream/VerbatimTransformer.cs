@@ -96,7 +96,10 @@ internal class VerbatimTransformer(string? version = null, BufferedBody? body = 
         }
         catch (Exception e) when (e is IOException or OperationCanceledException && context.Response.HasStarted)
         {
-            context.Abort();
+            if (context.Features.Get<IHttpResetFeature>() is GrpcStreamReset grpc)
+                grpc.End(e);
+            else
+                context.Abort();
             return false;
         }
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using VersionManager.Contracts.Control;
 using VersionManager.GatewayFakes;
 
 namespace VersionManager.GatewayService.Tests.Transparency;
@@ -48,6 +49,27 @@ public sealed class GrpcTests
         Assert.Equal(divergences == 0 ? "ping" : "", await response.Content.ReadAsStringAsync());
         Assert.Equal(expected, Messages.Grpc.StatusOf(response));
         Assert.Equal(divergences, (await gateway.DivergencesAsync()).Total);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    public async Task Stream_LosesItsVersion_EndsAsUnavailable(int bytesBefore)
+    {
+        await using FakeVersion echo = await StartEchoAsync("0");
+        await using TestGateway gateway = await Strategies.StartAsync("cutover", echo.Gateway.Upstream);
+        using var upload = new DuplexContent();
+        using HttpResponseMessage response = await CallAsync(gateway, upload);
+        (Stream output, Stream input) = (await upload.Opened.Task, await response.Content.ReadAsStreamAsync());
+        await output.WriteAsync(new byte[bytesBefore]);
+        await output.FlushAsync();
+        await input.ReadExactlyAsync(new byte[bytesBefore]);
+
+        gateway.Daemon.Publish(new GatewayRoutes(0, [echo.Draining]) { IsExclusive = true, FenceMilliseconds = 0 });
+
+        await input.CopyToAsync(Stream.Null);
+        Assert.Equal("14", Messages.Grpc.StatusOf(response));
+        upload.Ended.SetResult();
     }
 
     [Fact]
