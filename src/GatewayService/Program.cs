@@ -1,7 +1,7 @@
 using System.CommandLine;
 using VersionManager.GatewayService;
 
-ServerSettings.UseEventLoops();
+BatchScheduling.TryEnable();
 
 // Only the host handles signals: System.CommandLine would cut off requests under way after a moment.
 return await CommandLine

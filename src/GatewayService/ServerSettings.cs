@@ -8,14 +8,11 @@ namespace VersionManager.GatewayService;
 /// <summary>Kestrel's limits and threading.</summary>
 internal static class ServerSettings
 {
-    /// <summary>Runs requests on the threads that poll the sockets. Call it before the process opens a socket.</summary>
-    /// <remarks>This saves several thread switches per request. In return, request code must never block.</remarks>
-    public static void UseEventLoops() => Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
-
     public static IServiceCollection AddServerSettings(this IServiceCollection services) =>
         services
             .AddSingleton(provider => new SocketConnectionContextFactory(
-                new SocketConnectionFactoryOptions { UnsafePreferInlineScheduling = true },
+                // Sends join the thread pool's queue instead of queues of their own.
+                new SocketConnectionFactoryOptions { IOQueueCount = 0 },
                 provider.GetRequiredService<ILogger<SocketConnectionContextFactory>>()
             ))
             .Configure<KestrelServerOptions>(Configure);

@@ -96,7 +96,7 @@ internal sealed class ParkingListener(Socket listener, SocketConnectionContextFa
             }
             catch (SocketException)
             {
-                // The client reset the connection, or descriptors ran out. Retrying in place would block the socket thread.
+                // The client reset the connection, or descriptors ran out. Retrying in place would starve other work.
                 await Task.Yield();
             }
         }

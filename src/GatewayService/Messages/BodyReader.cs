@@ -71,7 +71,7 @@ internal sealed class BodyReader(string folder, BodyOptions options)
                 hash.AppendData(chunk, 0, read);
                 if (file is null && (length + read > options.Memory || _room.IsMemoryFull))
                 {
-                    file = await Task.Run(CreateFile, cancellationToken);
+                    file = CreateFile();
                     await RandomAccess.WriteAsync(file, memory.GetBuffer().AsMemory(0, (int)length), 0, cancellationToken);
                     memory = new MemoryStream();
                     share.LeaveMemory();

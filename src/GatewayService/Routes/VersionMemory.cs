@@ -148,8 +148,7 @@ internal sealed partial class VersionMemory : IDisposable
     /// <exception cref="IOException">The disk is full or failed; the changes stay in memory, to be saved later.</exception>
     public async Task SaveAsync()
     {
-        // Leaves the socket thread, which must not wait for the disk.
-        await _saving.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        await _saving.WaitAsync();
         try
         {
             KnownVersion[] known;

@@ -11,56 +11,31 @@ internal sealed class UpstreamConnection(Socket socket, TimeProvider time) : Net
     /// </summary>
     public static readonly TimeSpan MaxIdleTime = TimeSpan.FromMilliseconds(500);
 
-    // A bulk transfer between fast peers never waits, and would keep its socket thread from serving other connections.
-    private const int BytesPerYield = 512 << 10;
-
-    private int _bytesSinceYield;
     private long _lastActive = time.GetTimestamp();
     private bool _isBroken;
 
     /// <summary>Records that response headers have arrived. The server's idle timer may run from now on.</summary>
-    public void MarkActive() => (_lastActive, _bytesSinceYield) = (time.GetTimestamp(), 0);
-
-    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
-    {
-        ValueTask<int> read = base.ReadAsync(buffer, cancellationToken);
-        if (!read.IsCompletedSuccessfully)
-            return read;
-        int length = read.Result;
-        return ShouldYield(length) ? YieldAsync(length) : new(length);
-    }
+    public void MarkActive() => _lastActive = time.GetTimestamp();
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
         if (Delivery.Current is not { } delivery)
             return base.WriteAsync(buffer, cancellationToken);
-        if (delivery.Connection is null && time.GetElapsedTime(_lastActive) > MaxIdleTime)
+        bool isFirst = delivery.Connection is null;
+        if (isFirst && time.GetElapsedTime(_lastActive) > MaxIdleTime)
         {
             delivery.FoundExpiredConnection = true;
             return ValueTask.FromException(new IOException("The connection has been idle for too long."));
         }
         return (delivery.Connection ??= this) == this
-            ? WriteRequestAsync(buffer, cancellationToken)
+            ? WriteRequestAsync(buffer, isFirst, cancellationToken)
             : ValueTask.FromException(new IOException("The request was already sent on another connection."));
     }
 
-    private static async ValueTask<int> YieldAsync(int result)
+    private async ValueTask WriteRequestAsync(ReadOnlyMemory<byte> buffer, bool isFirst, CancellationToken cancellationToken)
     {
-        await Task.Yield();
-        return result;
-    }
-
-    private bool ShouldYield(int transferred)
-    {
-        if ((_bytesSinceYield += transferred) < BytesPerYield)
-            return false;
-        _bytesSinceYield = 0;
-        return !Thread.CurrentThread.IsThreadPoolThread;
-    }
-
-    private async ValueTask WriteRequestAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken)
-    {
-        if (ShouldYield(buffer.Length))
+        // Other ready requests are parsed first, so that the application wakes up once for all of them.
+        if (isFirst)
             await Task.Yield();
         try
         {
