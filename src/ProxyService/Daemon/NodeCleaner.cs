@@ -60,7 +60,10 @@ internal static class NodeCleaner
         );
         await guests.RecoverAsync(cancellation);
         foreach (Guest guest in guests.Guests)
-            await guests.StopAsync(guest, Grace, cancellation);
+        {
+            TimeSpan grace = guest.Spec.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Grace;
+            await guests.StopAsync(guest, grace, cancellation);
+        }
         await EndGatewaysAsync(new GatewayStore(folder, TimeProvider.System), cancellation);
         await using var router = new Router(
             new RouterOptions
