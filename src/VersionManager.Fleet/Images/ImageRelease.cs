@@ -88,7 +88,7 @@ internal sealed class ImageRelease
             Environment = environment,
             WorkingFolder = folder,
             Root = RootName,
-            Ports = given.Ports.Count > 0 ? given.Ports : Ports(),
+            Ports = given.Ports.Count > 0 ? given.Ports : [.. Ports().Except(given.Gateway?.Ports ?? [])],
             State = given.State.Count > 0 ? given.State : Volumes(),
             StopSignal = UnlessDefault(given.StopSignal ?? _image.StopSignal),
             Hooks = given.Hooks with { Health = given.Hooks.Health ?? Health() },

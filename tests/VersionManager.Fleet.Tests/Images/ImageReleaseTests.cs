@@ -111,6 +111,11 @@ public sealed class ImageReleaseTests : IDisposable
         Assert.Equal(["own"], manifest.Start);
         Assert.Equal(["tcp/81"], manifest.Ports);
         Assert.Equal("1001:0", manifest.User);
+
+        GatewayManifest gateway = GatewayFields.Read(
+            new Dictionary<string, object?> { ["listen"] = "tcp/80", ["upstream"] = 80 }
+        );
+        Assert.Equal(["udp/7000", "udp/7001"], Make(image, Given with { Gateway = gateway }).Manifest.Ports);
     }
 
     [Theory]
