@@ -73,10 +73,7 @@ public sealed class ReleaseFormatSnapshotTests
         // The error for an unknown field lists every field that the reader accepts.
         var error = Assert.Throws<ReleaseFormatException>(() => ReleaseManifestReader.Read("""{"?": 0}"""u8.ToArray()));
         string[] accepted = error.Faults[0].Message.Split("The fields are ")[1].TrimEnd('.').Split(", ");
-        Assert.Equal(
-            accepted.Append("$schema").Order(),
-            schema["properties"]!.AsObject().Select(member => member.Key).Order()
-        );
+        Assert.Equal(accepted.Append("$schema").Order(), schema["properties"]!.AsObject().Select(member => member.Key).Order());
         Assert.Equal(
             new ReleaseHooks().ByName().Select(hook => hook.Name),
             schema["properties"]!["hooks"]!["properties"]!.AsObject().Select(member => member.Key)
