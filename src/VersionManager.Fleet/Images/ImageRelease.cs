@@ -88,7 +88,7 @@ internal sealed class ImageRelease
             Environment = environment,
             WorkingFolder = folder,
             Root = RootName,
-            Ports = given.Ports.Count > 0 ? given.Ports : [.. Ports().Except(given.Gateway?.Ports ?? [])],
+            Ports = given.Ports.Count > 0 ? given.Ports : [.. Ports().Except(GatewayPorts(given))],
             State = given.State.Count > 0 ? given.State : Volumes(),
             StopSignal = UnlessDefault(given.StopSignal ?? _image.StopSignal),
             Hooks = given.Hooks with { Health = given.Hooks.Health ?? Health() },
@@ -150,6 +150,12 @@ internal sealed class ImageRelease
         }
         return variables;
     }
+
+    // As a managed port, the upstream would be open to clients without the gateway and its HTTPS.
+    private static IReadOnlyList<string> GatewayPorts(ReleaseManifest given) =>
+        given is { Strategy: ReleaseStrategy.Single, Gateway: { } gateway }
+            ? [.. gateway.Ports, FormattableString.Invariant($"tcp/{gateway.Upstream}")]
+            : given.Gateway?.Ports ?? [];
 
     private IReadOnlyList<string> Ports()
     {

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Text.Json.Nodes;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Images;
+using VersionManager.Fleet.Releases;
 using static VersionManager.Fleet.Tests.Images.TestImage;
 
 namespace VersionManager.Fleet.Tests.Images;
@@ -116,6 +117,8 @@ public sealed class ImageReleaseTests : IDisposable
             new Dictionary<string, object?> { ["listen"] = "tcp/80", ["upstream"] = 80 }
         );
         Assert.Equal(["udp/7000", "udp/7001"], Make(image, Given with { Gateway = gateway }).Manifest.Ports);
+        ReleaseManifest single = Given with { Gateway = gateway with { Listen = "tcp/8080" }, Strategy = ReleaseStrategy.Single };
+        Assert.DoesNotContain("tcp/80", Make(image, single).Manifest.Ports);
     }
 
     [Theory]
