@@ -27,6 +27,9 @@ internal sealed class RefusalException : Exception
 
     public string? Detail { get; }
 
+    /// <summary>Whether another attempt with the same release would fail in the same way.</summary>
+    public bool IsPermanent { get; init; }
+
     /// <summary>The refusal because of a full disk.</summary>
     public static RefusalException DiskFull(string folder, IOException inner) =>
         new(

@@ -113,7 +113,10 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
                 ProblemCode.GuestFailed,
                 $"{key} listens on {string.Join(", ", local)} only at a loopback address (127.0.0.1 or ::1).",
                 "Clients and the gateway connect from outside the guest. Make the application listen on 0.0.0.0."
-            );
+            )
+            {
+                IsPermanent = true,
+            };
     }
 
     private static RefusalException NotListening(ReleaseKey key, IEnumerable<ManagedPort> ports, TimeSpan timeout) =>

@@ -133,7 +133,7 @@ internal sealed class UpgradeOperation(
         // What a version that has run waits for, such as its database or its cluster, comes back. One that never ran may be
         // broken. On a full disk only the state says that it has run.
         bool hasRun = state.ShallRun || parts.Store.Find(Key) is { HasServed: true };
-        bool isGivenUp = !hasRun && attempt >= parts.Options.Retry.MaximalAttempts;
+        bool isGivenUp = !hasRun && (failure.IsPermanent || attempt >= parts.Options.Retry.MaximalAttempts);
         if (!busy && (isGivenUp || UpgradeFailures.IsFinal(failure.Code)))
             return null;
         TimeSpan delay = Delay(failure.Code, attempt);

@@ -33,7 +33,9 @@ public sealed class StartupTests
             manifest => manifest with { StartupTimeoutSeconds = 1, Ports = isManaged ? ["tcp/7000"] : [] }
         );
         await node.PublishAsync(release, start: true);
-        Assert.Contains(reason, (await node.UpgradeAsync(release.Key, UpgradeState.Waiting)).Reason, StringComparison.Ordinal);
+        UpgradeInfo upgrade = await node.UpgradeAsync(release.Key, onLoopback ? UpgradeState.Failed : UpgradeState.Waiting);
+        Assert.True(!onLoopback || node.Guests.Boots == 1);
+        Assert.Contains(reason, upgrade.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
