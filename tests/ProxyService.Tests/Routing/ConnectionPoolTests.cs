@@ -34,7 +34,6 @@ public sealed class ConnectionsAheadTests(RoutedNetwork network)
         using (Socket before = await network.A["1.0"].ConnectAsync(network.B.Address, Port))
             Assert.EndsWith("x", await before.AskAsync("x"), StringComparison.Ordinal);
         Socket[] streams;
-        Task<string>[] answers;
         try
         {
             // The kernel accepts connections for the stopped daemon, and their bytes.
@@ -43,7 +42,8 @@ public sealed class ConnectionsAheadTests(RoutedNetwork network)
             [
                 .. await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => network.A["1.0"].ConnectAsync(network.B.Address, Port))),
             ];
-            answers = [.. streams.Select((s, i) => s.AskAsync($"{i}"))];
+            foreach ((int i, Socket stream) in streams.Index())
+                stream.Send(System.Text.Encoding.ASCII.GetBytes($"{i}"));
             await Wait.UntilAsync(
                 () => Unread() == streams.Length,
                 () => $"Not {streams.Length} streams with unread bytes but: {string.Join("; ", Established(network.B, "sport"))}"
@@ -56,8 +56,8 @@ public sealed class ConnectionsAheadTests(RoutedNetwork network)
             await network.B.Router.DoAsync("start " + network.B.Table("1.0", "1.0", "2.0"));
         }
 
-        for (int i = 0; i < answers.Length; i++)
-            Assert.EndsWith($" {i}", await answers[i], StringComparison.Ordinal);
+        for (int i = 0; i < streams.Length; i++)
+            Assert.EndsWith($" {i}", await streams[i].AskAsync(""), StringComparison.Ordinal);
         foreach (Socket stream in streams)
             stream.Dispose();
     }
