@@ -8,7 +8,7 @@
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
                or with django, nodejs, grpc or nginx the upgrade of a web application
-      Recipes  builds, then runs the recipes' long tests (Pester tag Recipes), which Test leaves out
+      Recipes  builds, then runs the long tests with real programs (Pester tag Recipes), which Test leaves out
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
@@ -76,9 +76,9 @@ function Invoke-Test {
     )
     # The long ones first, so that no suite runs alone at the end.
     $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Demo', 'Pester.Unit'
-    # Only the demos need these samples. Compiling them takes minutes, so it uses the time in which other suites wait.
+    # Only the demos need this sample. Compiling it takes minutes, so it uses the time in which other suites wait.
     $demos = $suites | Where-Object Name -EQ 'Pester.Demo'
-    if ($demos) { $demos.Prerequisite = Publish-Lane (Get-SampleProgram cfs), (Get-SampleProgram irislog) -Background }
+    if ($demos) { $demos.Prerequisite = Publish-Lane (, (Get-SampleProgram irislog)) -Background }
     try { $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name)) }
     finally { if ($demos) { Remove-Job $demos.Prerequisite -Force } }
     Write-TestSummary $results
@@ -87,7 +87,7 @@ function Invoke-Test {
 function Invoke-Recipes {
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
     param()
-    Invoke-Build
+    Invoke-Build -Sample cfs
     Invoke-Step 'Restoring Pester' { dotnet build tests/Pester --configuration Release --nologo --verbosity quiet }
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item (Join-Path $out 'test-results/Pester.Recipes.*')

@@ -55,13 +55,14 @@ command umoci = umoci
 command nats-server = nats-server
 command curl = curl
 command openssl = openssl
+command java = default-jre-headless
 command serf = serf
 command in.tftpd = tftpd-hpa
 command tftp = tftp-hpa
 command redis-sentinel = redis-sentinel
-command dhtnode = dhtnode
 command gmond = ganglia-monitor
-command dnsmasq = dnsmasq-base
+command dnsmasq = dnsmasq-base'
+long_test_needs='command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server
 file /usr/share/java/zookeeper.jar = zookeeper'
 bench_needs='command haproxy = haproxy'
@@ -103,7 +104,10 @@ needs() {
     case $task in
         demo) web_needs "$arguments" ;;
         test) web_needs django ;;
-        recipes) web_needs 'django nodejs grpc nginx' ;;
+        recipes)
+            web_needs 'django nodejs grpc nginx'
+            printf '%s\n' "$long_test_needs"
+            ;;
     esac
 }
 

@@ -44,25 +44,24 @@ function Get-SampleProgram {
 }
 
 # Publishes lanes of programs, two lanes at a time. The programs of a lane share projects, and are published in sequence.
-# With -Background, returns a job that runs at the lowest priority.
+# With -Background, returns a job.
 function Publish-Lane {
     param([object[][]] $Lane, [switch] $Background)
-    $niceness = $Background ? 19 : 0
     $folder, $steps = $PWD, (Join-Path $PWD 'scripts/build/Steps.ps1')
     $Lane | ForEach-Object -ThrottleLimit 2 -AsJob:$Background -Parallel {
         Set-Location $using:folder
         $out = $using:out
         . $using:steps
-        foreach ($program in $_) { Publish-Program @program -Niceness $using:niceness }
+        foreach ($program in $_) { Publish-Program @program }
     }
 }
 
 # Publishes a project as one native file in out/ (Native AOT).
 function Publish-Program {
-    param([string] $Name, [string] $Project, [string] $Destination, [string[]] $Property = @(), [int] $Niceness = 0)
+    param([string] $Name, [string] $Project, [string] $Destination, [string[]] $Property = @())
     $folder = Join-Path $out $Destination
     Invoke-Step "Publishing $Name" {
-        nice -n $Niceness dotnet publish $Project @Property --configuration Release --use-current-runtime --output $folder `
+        dotnet publish $Project @Property --configuration Release --use-current-runtime --output $folder `
             --nologo --verbosity quiet
     }
 }

@@ -3,7 +3,7 @@
     Runs the Pester suites, or those with a tag, and writes their results as JUnit XML too.
 .DESCRIPTION
     The tags: Unit (every cmdlet against nodes that are fakes, and every script), Integration (hosts of a testbed), Demo (the main
-    job as a whole), Recipes (long tests of the recipes, not run in CI).
+    job as a whole), Recipes (long tests with real programs, not run in CI).
     Needs Pester 6, from out/modules or installed, and what 'build.ps1 Build' makes.
 .EXAMPLE
     ./tests/Pester/Invoke-Suite.ps1 -Tag Unit

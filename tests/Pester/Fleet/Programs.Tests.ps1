@@ -28,7 +28,7 @@ BeforeAll {
     }
 }
 
-Describe 'Two versions of a program of Debian' -Tag Integration {
+Describe 'Two versions of a program of Debian' {
     AfterEach {
         # Other tests share the nodes, and the processors.
         foreach ($version in $versions) {
@@ -37,7 +37,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two clusters of etcd, each with its own data' {
+    It 'are two clusters of etcd, each with its own data' -Tag Integration {
         foreach ($version in $versions) { Publish-Program etcd $version }
         foreach ($version in $versions) { Invoke-Program etcd $version "etcdctl put of $version" $fleet.Nodes[0] }
 
@@ -47,7 +47,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two clusters of NATS, whose members know each other by their hosts'' addresses' {
+    It 'are two clusters of NATS, whose members know each other by their hosts'' addresses' -Tag Integration {
         foreach ($version in $versions) { Publish-Program nats $version }
 
         foreach ($version in $versions) {
@@ -61,7 +61,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'gossip in two groups of serf' {
+    It 'gossip in two groups of serf' -Tag Integration {
         foreach ($version in $versions) { Publish-Program serf $version }
 
         foreach ($version in $versions) {
@@ -74,7 +74,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two clusters of Ganglia, whose monitors find each other by multicast' {
+    It 'are two clusters of Ganglia, whose monitors find each other by multicast' -Tag Integration {
         foreach ($version in $versions) { Publish-Program ganglia $version }
 
         foreach ($version in $versions) {
@@ -88,7 +88,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two networks of OpenDHT, whose nodes tell each other the addresses of all' {
+    It 'are two networks of OpenDHT, whose nodes tell each other the addresses of all' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program opendht $version }
         # When its input ends, the client waits for what it has begun, without a limit of its own, also when it is told to end.
         $client = '{ sleep 1; echo "$1"; sleep 2; } | timeout --signal=KILL 20 dhtnode -b 127.0.0.1:4222 || true'
@@ -111,7 +111,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two replicated redis, whose sentinels have met' {
+    It 'are two replicated redis, whose sentinels have met' -Tag Integration {
         foreach ($version in $versions) { Publish-Program sentinel $version }
 
         foreach ($version in $versions) {
@@ -128,7 +128,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two ensembles of ZooKeeper, each with a leader' {
+    It 'are two ensembles of ZooKeeper, each with a leader' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program zookeeper $version }
 
         foreach ($version in $versions) {
@@ -137,7 +137,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two clusters of RabbitMQ' {
+    It 'are two clusters of RabbitMQ' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program rabbitmq $version @{ cookie = "secret of $version" } }
         $command = 'HOME=$VM_STATE /usr/lib/rabbitmq/bin/rabbitmqctl --longnames --node rabbit@$VM_ADDRESS ' +
             '--quiet cluster_status --formatter json'
@@ -148,7 +148,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'are two name servers at port 53, each with its own names' {
+    It 'are two name servers at port 53, each with its own names' -Tag Integration {
         foreach ($version in $versions) { Publish-Program dnsmasq $version }
 
         foreach ($version in $versions) {
@@ -159,7 +159,7 @@ Describe 'Two versions of a program of Debian' -Tag Integration {
         }
     }
 
-    It 'serve their own files by TFTP, which answers from other ports' {
+    It 'serve their own files by TFTP, which answers from other ports' -Tag Integration {
         foreach ($version in $versions) { Publish-Program tftp $version @{ 'files/release' = "This is $version. " * 1000 } }
 
         foreach ($version in $versions) {
