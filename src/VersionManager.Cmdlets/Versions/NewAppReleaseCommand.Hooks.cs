@@ -89,7 +89,7 @@ public sealed partial class NewAppReleaseCommand
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? CompensateHook { get; set; }
 
-    /// <summary>A command line that asks the application to end; SIGTERM when absent.</summary>
+    /// <summary>A command line that asks the application to end; -StopSignal is sent when absent.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? StopHook { get; set; }
 }

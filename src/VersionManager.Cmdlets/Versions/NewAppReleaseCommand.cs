@@ -104,7 +104,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [VersionTransformation]
     public Version? Predecessor { get; set; }
 
-    /// <summary>The user that runs the application, which every node must have; <c>root</c> when absent.</summary>
+    /// <summary>The user that runs the application, which the node or image has; <c>root</c> when absent.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     public string? User { get; set; }
