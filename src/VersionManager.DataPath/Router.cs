@@ -62,7 +62,7 @@ public sealed class Router : IAsyncDisposable
                 new SharedRefresh<RuleChange>(_turn, also => RenderAsync(also, _context.Stopping.Token)).RunAsync
             );
         _tcp = new TcpRelay(_context);
-        _hold = new ClientHold(_context, new HoldRules(RuleOptions, options.Tools));
+        _hold = new ClientHold(_context, new HoldRules(RuleOptions, options.Tools), () => _offload?.Cache);
         if (options is { Ip6Address: { } ip6, Offload: true })
             _context.Ip6 = _ip6 = new Ip6Flows(
                 _context,

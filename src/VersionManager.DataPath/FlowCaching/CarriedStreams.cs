@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
 using VersionManager.Kernel.Bpf;
 using VersionManager.Kernel.Networking;
 
@@ -114,6 +115,13 @@ internal sealed class CarriedStreams(BpfMap ways)
         byte[] key = KeyOf(guestLink, guest, remote);
         Span<byte> way = stackalloc byte[ways.Shape.ValueLength];
         return ways.TryLookup(key, way) && IsOpen(way) ? ConnectionOf(key, way) : null;
+    }
+
+    /// <summary>Whether a connection whose segments arrive on an interface has begun and is not over.</summary>
+    public bool Contains(int link, IPEndPoint from, IPEndPoint to)
+    {
+        Span<byte> way = stackalloc byte[ways.Shape.ValueLength];
+        return from.AddressFamily == AddressFamily.InterNetwork && ways.TryLookup(KeyOf(link, from, to), way) && way[EndsAt] < 2;
     }
 
     /// <summary>The <c>struct flow_key</c> of the segments that a guest sends on a connection.</summary>

@@ -146,6 +146,13 @@ internal sealed class FlowCache : IDisposable
             return _disposed ? null : _streams.FindOpen(guestLink, guest, remote);
     }
 
+    /// <inheritdoc cref="CarriedStreams.Contains"/>
+    public bool Carries(int link, IPEndPoint from, IPEndPoint to)
+    {
+        lock (_gate)
+            return !_disposed && _streams.Contains(link, from, to);
+    }
+
     /// <summary>Drops the payload that a connection carries to a guest, for at most <paramref name="timeout"/>.</summary>
     public void BlockPayload(int guestLink, CachedConnection connection, TimeSpan timeout)
     {

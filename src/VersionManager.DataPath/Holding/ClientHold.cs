@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using VersionManager.Contracts;
+using VersionManager.DataPath.FlowCaching;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
 using VersionManager.DataPath.Rules;
@@ -9,7 +10,7 @@ namespace VersionManager.DataPath.Holding;
 /// <summary>Makes new clients wait while their application has no default version. One caller at a time.</summary>
 /// <remarks>A port is paused before it loses its default version and resumed after it has the next, so no client is
 /// refused.</remarks>
-internal sealed class ClientHold(RouterContext context, HoldRules rules) : IDisposable
+internal sealed class ClientHold(RouterContext context, HoldRules rules, Func<FlowCache?> cache) : IDisposable
 {
     private IReadOnlySet<ManagedPort> _paused = FrozenSet<ManagedPort>.Empty;
     private WaitingClients? _waiting;
@@ -19,7 +20,7 @@ internal sealed class ClientHold(RouterContext context, HoldRules rules) : IDisp
     {
         _paused = _paused.Union(table.PausedPorts).ToHashSet();
         if (table.HoldingPorts.Count > 0)
-            _waiting ??= new WaitingClients(context);
+            _waiting ??= new WaitingClients(context, cache);
         _waiting?.SetPaused(_paused);
         return rules.ApplyAsync(table.HoldingPorts.Union(_paused), _paused, cancellation);
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using VersionManager.Contracts;
+using VersionManager.DataPath.FlowCaching;
 using VersionManager.DataPath.Routing;
 using VersionManager.DataPath.Sockets;
 using VersionManager.Kernel.Bpf;
@@ -18,10 +19,12 @@ internal sealed class PacketReplay : IDisposable
 
     private readonly RawSockets _local = new(mark: 0);
     private readonly BpfObject? _program;
+    private readonly Func<FlowCache?> _cache;
 
     /// <summary>Loads the BPF program. Without it, only the packets of local clients are replayed.</summary>
-    public PacketReplay(RouterLog log)
+    public PacketReplay(RouterLog log, Func<FlowCache?> cache)
     {
+        _cache = cache;
         try
         {
             using Stream file = typeof(PacketReplay).Assembly.GetManifestResourceStream("replay.bpf.o")!;
@@ -35,7 +38,8 @@ internal sealed class PacketReplay : IDisposable
 
     /// <summary>Replays a packet; false if the kernel refuses it.</summary>
     public bool TrySend(HeldPacket held) =>
-        WasRetransmitted(held.Packet.Flow) || (held.Logged.Interface == Loopback ? TrySendLocal(held) : TrySendRemote(held));
+        WasRetransmitted(held.Logged.Interface, held.Packet.Flow)
+        || (held.Logged.Interface == Loopback ? TrySendLocal(held) : TrySendRemote(held));
 
     /// <inheritdoc/>
     public void Dispose()
@@ -46,10 +50,12 @@ internal sealed class PacketReplay : IDisposable
 
     // The client's own retransmission has reached the guest. A second SYN would take a slot of the backlog, and if the first was
     // answered with a SYN cookie, it would get another sequence number and reset the connection.
-    private static bool WasRetransmitted(ClientFlow flow) =>
+    private bool WasRetransmitted(int link, ClientFlow flow) =>
         flow.Protocol == TransportProtocol.Tcp
-        && ConntrackEntry.Lookup(flow.Protocol, flow.From, flow.To) is { } entry
-        && !entry.Reply.From.Equals(flow.To);
+        && (
+            _cache()?.Carries(link, flow.From, flow.To) == true
+            || (ConntrackEntry.Lookup(flow.Protocol, flow.From, flow.To) is { } entry && !entry.Reply.From.Equals(flow.To))
+        );
 
     private bool TrySendLocal(HeldPacket held)
     {

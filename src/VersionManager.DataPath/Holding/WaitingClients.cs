@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using VersionManager.Contracts;
+using VersionManager.DataPath.FlowCaching;
 using VersionManager.DataPath.Routing;
 using VersionManager.DataPath.Rules;
 using VersionManager.DataPath.Usage;
@@ -28,12 +29,12 @@ internal sealed class WaitingClients : IDisposable
 
     /// <summary>Starts to receive packets.</summary>
     /// <exception cref="System.ComponentModel.Win32Exception">The kernel cannot log packets.</exception>
-    public WaitingClients(RouterContext context)
+    public WaitingClients(RouterContext context, Func<FlowCache?> cache)
     {
         _context = context;
         _held = new HeldPackets(context.Options.Time);
         _logged = new LoggedPackets(HoldScript.LogGroup, Hold, context.Log.Defect);
-        _replay = new PacketReplay(context.Log);
+        _replay = new PacketReplay(context.Log, cache);
         _replaying = new Thread(ReplayReleased) { Name = "vmproxy-replay", IsBackground = true };
         _replaying.Start();
     }
