@@ -27,7 +27,7 @@ internal sealed record Cutover(
     bool IsAutomatic,
     long MaxPauseMilliseconds,
     DateTimeOffset Started,
-    bool Rejoins = false
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Rejoins = false
 )
 {
     [JsonIgnore]
