@@ -21,6 +21,7 @@ AfterAll { Stop-FakeNode $nodes }
 Describe 'The data loss warning' -Tag Unit {
     BeforeEach {
         Reset-FakeNode $nodes
+        Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo)
         Set-FakeAnswer $nodes 'GET /v1/versions' (New-FakeList versions @{ isDefault = $true })
     }
 

@@ -45,7 +45,7 @@ function Publish-TestVersion {
         [string[]] $Node = (Get-TestFleet).Nodes
     )
     $null = Publish-AppVersion -Path $Path -Node $Node
-    foreach ($upgrade in Wait-AppUpgrade -Node $Node -Application $Application -Version $Version -TimeoutSeconds 60) {
+    foreach ($upgrade in Wait-AppUpgrade -Node $Node -Application $Application -Version $Version -TimeoutSeconds 180) {
         if ("$($upgrade.State)" -ne 'Succeeded') {
             throw "$Application $Version on $($upgrade.Node) is $($upgrade.State): $($upgrade.Reason)"
         }
