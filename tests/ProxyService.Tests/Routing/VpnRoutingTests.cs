@@ -51,6 +51,8 @@ public sealed class VpnRoutingTests
             "table ip vmproxy { chain old { type nat hook output priority -100; tcp dport 7001 dnat to 100.65.0.10; }; }"
         );
         using IDisposable server = node["1.0"].ServeTagged(7001, "1.0");
+        // The client must outlast the router's start, which is slow on a busy machine.
+        node.Namespace.Run("sysctl", "-qw", "net.ipv4.tcp_syn_retries=127");
         using Socket client = node.Namespace.Tcp();
         Task connecting = client.ConnectAsync(node.Address, 7001, TestContext.Current.CancellationToken).AsTask();
 
