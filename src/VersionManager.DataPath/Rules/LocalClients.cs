@@ -6,7 +6,8 @@ namespace VersionManager.DataPath.Rules;
 /// <summary>Lets the flow cache carry the TCP connections of clients in the node's own private subnet.</summary>
 /// <remarks>
 /// Load balancers and application servers are usually there. All other clients stay with connection tracking, which copes with
-/// SYN floods and asymmetric routes, and lets the host's firewall see every packet.
+/// SYN floods and asymmetric routes, and lets the host's firewall see every packet. So do the clients of applications that use
+/// cutovers, which arrive in bursts of retransmitted and replayed SYNs.
 /// </remarks>
 internal static class LocalClients
 {
@@ -22,6 +23,7 @@ internal static class LocalClients
     public static string Rule(NodeRuleOptions options) =>
         options.CachedSubnet is { } subnet && IsPrivate(subnet)
             ? $"ct status ! confirmed tcp flags & (syn | ack) == syn iifname \"{options.Uplink}\" ip saddr {subnet} "
+                + "meta l4proto . th dport != @holding "
                 + $"ip daddr . meta l4proto . th dport @serving meta mark 0 meta mark set {PacketMarks.Carried}"
             : "";
 

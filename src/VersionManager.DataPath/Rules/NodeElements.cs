@@ -53,6 +53,7 @@ internal sealed record NodeElements(
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),
             new RuleSet<RuleAddress>("fenced", Fenced),
             new RuleSet<GuestPort>("serving", Serving),
+            new RuleSet<RulePort>("holding", Holding),
             new RuleSet<GuestPort>("managed", Managed),
             new RuleSet<RulePort>("registered", Registered),
             new RuleSet<CarriedFlows>("carried", Offload.Carried),

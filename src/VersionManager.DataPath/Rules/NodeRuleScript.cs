@@ -43,6 +43,11 @@ internal static class NodeRuleScript
                 type ipv4_addr . inet_proto . inet_service
                 {{Initial(elements.Serving)}}
               }
+              # The ports of applications that use cutovers.
+              set holding {
+                type inet_proto . inet_service
+                {{Initial(elements.Holding)}}
+              }
               # The ports without the guests: what another version sends from one leaves from elsewhere, or the answers would be
               # taken for the default version's.
               set registered {

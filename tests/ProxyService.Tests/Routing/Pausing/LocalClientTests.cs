@@ -26,9 +26,12 @@ public sealed class LocalClientTests : IDisposable
         Assert.Equal(exists, LocalClients.Rule(options).Length > 0);
     }
 
-    [Fact]
-    public async Task Connection_InTheSubnet_BypassesTheRulesAndKeepsItsVersion()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Connection_InTheSubnet_KeepsItsVersion_AndBypassesTheRulesWithoutCutovers(bool usesCutovers)
     {
+        _network.HoldsClients = usesCutovers;
         await _network.StartAsync(WithIp6);
         _network.Own(_network.Node["1.0"].ServeTagged(Port, "old"));
         _network.Own(_network.Node["2.0"].ServeTagged(Port, "new"));
@@ -39,7 +42,7 @@ public sealed class LocalClientTests : IDisposable
         node.Run("nft", $"add rule ip own seen tcp dport {Port} counter");
 
         Assert.StartsWith("old", await local.AskAsync("a"), StringComparison.Ordinal);
-        Assert.Contains("packets 0 ", node.Run("nft", "list table ip own"), StringComparison.Ordinal);
+        Assert.Equal(!usesCutovers, node.Run("nft", "list table ip own").Contains("packets 0 ", StringComparison.Ordinal));
         await remote.AskAsync("b");
         Assert.DoesNotContain("packets 0 ", node.Run("nft", "list table ip own"), StringComparison.Ordinal);
         Assert.Contains(
@@ -47,6 +50,8 @@ public sealed class LocalClientTests : IDisposable
             line => line.Contains(LocalAddress, StringComparison.Ordinal)
         );
 
+        // The fence of a cutover would close the connection.
+        _network.HoldsClients = false;
         await _network.SetDefaultAsync("2.0");
         Assert.StartsWith(
             "new",

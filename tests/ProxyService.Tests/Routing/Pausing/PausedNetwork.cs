@@ -28,6 +28,8 @@ internal sealed class PausedNetwork : IDisposable
 
     public NetworkNamespace Host { get; private set; } = null!;
 
+    public bool HoldsClients { get; set; } = true;
+
     /// <summary>A client in what the node takes for its subnet, which <see cref="Host"/> is not in.</summary>
     public NetworkNamespace LocalHost { get; private set; } = null!;
 
@@ -42,7 +44,7 @@ internal sealed class PausedNetwork : IDisposable
             (Node.Namespace, "127.0.0.1", WellKnown.DaemonAddress),
             (Node["other"], Ip4, WellKnown.DaemonAddress),
             (Node["other"], "127.0.0.1", WellKnown.DaemonAddress),
-            // The flow cache carries these four. Only the first SYN from a host passes the rules.
+            // Twice each: where the flow cache carries a host, only its first SYN passes the rules.
             (LocalHost, Ip4, LocalAddress),
             (LocalHost, Ip4, LocalAddress),
             (Peer.Namespace, Ip4, "10.77.9.2"),
@@ -139,7 +141,8 @@ internal sealed class PausedNetwork : IDisposable
 
     private string Table(RoutedNode node, string version)
     {
-        return $"+App:2.0:{version} App:1.0@{Slot(1)} App:2.0@{Slot(2)}:after-{Slot(1)} Web:9.0:9.0 Web:9.0@{Slot(3)} {Ports}";
+        return (HoldsClients ? "+" : "")
+            + $"App:2.0:{version} App:1.0@{Slot(1)} App:2.0@{Slot(2)}:after-{Slot(1)} Web:9.0:9.0 Web:9.0@{Slot(3)} {Ports}";
 
         IPAddress Slot(int slot) => PrivateAddress.Of(node.Address, slot);
     }
