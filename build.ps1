@@ -76,18 +76,14 @@ function Invoke-Test {
     )
     # The long ones first, so that no suite runs alone at the end.
     $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Demo', 'Pester.Unit'
-    # Only the demos need this sample. Compiling it takes minutes, so it uses the time in which other suites wait.
-    $demos = $suites | Where-Object Name -EQ 'Pester.Demo'
-    if ($demos) { $demos.Prerequisite = Publish-Lane (, (Get-SampleProgram irislog)) -Background }
-    try { $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name)) }
-    finally { if ($demos) { Remove-Job $demos.Prerequisite -Force } }
+    $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
     Write-TestSummary $results
 }
 
 function Invoke-Recipes {
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
     param()
-    Invoke-Build -Sample cfs
+    Invoke-Build -Sample cfs, irislog
     Invoke-Step 'Restoring Pester' { dotnet build tests/Pester --configuration Release --nologo --verbosity quiet }
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item (Join-Path $out 'test-results/Pester.Recipes.*')

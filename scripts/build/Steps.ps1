@@ -44,11 +44,10 @@ function Get-SampleProgram {
 }
 
 # Publishes lanes of programs, two lanes at a time. The programs of a lane share projects, and are published in sequence.
-# With -Background, returns a job.
 function Publish-Lane {
-    param([object[][]] $Lane, [switch] $Background)
+    param([object[][]] $Lane)
     $folder, $steps = $PWD, (Join-Path $PWD 'scripts/build/Steps.ps1')
-    $Lane | ForEach-Object -ThrottleLimit 2 -AsJob:$Background -Parallel {
+    $Lane | ForEach-Object -ThrottleLimit 2 -Parallel {
         Set-Location $using:folder
         $out = $using:out
         . $using:steps

@@ -6,8 +6,6 @@ function New-Suite {
     [pscustomobject]@{
         Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
         Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
-        # A job that must finish before the suite starts.
-        Prerequisite = $null
     }
 }
 
@@ -25,16 +23,14 @@ function New-PesterSuite {
         '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-ResultPath')
 }
 
-# Runs suites in this order, three at a time, passing over those that are not ready. Most wait more than they compute.
+# Runs suites in this order, three at a time, which keeps two cores busy.
 function Invoke-Suite {
     param([object[]] $Suites)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
     $running = [Collections.Generic.List[object]]::new()
     try {
         while ($waiting.Count + $running.Count -gt 0) {
-            $ready = $waiting.Where({ -not $_.Prerequisite -or $_.Prerequisite.Finished.WaitOne(0) })
-            foreach ($suite in $ready | Select-Object -First (3 - $running.Count)) {
-                if ($suite.Prerequisite) { Receive-Job $suite.Prerequisite -ErrorAction Stop }
+            foreach ($suite in $waiting.ToArray() | Select-Object -First (3 - $running.Count)) {
                 $null = $waiting.Remove($suite)
                 $running.Add((Start-Suite $suite))
             }

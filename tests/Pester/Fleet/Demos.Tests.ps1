@@ -53,8 +53,8 @@ Describe 'Start-Demo.ps1 where the processor has AMX' -Tag Demo -Skip:$umlRuns {
     }
 }
 
-Describe 'An application with state' {
-    It 'keeps every file of <Name> through power cuts' -Tag Recipes -ForEach @{ Name = 'CFS' } {
+Describe 'An application with state' -Tag Recipes {
+    It 'keeps every file of <Name> through power cuts' -ForEach @{ Name = 'CFS' } {
         $summary = Invoke-Demo -With '-Application', 'cfs', '-OffSeconds', '3'
         Assert-NoRequestFailed $summary.Requests
         $summary.Files.Right | Should -Be $summary.Files.Written
@@ -63,7 +63,7 @@ Describe 'An application with state' {
         $summary.Upgrades.Count, $summary.Migrations.Count, $summary.PowerCuts.Count | Should -Be 3, 3, 2
     }
 
-    It 'keeps every reading of <Name> through power cuts' -Tag Demo -ForEach @{ Name = 'IrisLog' } {
+    It 'keeps every reading of <Name> through power cuts' -ForEach @{ Name = 'IrisLog' } {
         $summary = Invoke-Demo -With '-Application', 'irislog', '-OffSeconds', '3'
         Assert-NoRequestFailed $summary.Requests
         $summary.Readings.Right | Should -Be $summary.Readings.Written

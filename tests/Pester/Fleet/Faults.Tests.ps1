@@ -4,7 +4,7 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 }
 
-Describe 'Start-FaultSuite.ps1' -Tag Demo {
+Describe 'Start-FaultSuite.ps1' -Tag Recipes {
     It 'upgrades a fleet on which the daemon is killed, and ends between two writes' {
         $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryScript 'Start-FaultSuite.ps1')
         $said = & (Join-Path $PSHOME pwsh) @suite -Seed 1 -Count 2 -Fault 'daemon-killed,crash-at-write' 2>&1
