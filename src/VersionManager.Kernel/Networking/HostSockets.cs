@@ -35,8 +35,12 @@ public static class HostSockets
                 bool isForAddress =
                     IsEvery(at) || at.EndsWith(own, StringComparison.Ordinal) || at.EndsWith(Loopback, StringComparison.Ordinal);
                 var port = new ManagedPort(protocol, number);
-                if (isForAddress && ports.Contains(port) && !Exempted.ContainsKey(socket))
-                    return (port, FindProgram(socket) ?? "a program of the host");
+                if (!isForAddress || !ports.Contains(port) || Exempted.ContainsKey(socket))
+                    continue;
+                string? program = FindProgram(socket);
+                // It may have been closing, like the daemon's own listener for a version that has just stopped.
+                if (Read(protocol).Any(open => open.Socket == socket))
+                    return (port, program ?? "a program of the host");
             }
         }
         return null;
