@@ -35,6 +35,9 @@ ln -s ../first.pem live/fullchain.pem; ln -s ../first.key live/privkey.pem
     }
 }
 
+# A running release with a strategy would block the downgrades of other tests.
+AfterAll { $null = Stop-AppVersion secure 1.0 -Node $node -DrainSec 0 -Force -WarningAction Ignore }
+
 Describe 'HTTPS on a host' -Tag Integration {
     It 'serves HTTP/1.1 and HTTP/2 with the chain, beside the plain port' {
         foreach ($version in '1.1', '2') {
