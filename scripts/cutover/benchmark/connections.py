@@ -8,6 +8,7 @@ import errno
 import resource
 import selectors
 import socket
+import struct
 import time
 
 # Includes the first SYN retransmission, which may need memory too.
@@ -31,6 +32,8 @@ def exchange(selector: selectors.BaseSelector, seconds: float) -> int:
             if (response := connection.recv(100)) != b"+PONG\r\n":
                 raise SystemExit(f"After {served} connections, one got {response!r}.")
             selector.unregister(connection)
+            # Sockets in TIME_WAIT would use up the local ports within a few rounds.
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
             connection.close()
             served += 1
     return served
