@@ -49,7 +49,8 @@ public static class ReleaseRules
 
     /// <summary>The error message for text that is not a version.</summary>
     public static string NotAVersion(string text) =>
-        $"'{TerminalText.EscapeLine(Shorten(text))}' is not a version. Write two to four numbers from 0 to {VersionCode.MaximalComponent} "
+        $"'{TerminalText.EscapeLine(Shorten(text))}' is not a version. "
+        + $"Write two to four numbers from 0 to {VersionCode.MaximalComponent} "
         + "with dots between and no leading zeros, such as \"1.0\" or \"v2.3.1\". A pre-release name or a commit hash "
         + "belongs in the release's label: New-AppRelease -Label, or \"label\" in release.json.";
 

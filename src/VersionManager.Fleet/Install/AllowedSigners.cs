@@ -49,7 +49,8 @@ internal sealed partial record AllowedSigners(string Text)
         if (!key.Success)
             // Not the line itself: it may be one of a private key.
             throw new InvalidDataException(
-                $"'{path}' is neither a public key nor a file of allowed signers: line {number} has no key such as 'ssh-ed25519 AAAA...'."
+                $"'{path}' is neither a public key nor a file of allowed signers: "
+                    + $"line {number} has no key such as 'ssh-ed25519 AAAA...'."
             );
         return key.Index == 0 ? $"* namespaces=\"{ReleaseSignature.Namespace}\" {line}" : line;
     }

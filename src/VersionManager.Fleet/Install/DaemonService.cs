@@ -82,7 +82,8 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
             await script
                 .RunAsync(
                     "stopping the service",
-                    $"[ ! -e {UnitFile} ] || {{ {script.Sudo}systemctl disable --quiet --now {UnitName}; {script.Sudo}rm -f {UnitFile}; {script.Sudo}systemctl daemon-reload; }}",
+                    $"[ ! -e {UnitFile} ] || {{ {script.Sudo}systemctl disable --quiet --now {UnitName}; "
+                        + $"{script.Sudo}rm -f {UnitFile}; {script.Sudo}systemctl daemon-reload; }}",
                     cancellation
                 )
                 .ConfigureAwait(false);
@@ -108,7 +109,8 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
     {
         string inner =
             $"p=$(cat {PidFile} 2>/dev/null) || exit 0; "
-            + $"is() {{ [ \"$(tr '\\0' '\\n' 2>/dev/null </proc/$p/cmdline | head -n 1)\" = {ShellText.Quote(_layout.DaemonPath)} ]; }}; "
+            + $"is() {{ [ \"$(tr '\\0' '\\n' 2>/dev/null </proc/$p/cmdline | head -n 1)\" "
+            + $"= {ShellText.Quote(_layout.DaemonPath)} ]; }}; "
             + "is || { rm -f "
             + PidFile
             + "; exit 0; }; kill $p; "
