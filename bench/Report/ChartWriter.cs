@@ -13,6 +13,22 @@ internal static class ChartWriter
         Bar = 14;
     private const double Greatest = 3;
 
+    // The library's own palette has six colours, and the report has more peers.
+    private static readonly ChartColor[] Colours =
+    [
+        ChartColor.FromRgb(128, 128, 128),
+        ChartColor.FromRgb(255, 187, 120),
+        ChartColor.FromRgb(255, 127, 14),
+        ChartColor.FromRgb(214, 39, 40),
+        ChartColor.FromRgb(174, 199, 232),
+        ChartColor.FromRgb(31, 119, 180),
+        ChartColor.FromRgb(40, 40, 40),
+        ChartColor.FromRgb(152, 223, 138),
+        ChartColor.FromRgb(44, 160, 44),
+        ChartColor.FromRgb(197, 176, 213),
+        ChartColor.FromRgb(148, 103, 189),
+    ];
+
     /// <summary>Draws a line for each series of figures, or points with their intervals.</summary>
     public static string Write(LineChart chart)
     {
@@ -44,13 +60,11 @@ internal static class ChartWriter
             .WithSize(Width, 120 + (rows.Length * peers.Length * Bar))
             .WithXLabels([.. rows.Select(row => $"{row.Name} ({(row.LowerIsBetter ? "less" : "more")} is better)")])
             .WithValueFormatter(power => Math.Pow(2, power).ToString("0.###", CultureInfo.InvariantCulture));
-        foreach (string peer in peers[1..])
+        foreach ((int index, string peer) in peers[1..].Index())
         {
-            // The library has six colours.
-            ChartColor? colour = peer == peers[1] ? ChartColor.FromRgb(128, 128, 128) : null;
             IEnumerable<double> powers = rows.Select(row => row.Cells.FirstOrDefault(cell => cell.Peer == peer)?.Ratio ?? 1)
                 .Select(ratio => Math.Clamp(Math.Log2(ratio), -Greatest, Greatest));
-            drawn.AddHorizontalBar(peer, ChartPoints.FromValues([.. powers]), colour);
+            drawn.AddHorizontalBar(peer, ChartPoints.FromValues([.. powers]), Colours[index % Colours.Length]);
         }
         return drawn.ToSvg();
     }
