@@ -2,6 +2,7 @@ using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.Contracts.Shadows;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Holding;
@@ -35,6 +36,7 @@ public static class Parsers
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,
             ["offload-message"] = ReadOffloadMessage,
+            ["outbound-rule"] = ReadOutboundRule,
             ["pause-limit"] = ReadPauseLimit,
             ["release"] = ReadRelease,
             ["rollout-record"] = ReadRolloutRecord,
@@ -43,6 +45,21 @@ public static class Parsers
             ["tcp-segment"] = ReadTcpSegment,
             ["traffic-message"] = ReadTrafficMessage,
         };
+
+    private static void ReadOutboundRule(byte[] input)
+    {
+        OutboundRule rule;
+        try
+        {
+            rule = OutboundRule.Parse(Encoding.UTF8.GetString(input));
+        }
+        catch (FormatException)
+        {
+            return;
+        }
+        if (OutboundRule.Parse(rule.ToString()) != rule)
+            throw new InvalidOperationException($"{rule} is read as another rule.");
+    }
 
     private static void ReadRolloutRecord(byte[] input)
     {

@@ -54,6 +54,7 @@ internal sealed record ControlContext(
     TrafficReport Traffic,
     CutoverRunner Cutovers,
     RolloutEndpoints Rollouts,
+    ShadowEndpoints Shadows,
     CoordinatorEndpoints Coordinator,
     UpgradeRunner UpgradeRunner,
     MigrationTable Migrations,

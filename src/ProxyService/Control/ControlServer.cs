@@ -124,6 +124,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         MigrationEndpoints.Map(application, context);
         TrafficEndpoints.Map(application, context);
         context.Rollouts.Map(application);
+        context.Shadows.Map(application);
         GatewayEndpoints.Map(application, context);
         GatewaySettingEndpoints.Map(application, context);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));

@@ -13,6 +13,7 @@ internal static class ControlServices
             .AddSingleton<EventEndpoints>()
             .AddSingleton<HealthEndpoints>()
             .AddSingleton<RolloutEndpoints>()
+            .AddSingleton<ShadowEndpoints>()
             .AddSingleton<CoordinatorEndpoints>()
             .AddSingleton<ControlContext>()
             .AddSingleton<ControlServer>();

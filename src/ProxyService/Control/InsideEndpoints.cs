@@ -26,7 +26,7 @@ internal static class InsideEndpoints
             lines = long.TryParse(tail, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
                 ? number
                 : throw Requests.Invalid($"tail: '{tail}' is no number of lines.");
-        string path = context.Guests.LogPath(key);
+        string path = context.Guests.LogPath(context.Shadows.GuestOf(key));
         if (!File.Exists(path))
             throw new RefusalException(
                 ProblemCode.NotFound,
@@ -55,10 +55,13 @@ internal static class InsideEndpoints
             throw Requests.Invalid("command: there is no program.", "Write a list of the program and its arguments.");
         if (line.TimeoutSeconds is not (>= 1 and <= LongestCommand))
             throw Requests.Invalid($"timeoutSeconds: write a number from 1 to {LongestCommand}.");
+        ReleaseKey inside = context.Shadows.GuestOf(key);
         if (
-            !context.Guests.All.Any(guest =>
-                guest.Application == key.Application && guest.Version == key.Version && guest.State == GuestState.Running
-            )
+            !context
+                .Guests.All.Concat(context.Guests.Shadows)
+                .Any(guest =>
+                    guest.Application == inside.Application && guest.Version == key.Version && guest.State == GuestState.Running
+                )
         )
             throw new RefusalException(
                 ProblemCode.GuestNotFound,
@@ -69,7 +72,7 @@ internal static class InsideEndpoints
         CommandResult result;
         try
         {
-            result = await context.Guests.RunAsync(key, GuestCommand.Stream(line, answer.WriteAsync), http.RequestAborted);
+            result = await context.Guests.RunAsync(inside, GuestCommand.Stream(line, answer.WriteAsync), http.RequestAborted);
         }
         catch (RefusalException e) when (e.Code == ProblemCode.HookFailed)
         {

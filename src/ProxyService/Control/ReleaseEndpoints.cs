@@ -52,7 +52,16 @@ internal static class ReleaseEndpoints
             {
                 ReleaseKey key = Requests.Key(http);
                 CommitReleaseRequest request = await Requests.ReadAsync(http, ContractsJson.Default.CommitReleaseRequest);
+                if (request.Shadow is { } shadow)
+                {
+                    if (request.Start)
+                        throw Requests.Invalid("'start' and 'shadow' exclude each other.");
+                    await context.Shadows.CommitAsync(key, shadow);
+                    http.Response.StatusCode = StatusCodes.Status202Accepted;
+                    return;
+                }
                 await context.Tombstones.AdmitAsync(key, request, http.RequestAborted);
+                context.Shadows.KeepRelease(key);
                 await context.Uploads.CommitAsync(key, http.RequestAborted);
                 context.VersionTable.SetPublished(key, request.Signature);
                 if (request.Start)

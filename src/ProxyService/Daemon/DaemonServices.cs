@@ -22,6 +22,7 @@ using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Signing;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Upgrades;
@@ -49,6 +50,7 @@ internal static class DaemonServices
             .AddHealth(parts.Health)
             .AddSingleton<RolloutSampler>()
             .AddUpgrades()
+            .AddShadows(parts.Network.KnownAs)
             .AddRoutes()
             .AddCutovers(parts.Network.KnownAs)
             .AddReporting()
@@ -202,6 +204,7 @@ internal static class DaemonServices
         services.AddHostedService<HealthMonitor>();
         services.AddHostedService<RolloutGuard>();
         services.AddHostedService<EventDispatcher>();
+        services.AddHostedService<ShadowWatch>();
         services.AddHostedService<TrafficService>();
         services.AddHostedService<Resumption>();
         services.AddHostedService<RolloutService>();

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Shadows;
 using VersionManager.Guests;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
@@ -23,7 +24,11 @@ internal sealed class GuestHost : IGuestHost
     public GuestHost(GuestManager guests, SettingStore settings)
     {
         (_guests, _settings) = (guests, settings);
-        guests.Failed += guest => Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it ended.");
+        guests.Failed += guest =>
+        {
+            if (guest.Spec.Shadow is null)
+                Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it ended.");
+        };
         guests.Changed += () => Changed?.Invoke();
     }
 
@@ -34,7 +39,12 @@ internal sealed class GuestHost : IGuestHost
     public event Action? Changed;
 
     /// <inheritdoc/>
-    public IReadOnlyList<GuestInfo> All => [.. _guests.Guests.Select(guest => guest.ToInfo())];
+    public IReadOnlyList<GuestInfo> All =>
+        [.. _guests.Guests.Where(guest => guest.Spec.Shadow is null).Select(guest => guest.ToInfo())];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<GuestInfo> Shadows =>
+        [.. _guests.Guests.Where(guest => guest.Spec.Shadow is not null).Select(guest => guest.ToInfo())];
 
     /// <inheritdoc/>
     public Version? PredecessorOf(ReleaseKey key) => _guests.Find(key.Application, key.Version)?.Spec.Predecessor?.Version;
@@ -48,14 +58,17 @@ internal sealed class GuestHost : IGuestHost
 
     /// <inheritdoc/>
     public Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation) =>
-        ExplainAsync(() =>
-        {
-            _settings.RequireIntact();
-            return _guests.BootAsync(
-                new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest),
-                cancellation
-            );
-        });
+        BootAsync(new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest), cancellation);
+
+    /// <inheritdoc/>
+    public Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation) =>
+        BootAsync(
+            new GuestSpec(release.Manifest, release.Tree, release.Manifest.Isolation, predecessor?.Manifest) { Shadow = shadow },
+            cancellation
+        );
+
+    /// <inheritdoc/>
+    public void KillShadow(ReleaseKey key) => _guests.Find(key.Application, key.Version)?.KillShadow();
 
     /// <inheritdoc/>
     public Task InstallAsync(ReleaseKey key, CancellationToken cancellation) =>
@@ -67,7 +80,7 @@ internal sealed class GuestHost : IGuestHost
 
     /// <inheritdoc/>
     public Task<CommandResult> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation) =>
-        new RedactedCommand(command, () => _settings.RedactorOf(key.Application)).RunAsync(redacted =>
+        new RedactedCommand(command, () => _settings.RedactorOf(ShadowName.ApplicationOf(key.Application))).RunAsync(redacted =>
             ExplainAsync(() => _guests.RunAsync(Require(key), redacted, cancellation))
         );
 
@@ -112,6 +125,13 @@ internal sealed class GuestHost : IGuestHost
     /// <inheritdoc/>
     public Task RemoveStateAsync(ReleaseKey key, CancellationToken cancellation) =>
         Task.Run(() => _guests.DeleteState(key.Application, key.Version), cancellation);
+
+    private Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation) =>
+        ExplainAsync(() =>
+        {
+            _settings.RequireIntact();
+            return _guests.BootAsync(spec, cancellation);
+        });
 
     private Guest Require(ReleaseKey key) =>
         _guests.Find(key.Application, key.Version)

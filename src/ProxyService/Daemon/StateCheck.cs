@@ -13,6 +13,7 @@ using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
@@ -39,6 +40,7 @@ internal static class StateCheck
             () => _ = new CrashCounts(folder, clock),
             () => _ = new UpgradeTable(folder, clock),
             () => _ = new MigrationTable(folder, clock),
+            () => _ = new ShadowTable(folder, clock),
             () => _ = new RolloutTable(folder, clock),
             () => _ = new GatewayStore(folder, clock),
             () => _ = new SettingStore(folder, clock),

@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -18,7 +19,8 @@ internal sealed class NodeEvents(
     IGuestHost guests,
     HealthTable health,
     UpgradeTable upgrades,
-    MigrationTable migrations
+    MigrationTable migrations,
+    ShadowTable shadows
 ) : IHostedService
 {
     private readonly Lock _lock = new();
@@ -34,6 +36,11 @@ internal sealed class NodeEvents(
         health.Changed += OnHealthChanged;
         upgrades.StateChanged += record => OnUpgradeChanged(record.Key, record.Info);
         migrations.StateChanged += record => OnMigrationChanged(record.Key, record.Info);
+        shadows.Changed += (before, after) =>
+        {
+            if (ShadowEvents.Of(before, after) is { } entry)
+                events.Record(entry);
+        };
         return Task.CompletedTask;
     }
 

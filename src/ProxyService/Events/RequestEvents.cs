@@ -72,6 +72,7 @@ internal static class RequestEvents
             or "POST /v1/versions/{application}/verify-key"
             or "POST /v1/fleet/request"
             or "POST /v1/events"
+            or "PUT /v1/shadows/{application}/lease"
             or "POST /v1/releases/{application}/{version}/files"
             or "PUT /v1/releases/{application}/{version}/files/{sha256}" => null,
 
@@ -81,6 +82,9 @@ internal static class RequestEvents
             "PUT /v1/rollouts/{application}/lock" => isRefused ? $"Take the rollout lock of {target}" : null,
 
             "DELETE /v1/rollouts/{application}/lock" => $"Give up the rollout lock of {target}",
+            "POST /v1/releases/{application}/{version}/commit" when request.Body is CommitReleaseRequest { Shadow: not null } =>
+                $"Start a shadow of {target}",
+            "DELETE /v1/shadows/{application}" => $"Remove the shadow of {target}",
             "POST /v1/releases/{application}/{version}/commit" => $"Publish {target}",
             "POST /v1/upgrades" => $"Upgrade to {target}",
             "DELETE /v1/upgrades/{application}/{version}" => $"Cancel the upgrade to {target}",
@@ -126,7 +130,7 @@ internal static class RequestEvents
                 If(cutover.SkipMigration, "without migration"),
                 .. (cutover.Exclude ?? []).Select(member => $"excluding {member}"),
             ],
-            CommitReleaseRequest commit => [If(!commit.Start, "without starting it")],
+            CommitReleaseRequest commit => [If(!commit.Start && commit.Shadow is null, "without starting it")],
             RegisterPortRequest port => [$"{port.Port}/{port.Protocol}".ToLowerInvariant()],
             // Only the program, even if a whole command line was passed as one word.
             GuestCommandLine { Command: [{ } program, ..] } => [program.Split([' ', '\t', '\n', '='])[0]],

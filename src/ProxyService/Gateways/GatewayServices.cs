@@ -2,6 +2,7 @@ using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Versions;
 
@@ -40,6 +41,7 @@ internal static class GatewayServices
             provider.GetRequiredService<VersionTable>(),
             provider.GetRequiredService<ReleaseStore>(),
             provider.GetRequiredService<IGuestHost>(),
+            provider.GetRequiredService<ShadowTable>(),
             provider.GetRequiredService<GatewayStore>().First,
             provider.GetRequiredService<TimeProvider>()
         ));

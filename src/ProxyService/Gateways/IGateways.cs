@@ -11,6 +11,9 @@ internal interface IGateways
     /// <summary>Waits until the application's gateway routes by a list that has the version.</summary>
     Task WaitUntilUsedAsync(ReleaseKey key, CancellationToken cancellation);
 
+    /// <summary>Waits for a few seconds at most until the application's gateway uses the latest routes.</summary>
+    Task WaitUntilCurrentAsync(string application, CancellationToken cancellation);
+
     /// <summary>The version is no longer given requests; returns when none is in flight or the deadline is over.</summary>
     /// <returns>How many were under way at the deadline.</returns>
     Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation);

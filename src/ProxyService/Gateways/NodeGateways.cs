@@ -38,6 +38,10 @@ internal sealed class NodeGateways(
     }
 
     /// <inheritdoc/>
+    public Task WaitUntilCurrentAsync(string application, CancellationToken cancellation) =>
+        WaitForAsync(application, table.Of(application).Sequence, Patience, cancellation);
+
+    /// <inheritdoc/>
     public async Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation)
     {
         GatewayRoutes routes = table.Drain(key);

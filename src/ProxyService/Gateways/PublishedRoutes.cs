@@ -5,6 +5,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
@@ -17,6 +18,7 @@ internal sealed class PublishedRoutes : IDisposable
     private readonly VersionTable _versions;
     private readonly ReleaseStore _store;
     private readonly IGuestHost _guests;
+    private readonly ShadowTable _shadows;
     private readonly TimeProvider _clock;
     private readonly long _first;
     private readonly Lock _lock = new();
@@ -29,11 +31,20 @@ internal sealed class PublishedRoutes : IDisposable
     /// <param name="versions">What runs, and what is being stopped.</param>
     /// <param name="store">The releases, which have the gateway sections.</param>
     /// <param name="guests">Where the versions are.</param>
+    /// <param name="shadows">The shadows, which get copies of requests.</param>
     /// <param name="first">The first number; greater than any that an earlier daemon gave out.</param>
     /// <param name="clock">Counts waits.</param>
-    public PublishedRoutes(VersionTable versions, ReleaseStore store, IGuestHost guests, long first, TimeProvider clock)
+    public PublishedRoutes(
+        VersionTable versions,
+        ReleaseStore store,
+        IGuestHost guests,
+        ShadowTable shadows,
+        long first,
+        TimeProvider clock
+    )
     {
         (_versions, _store, _guests, _first, _last, _clock) = (versions, store, guests, first, first, clock);
+        _shadows = shadows;
         _feed = new ChangeFeed<ImmutableSortedDictionary<string, GatewayRoutes>>(
             ImmutableSortedDictionary.Create<string, GatewayRoutes>(StringComparer.Ordinal),
             clock
@@ -52,6 +63,7 @@ internal sealed class PublishedRoutes : IDisposable
     {
         _versions.Changed += Refresh;
         _guests.Changed += Refresh;
+        _shadows.Changed += OnShadowChanged;
         Refresh();
     }
 
@@ -101,7 +113,10 @@ internal sealed class PublishedRoutes : IDisposable
     {
         _versions.Changed -= Refresh;
         _guests.Changed -= Refresh;
+        _shadows.Changed -= OnShadowChanged;
     }
+
+    private void OnShadowChanged(ShadowRecord? before, ShadowRecord? after) => Refresh();
 
     private void Refresh()
     {
@@ -114,7 +129,10 @@ internal sealed class PublishedRoutes : IDisposable
             ImmutableSortedDictionary<string, GatewayRoutes> next = All;
             foreach (string application in running.Select(group => group.Key).Union(All.Keys).Union(_fences.Keys))
             {
-                GatewayRoutes routes = Derive(view, application, [.. running[application]]);
+                GatewayRoutes routes = Derive(view, application, [.. running[application]]) with
+                {
+                    Shadow = ShadowOf(application),
+                };
                 if (next.GetValueOrDefault(application) is not { } old || !AreEquivalent(old, routes))
                     next = next.SetItem(application, routes with { Sequence = ++_last });
             }
@@ -185,6 +203,19 @@ internal sealed class PublishedRoutes : IDisposable
         };
     }
 
+    private ShadowRoute? ShadowOf(string application) =>
+        _shadows.Find(application) is { Mirror: { } stage } shadow
+        && _store.Find(shadow.Key)?.Manifest is { Gateway: { } gateway } manifest
+        && _guests.Shadows.FirstOrDefault(guest => guest.Application == shadow.Guest.Application)
+            is { State: GuestState.Running } running
+            ? new ShadowRoute(
+                shadow.Info.Id,
+                new GatewayRoute(manifest.Version, running.PrivateAddress, Draining: false, gateway, manifest.Predecessor),
+                stage,
+                shadow.Info.ReadsOnly
+            )
+            : null;
+
     // Until it has been migrated, a canary gets replicated writes and no clients.
     private static CanaryRoute? CanaryOf(VersionView view, string application, GatewayRoute[] running) =>
         view.TrafficOf(application) is { IsExclusive: false, Rollout: { } hold } traffic
@@ -213,7 +244,7 @@ internal sealed class PublishedRoutes : IDisposable
 
     private static bool AreEquivalent(GatewayRoutes old, GatewayRoutes next) =>
         old.Versions.SequenceEqual(next.Versions)
-        && (old.Canary, old.Provisional) == (next.Canary, next.Provisional)
+        && (old.Canary, old.Provisional, old.Shadow) == (next.Canary, next.Provisional, next.Shadow)
         && (old.Returning ?? []).SequenceEqual(next.Returning ?? [])
         && (old.IsExclusive, old.IsSingle, old.IsPaused, old.FenceMilliseconds)
             == (next.IsExclusive, next.IsSingle, next.IsPaused, next.FenceMilliseconds);

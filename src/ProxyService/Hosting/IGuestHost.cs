@@ -14,8 +14,12 @@ internal interface IGuestHost
     /// <summary>A guest came, went, or changed its state.</summary>
     event Action? Changed;
 
-    /// <summary>Every guest at this moment.</summary>
+    /// <summary>Every guest at this moment, except shadows.</summary>
     IReadOnlyList<GuestInfo> All { get; }
+
+    /// <summary>The guests of shadows. Their keys, also in the other methods, have the
+    /// <see cref="Contracts.Shadows.ShadowName"/>. They do not raise <see cref="Ended"/>.</summary>
+    IReadOnlyList<GuestInfo> Shadows { get; }
 
     /// <summary>The version that a guest was booted to migrate from; null where there was none, or there is no guest.</summary>
     Version? PredecessorOf(ReleaseKey key);
@@ -35,6 +39,12 @@ internal interface IGuestHost
     /// <param name="isolation">What isolates it.</param>
     /// <param name="cancellation">Gives up.</param>
     Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation);
+
+    /// <summary>Boots a shadow of the release, with the limits of its manifest.</summary>
+    Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation);
+
+    /// <summary>Kills every process of a shadow's guest, without waiting. Does nothing if there is none.</summary>
+    void KillShadow(ReleaseKey key);
 
     /// <summary>Mounts the release's tree into it (step 4).</summary>
     Task InstallAsync(ReleaseKey key, CancellationToken cancellation);

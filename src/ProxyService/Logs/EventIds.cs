@@ -87,6 +87,9 @@ internal static class EventIds
     public const int MigrationPhase = 1604;
     public const int MigrationCrashed = 1605;
 
+    public const int ShadowNotRemoved = 1650;
+    public const int ShadowWatchFailed = 1651;
+
     public const int GatewayStarted = 1700;
     public const int GatewayAdopted = 1701;
     public const int GatewayReplaced = 1702;

@@ -18,6 +18,7 @@ internal static class ProblemStatus
             or ProblemCode.ReleaseNotFound
             or ProblemCode.VersionNotFound
             or ProblemCode.GuestNotFound
+            or ProblemCode.ShadowNotFound
             or ProblemCode.PortNotFound => StatusCodes.Status404NotFound,
             ProblemCode.ReleaseConflict
             or ProblemCode.VersionAlreadyRunning
@@ -31,6 +32,8 @@ internal static class ProblemStatus
             or ProblemCode.CutoverRequired
             or ProblemCode.DataLossNotAccepted
             or ProblemCode.RolloutInProgress
+            or ProblemCode.ShadowInUse
+            or ProblemCode.ShadowInterrupted
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>
                 StatusCodes.Status410Gone,

@@ -1,4 +1,6 @@
+using System.IO.Enumeration;
 using System.Text.Json.Serialization.Metadata;
+using VersionManager.Contracts;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.State;
@@ -49,7 +51,7 @@ internal sealed record DataFolder(string Root, ILogger? Log = null)
     /// <param name="runFolder">The daemon's folder for sockets.</param>
     public IReadOnlyList<string> HiddenWith(string runFolder) =>
         [
-            .. new[] { Root, Contracts.WellKnown.DataFolder, "/etc/vmproxy", runFolder }
+            .. new[] { Root, WellKnown.DataFolder, "/etc/vmproxy", runFolder }
                 .Select(Path.GetFullPath)
                 .Distinct(StringComparer.Ordinal),
         ];
@@ -62,6 +64,27 @@ internal sealed record DataFolder(string Root, ILogger? Log = null)
         {
             var disk = new DriveInfo(Root);
             return disk.AvailableFreeSpace - Math.Min(disk.TotalSize / 20, LargestReserve);
+        }
+    }
+
+    /// <summary>The folder that holds a version's state folders.</summary>
+    public string StateOf(ReleaseKey key) => Path.Combine(key.Below(Guests), "state");
+
+    /// <summary>The total length of the files in a version's state folders, which may change meanwhile.</summary>
+    public long StateBytes(ReleaseKey key)
+    {
+        var options = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+        try
+        {
+            return new FileSystemEnumerable<long>(
+                StateOf(key),
+                (ref entry) => entry.IsDirectory ? 0 : entry.Length,
+                options
+            ).Sum();
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return 0;
         }
     }
 

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -11,6 +12,7 @@ internal sealed class ReplacedVersion(
     StopRunner stops,
     UpgradeRunner upgrades,
     UpgradeTable upgradeTable,
+    ShadowRunner shadows,
     VersionTable versions,
     IGuestHost guests
 ) : IReplacedVersion
@@ -29,5 +31,9 @@ internal sealed class ReplacedVersion(
     public Task StoppedAsync(ReleaseKey key, CancellationToken cancellation) => stops.WaitAsync(key, cancellation);
 
     /// <inheritdoc/>
-    public Task EndUpgradeAsync(ReleaseKey key) => upgrades.TryCancelAsync(key, "another release of the version was published.");
+    public async Task EndUpgradeAsync(ReleaseKey key)
+    {
+        await upgrades.TryCancelAsync(key, "another release of the version was published.");
+        await shadows.RemoveAsync(key, CancellationToken.None);
+    }
 }

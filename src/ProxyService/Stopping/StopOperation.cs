@@ -132,6 +132,7 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
 
     private async Task EndAsync(CancellationToken cancellation)
     {
+        await parts.Shadows.RemoveAsync(key, cancellation);
         await parts.Guests.StopAsync(key, parts.Options.StopTimeout(parts.Store.Find(key)), cancellation);
         VersionState state = parts.Versions.View.StateOf(key);
         if (state.LosesState)

@@ -8,6 +8,7 @@ using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Reporting;
+using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 using VersionManager.ProxyService.Versions.Marks;
@@ -17,6 +18,7 @@ namespace VersionManager.ProxyService.Stopping;
 /// <summary>What stops work with.</summary>
 /// <param name="Versions">The state of each version.</param>
 /// <param name="Upgrades">The upgrades; the one to the version is cancelled first.</param>
+/// <param name="Shadows">The shadows; that of the version is removed with it.</param>
 /// <param name="Presence">Which versions have anything on the node.</param>
 /// <param name="Guests">The node's guests.</param>
 /// <param name="Ports">Who owns which port.</param>
@@ -34,6 +36,7 @@ namespace VersionManager.ProxyService.Stopping;
 internal sealed record StopParts(
     VersionTable Versions,
     UpgradeRunner Upgrades,
+    ShadowRunner Shadows,
     VersionPresence Presence,
     IGuestHost Guests,
     PortRegistry Ports,

@@ -1,7 +1,6 @@
 using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
@@ -17,6 +16,7 @@ internal sealed class RegisterStep(
     VersionTable versions,
     IRoutePublisher routes,
     ListenWait listening,
+    HealthWait healthy,
     UpgradeOptions options,
     TimeProvider clock
 ) : IUpgradeStep
@@ -41,8 +41,8 @@ internal sealed class RegisterStep(
         if (context.Release.Manifest.Hooks.Health is { } health)
         {
             TimeSpan? left = timeout - clock.GetElapsedTime(began);
-            await WaitForHealthAsync(
-                context,
+            await healthy.WaitAsync(
+                context.Key,
                 health,
                 left ?? options.HealthPatience(context.Attempt, context.Release.HasServed),
                 cancellation
@@ -82,31 +82,5 @@ internal sealed class RegisterStep(
         int count = ports.All.Count(entry => entry.Application == context.Key.Application);
         string registered = string.Create(CultureInfo.InvariantCulture, $"{count} ports registered");
         return silent.Count == 0 ? registered : $"{registered}; nothing listens at {string.Join(", ", silent)} yet";
-    }
-
-    private async Task WaitForHealthAsync(
-        UpgradeContext context,
-        IReadOnlyList<string> health,
-        TimeSpan timeout,
-        CancellationToken cancellation
-    )
-    {
-        long began = clock.GetTimestamp();
-        var command = GuestCommand.Run(health, options.HealthTimeout);
-        while (true)
-        {
-            CommandResult result = await guests.RunAsync(context.Key, command, cancellation);
-            if (result.Succeeded)
-                return;
-            if (clock.GetElapsedTime(began) >= timeout)
-            {
-                throw new RefusalException(
-                    ProblemCode.HookFailed,
-                    $"The health hook of {context.Key} still fails, with exit status {result.ExitCode}: {HookOutput.LastLine(result)}",
-                    "See Get-VmLog. If the application starts slowly, use New-AppRelease -StartupTimeoutSec."
-                );
-            }
-            await Task.Delay(options.HealthInterval, clock, cancellation);
-        }
     }
 }

@@ -8,6 +8,7 @@ internal static class UpgradeServices
         services
             .AddSingleton<UpgradeTable>()
             .AddSingleton<ListenWait>()
+            .AddSingleton<HealthWait>()
             .AddSingleton<PeerWait>()
             .AddSingleton<DefaultWait>()
             .AddSingleton<IUpgradeStep, CopyStep>()

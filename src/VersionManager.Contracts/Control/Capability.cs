@@ -76,6 +76,9 @@ public static class Capability
     /// <summary>Stores settings and secrets of applications.</summary>
     public const string Settings = "settings";
 
+    /// <summary>Runs shadow versions, and serves <c>/v1/shadows</c>.</summary>
+    public const string Shadows = "shadows";
+
     /// <summary>Stores and verifies the signatures of releases.</summary>
     public const string Signatures = "signatures";
 
@@ -115,6 +118,7 @@ public static class Capability
         ReleaseWorkingFolder,
         Rollouts,
         Settings,
+        Shadows,
         Signatures,
         SignedRecords,
         SingleStrategy,

@@ -48,6 +48,9 @@ public static class EventKind
     /// <summary>A cutover was committed or aborted.</summary>
     public const string Cutover = nameof(Cutover);
 
+    /// <summary>A shadow became ready, failed or was removed.</summary>
+    public const string Shadow = nameof(Shadow);
+
     /// <summary>A version was retired, withdrawn or published again.</summary>
     public const string Tombstone = nameof(Tombstone);
 

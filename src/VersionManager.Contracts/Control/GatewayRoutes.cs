@@ -32,6 +32,10 @@ public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Ve
     /// until another version can take it too.</summary>
     public Version? Provisional { get; init; }
 
+    /// <summary>The version that gets copies of requests, and responds to no client; null for none. It is not among
+    /// <see cref="Versions"/>.</summary>
+    public ShadowRoute? Shadow { get; init; }
+
     /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
@@ -56,3 +60,23 @@ public sealed record GatewayRoute(
     Version? Predecessor = null,
     bool Behind = false
 );
+
+/// <summary>A shadow, as a gateway reaches it.</summary>
+/// <param name="Id">Changes when the shadow starts again from a new copy of the state.</param>
+/// <param name="Route">Its address and gateway section.</param>
+/// <param name="Stage">What the gateway does with requests.</param>
+/// <param name="ReadsOnly">Whether writes must not be sent to it.</param>
+public sealed record ShadowRoute(string Id, GatewayRoute Route, MirrorStage Stage, bool ReadsOnly);
+
+/// <summary>What a gateway does for a shadow.</summary>
+public enum MirrorStage
+{
+    /// <summary>It sends nothing, and counts the writes that the running copy of the state may miss.</summary>
+    Count,
+
+    /// <summary>It sends writes, and ignores the responses.</summary>
+    Write,
+
+    /// <summary>It sends reads and writes, and compares the responses.</summary>
+    Compare,
+}

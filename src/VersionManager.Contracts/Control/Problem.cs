@@ -130,6 +130,15 @@ public enum ProblemCode
 
     /// <summary>The etcd coordinator is unreachable, has no quorum, or is unusable.</summary>
     CoordinatorUnavailable,
+
+    /// <summary>The application has another shadow on the node.</summary>
+    ShadowInUse,
+
+    /// <summary>The application has no such shadow on the node.</summary>
+    ShadowNotFound,
+
+    /// <summary>The shadow was stopped before it was ready, or while it was in use.</summary>
+    ShadowInterrupted,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Shadows;
 using VersionManager.Contracts.Signing;
 
 namespace VersionManager.Contracts.Control;
@@ -18,4 +19,7 @@ public sealed record CommitReleaseRequest(bool Start)
 {
     /// <summary>The operator's signature for republishing a withdrawn version; null for none.</summary>
     public TombstoneSignature? Signature { get; init; }
+
+    /// <summary>Starts a shadow of the release, and does not publish its version; null for an ordinary commit.</summary>
+    public ShadowRequest? Shadow { get; init; }
 }

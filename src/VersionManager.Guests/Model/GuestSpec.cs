@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
 
 namespace VersionManager.Guests.Model;
 
@@ -18,8 +19,11 @@ public sealed record GuestSpec(
     ReleaseManifest? Predecessor = null
 )
 {
-    /// <summary>The application's name.</summary>
-    public string Application => Manifest.Application;
+    /// <summary>What makes the guest a shadow; null for a real version.</summary>
+    public ShadowSpec? Shadow { get; init; }
+
+    /// <summary>The application's name, or its <see cref="ShadowName"/>.</summary>
+    public string Application => Shadow is null ? Manifest.Application : ShadowName.Of(Manifest.Application);
 
     /// <summary>The version.</summary>
     public Version Version => Manifest.Version;

@@ -102,6 +102,13 @@ public sealed class Guest
         }
     }
 
+    /// <summary>Kills every process of a shadow, without waiting.</summary>
+    public void KillShadow()
+    {
+        if (Spec.Shadow is not null)
+            Record.Process?.Kill();
+    }
+
     /// <summary>The guest as the control API shows it.</summary>
     public GuestInfo ToInfo()
     {

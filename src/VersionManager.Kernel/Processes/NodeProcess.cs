@@ -46,6 +46,13 @@ internal sealed record NodeProcess(int Id, long StartTicks, string BootId)
             ProcessCalls.Kill(Id, SIGTERM);
     }
 
+    /// <summary>Kills the process (SIGKILL), if it still runs.</summary>
+    public void Kill()
+    {
+        if (IsAlive())
+            ProcessCalls.Kill(Id, SIGKILL);
+    }
+
     /// <summary>Asks the process to end, and waits until it has, or <paramref name="grace"/> is over.</summary>
     public Task EndAsync(TimeSpan grace, TimeProvider time, CancellationToken cancellation)
     {

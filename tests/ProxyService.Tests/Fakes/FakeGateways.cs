@@ -19,6 +19,8 @@ internal sealed class FakeGateways(Action<string> note) : IGateways
         note($"used {key}");
     }
 
+    public Task WaitUntilCurrentAsync(string application, CancellationToken cancellation) => Task.CompletedTask;
+
     public Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation) => Task.FromResult(0L);
 
     public Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation) => Task.CompletedTask;

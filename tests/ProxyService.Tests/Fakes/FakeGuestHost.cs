@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Shadows;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -57,7 +58,9 @@ internal sealed class FakeGuestHost : IGuestHost
     /// <summary>Whether the next daemon finds this one's hooks running; otherwise they count as ended with it.</summary>
     public bool CommandsSurvive { get; set; }
 
-    public IReadOnlyList<GuestInfo> All => _guests;
+    public IReadOnlyList<GuestInfo> All => [.. _guests.Where(guest => !ShadowName.IsShadow(guest.Application))];
+
+    public IReadOnlyList<GuestInfo> Shadows => [.. _guests.Where(guest => ShadowName.IsShadow(guest.Application))];
 
     /// <summary>The predecessors with which guests were booted.</summary>
     public ImmutableDictionary<ReleaseKey, Version> Predecessors { get; private set; } =
@@ -105,6 +108,23 @@ internal sealed class FakeGuestHost : IGuestHost
                 )
             )
         );
+    }
+
+    public Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation) =>
+        BootAsync(
+            release with
+            {
+                Manifest = release.Manifest with { Application = ShadowName.Of(release.Manifest.Application) },
+            },
+            predecessor,
+            release.Manifest.Isolation,
+            cancellation
+        );
+
+    public void KillShadow(ReleaseKey key)
+    {
+        Commands.Die(key);
+        Change(guests => Of(key) is { } guest ? guests.Replace(guest, guest with { State = GuestState.Failed }) : guests);
     }
 
     public Task InstallAsync(ReleaseKey key, CancellationToken cancellation) => Before(UpgradeStep.Install, key, cancellation);

@@ -19,12 +19,6 @@ internal sealed class CutoverChecks(
     IRoutePublisher routes
 )
 {
-    private static readonly EnumerationOptions WithoutLinks = new()
-    {
-        RecurseSubdirectories = true,
-        AttributesToSkip = FileAttributes.ReparsePoint,
-    };
-
     /// <summary>Returns the check hook's note, if any.</summary>
     /// <exception cref="RefusalException">The copy would not fit on the disk, or the hook failed.</exception>
     public async Task<string?> RunAsync(string application, Cutover cutover, CancellationToken cancellation)
@@ -42,7 +36,7 @@ internal sealed class CutoverChecks(
         await coordinator.RunAsync(application, cutover, cancellation);
         if (cutover is not { CopiesData: true, From: { } from })
             return null;
-        long needed = SizeOf(application, from) - SizeOf(application, cutover.To);
+        long needed = folder.StateBytes(new(application, from)) - folder.StateBytes(new(application, cutover.To));
         if (needed > 0 && folder.Room is var free && needed > free)
             throw new RefusalException(
                 ProblemCode.DiskFull,
@@ -53,11 +47,5 @@ internal sealed class CutoverChecks(
         predecessors.SetForCheck(newer, cutover.Older!);
         await routes.FlushAsync(cancellation);
         return await hooks.CheckAsync(newer, cutover, cancellation);
-    }
-
-    private long SizeOf(string application, Version version)
-    {
-        var state = new DirectoryInfo(Path.Combine(folder.Guests, application, version.ToString(), "state"));
-        return state.Exists ? state.EnumerateFiles("*", WithoutLinks).Sum(file => file.Exists ? file.Length : 0) : 0;
     }
 }

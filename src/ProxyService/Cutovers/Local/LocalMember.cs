@@ -83,6 +83,7 @@ internal sealed class LocalMember(string application, Cutover cutover, MemberPar
         switch (phase)
         {
             case CutoverPhase.Check:
+                await parts.Shadows.YieldToCutoverAsync(application, cancellation);
                 // The target's own deactivate hook must not overlap the copy.
                 await parts.Roles.WaitAsync(_target, cancellation);
                 await parts.Checks.RunAsync(application, cutover, cancellation);

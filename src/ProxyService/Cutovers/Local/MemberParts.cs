@@ -1,6 +1,7 @@
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
@@ -17,6 +18,7 @@ internal sealed record MemberParts(
     IRoutePublisher Routes,
     Func<IDataPath> Path,
     IGateways Gateways,
+    ShadowRunner Shadows,
     StatusBoard Board,
     TimeProvider Clock,
     ILogger<LocalMember> Log

@@ -1,0 +1,161 @@
+using System.Globalization;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
+using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Shadows;
+
+/// <summary>Decides whether a version may run as a shadow, and with which limits.</summary>
+/// <param name="Address">The node's address.</param>
+/// <param name="Versions">The states of the real versions.</param>
+/// <param name="Upgrades">The upgrades to real versions.</param>
+/// <param name="Disk">The disk space for shadows.</param>
+/// <param name="Clock">The clock.</param>
+internal sealed record ShadowAdmission(
+    string Address,
+    VersionTable Versions,
+    UpgradeTable Upgrades,
+    ShadowDisk Disk,
+    TimeProvider Clock
+)
+{
+    /// <summary>The record of a new shadow.</summary>
+    /// <exception cref="RefusalException">The request is malformed, or the node cannot run the shadow now.</exception>
+    public ShadowRecord Admit(ReleaseManifest manifest, ShadowRequest request)
+    {
+        var key = new ReleaseKey(manifest.Application, manifest.Version);
+        if (request.Id is not { Length: 16 } || !request.Id.All(char.IsAsciiHexDigitLower))
+            throw Invalid("id: write 16 lower-case hexadecimal digits.");
+        if (request.Members is { } named && (!named.All(Cluster.IsAddress) || !named.Contains(Address)))
+            throw Invalid($"members: list IPv4 addresses, including this node's {Address}.");
+        string[] allowed = ParseOutbound(request.AllowOutbound ?? [], manifest);
+        Version from = FindSource(key);
+        bool usesCutover = manifest.Strategy == ReleaseStrategy.Cutover || Versions.View.TrafficOf(key.Application).IsExclusive;
+        var info = new ShadowInfo(
+            key.Application,
+            key.Version,
+            from,
+            request.Id,
+            ShadowState.Preparing,
+            ShadowPhase.Start,
+            Clock.GetUtcNow()
+        )
+        {
+            IsTemporary = request.IsTemporary,
+            ReadsOnly = manifest.Strategy == ReleaseStrategy.Single && allowed.Length > 0 && !request.AllowWrites,
+            AllowOutbound = allowed.Length > 0 ? allowed : null,
+            MemoryLimit = MemoryOf(request, manifest),
+            CpuLimit = CpusOf(request, manifest),
+            PauseMilliseconds = usesCutover ? 0 : null,
+            AvailableBytes = Math.Max(0, Disk.Available),
+        };
+        return new ShadowRecord(info, Cluster.Sort(request.Members ?? [Address]), usesCutover)
+        {
+            Allowed = request.Members is null ? ShadowPhase.Ready : ShadowPhase.Start,
+        };
+    }
+
+    /// <summary>The record that removes a shadow guest whose own record was lost.</summary>
+    public ShadowRecord Orphan(GuestInfo guest)
+    {
+        string application = ShadowName.ApplicationOf(guest.Application);
+        Version? from = Versions.View.TrafficOf(application).Active;
+        var info = new ShadowInfo(
+            application,
+            guest.Version,
+            from ?? guest.Version,
+            new string('0', 16),
+            ShadowState.Removing,
+            ShadowPhase.Start,
+            guest.Started
+        )
+        {
+            MemoryLimit = guest.MemoryLimit ?? DefaultMemory(),
+            CpuLimit = 1,
+        };
+        return new ShadowRecord(info, [Address], UsesCutover: true) { NeedsCleanup = from < guest.Version };
+    }
+
+    /// <summary>Whether a version runs here as a real one, or is about to.</summary>
+    public bool IsDeployed(ReleaseKey key) => Versions.View.StateOf(key).ShallRun || Upgrades.Find(key) is { IsOpen: true };
+
+    private Version FindSource(ReleaseKey key)
+    {
+        VersionView view = Versions.View;
+        if (IsDeployed(key))
+            throw new RefusalException(
+                ProblemCode.VersionAlreadyRunning,
+                $"{key} is deployed on this node, so it cannot run as a shadow.",
+                "Use a higher version, or withdraw this one with Undo-AppUpgrade."
+            );
+        if (view.TrafficOf(key.Application).Active is not { } active || !view.Serves(key with { Version = active }))
+            throw new RefusalException(
+                ProblemCode.NoOlderVersion,
+                $"No version of '{key.Application}' has clients on this node, so there is no state to copy.",
+                "Choose a node that runs the application."
+            );
+        return active < key.Version
+            ? active
+            : throw new RefusalException(
+                ProblemCode.NoOlderVersion,
+                $"A shadow must be newer than the active version, which is {active}.",
+                "Give the release a higher version."
+            );
+    }
+
+    private static string[] ParseOutbound(IReadOnlyList<string> texts, ReleaseManifest manifest)
+    {
+        if (texts.Count > OutboundRule.MaximalCount)
+            throw Invalid($"allowOutbound: a shadow has at most {OutboundRule.MaximalCount} destinations.");
+        try
+        {
+            OutboundRule[] rules = [.. texts.Select(text => OutboundRule.Parse(text ?? "")).Distinct()];
+            foreach (OutboundRule rule in rules)
+            {
+                if (manifest.Ports.Concat(manifest.Gateway?.Ports ?? []).Select(ManagedPort.Parse).Contains(rule.Port))
+                    throw Invalid(
+                        $"allowOutbound: {rule} has a port of the application itself, which leads to its real versions."
+                    );
+                if (rule.Network is null && !manifest.HostPorts.Contains(rule.Port.ToString()))
+                    throw Invalid($"allowOutbound: {rule} is not among the release's hostPorts.");
+            }
+            return [.. rules.Select(rule => rule.ToString())];
+        }
+        catch (FormatException error)
+        {
+            throw Invalid($"allowOutbound: {error.Message}");
+        }
+    }
+
+    private static long MemoryOf(ShadowRequest request, ReleaseManifest manifest)
+    {
+        if ((request.Memory ?? manifest.Memory) is not { } text)
+            return DefaultMemory();
+        return ReleaseRules.Memory(text, manifest.Isolation, out long bytes) is { } fault
+            ? throw Invalid($"memory: {fault}")
+            : bytes;
+    }
+
+    private static double CpusOf(ShadowRequest request, ReleaseManifest manifest) =>
+        request.FindCpuFault(manifest) is { } fault ? throw Invalid(fault.ToString())
+        : manifest.Isolation == Isolation.Uml ? 1
+        : request.Cpus ?? Math.Min(manifest.Cpus ?? double.MaxValue, Environment.ProcessorCount / 2.0);
+
+    private static long DefaultMemory() => Math.Max(64, (AvailableMemory() / 2) >> 20) << 20;
+
+    // MemAvailable:   23766000 kB
+    private static long AvailableMemory() =>
+        long.Parse(
+            File.ReadLines("/proc/meminfo")
+                .First(line => line.StartsWith("MemAvailable:", StringComparison.Ordinal))
+                .Split(' ', StringSplitOptions.RemoveEmptyEntries)[1],
+            CultureInfo.InvariantCulture
+        ) << 10;
+
+    private static RefusalException Invalid(string title) => new(ProblemCode.InvalidRequest, title);
+}

@@ -1,0 +1,209 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
+using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Shadows.Records;
+
+namespace VersionManager.ProxyService.Shadows;
+
+/// <summary>
+/// Starts a shadow and copies the state into it, with the hooks of a real upgrade. The source is never paused, fenced or
+/// deactivated. There is one attempt, because a migration that fails is what the operator wants to learn about.
+/// </summary>
+/// <param name="shadow">The shadow as it was requested.</param>
+/// <param name="manifest">Its release.</param>
+/// <param name="parts">What the preparation works with.</param>
+/// <param name="failed">Called with the failure, to remove the shadow.</param>
+internal sealed class ShadowPreparation(
+    ShadowRecord shadow,
+    ReleaseManifest manifest,
+    ShadowParts parts,
+    Action<RefusalException> failed
+) : UnsavedOperation
+{
+    private readonly string _application = shadow.Info.Application;
+    private RefusalException? _failure;
+
+    // A hook of the single strategy changes the schema of a database that the shadow may share with the source.
+    private bool Migrates => manifest.Hooks.Migrate is not null && !shadow.Info.ReadsOnly;
+
+    public override string ToString() => $"The shadow of {shadow.Key}";
+
+    public override Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation) =>
+        Task.FromResult<IReadOnlyList<OperationStep>>([
+            Phase(ShadowPhase.Start, StartAsync),
+            Phase(ShadowPhase.Check, CheckAsync),
+            Phase(ShadowPhase.Copy, CopyAsync),
+            Phase(ShadowPhase.FinalCopy, FinalCopyAsync),
+            Phase(ShadowPhase.Verify, VerifyAsync),
+            Phase(ShadowPhase.Activate, ActivateAsync),
+            Phase(ShadowPhase.Cleanup, CleanUpAsync),
+            Step(nameof(ShadowPhase.Ready), FinishAsync),
+        ]);
+
+    public override Retry? Next(RefusalException? failure)
+    {
+        _failure = failure;
+        return null;
+    }
+
+    public override Task EndedAsync(OperationState end, CancellationToken cancellation)
+    {
+        if (end == OperationState.Failed)
+            failed(Explained(_failure!));
+        return Task.CompletedTask;
+    }
+
+    private async Task StartAsync(CancellationToken cancellation)
+    {
+        parts.Disk.DeleteAll(shadow);
+        await parts.Guests.BootAsync(shadow, cancellation);
+        await parts.Guests.StartAsync(shadow, cancellation);
+        await RunHookAsync("deactivate", "deactivate", cancellation);
+    }
+
+    private async Task CheckAsync(CancellationToken cancellation)
+    {
+        // A cutover joins before it looks for shadows, so one of the two sees the other.
+        if (parts.Admission.Versions.View.TrafficOf(_application) is { Pending: not null } or { Last.NeedsCleanup: true })
+            throw new RefusalException(
+                ProblemCode.CutoverInProgress,
+                $"A cutover of '{_application}' is running or has not cleaned up.",
+                "Try again when Get-AppTraffic shows that it has finished."
+            );
+        if (Migrates)
+            parts.Disk.RequireSpaceForCopy(shadow);
+        await parts.Routes.FlushAsync(cancellation);
+        string? note = await RunHookAsync("check", "check", cancellation);
+        Change(record => record.With(info => info with { Note = note }));
+    }
+
+    private async Task CopyAsync(CancellationToken cancellation)
+    {
+        if (!Migrates)
+            return;
+        if (manifest.Strategy == ReleaseStrategy.Cutover)
+        {
+            bool cleans = manifest.Hooks.Cleanup is not null;
+            parts.Table.Commit(_application, record => Own(record) with { NeedsCleanup = cleans });
+            await RunHookAsync("migrate", "precopy", cancellation);
+        }
+        else if (!shadow.UsesCutover)
+        {
+            // Only the hook of a release without a strategy is written to keep the writes that arrive while it runs.
+            await MirrorAsync(manifest.Strategy is null ? MirrorStage.Write : MirrorStage.Count, cancellation);
+            await RunHookAsync("migrate", "migrate", cancellation);
+        }
+    }
+
+    private async Task FinalCopyAsync(CancellationToken cancellation)
+    {
+        if (Migrates && shadow.UsesCutover)
+        {
+            await MirrorAsync(MirrorStage.Count, cancellation);
+            await RunHookAsync("migrate", "final", cancellation);
+        }
+        await MirrorAsync(MirrorStage.Write, cancellation);
+    }
+
+    private Task VerifyAsync(CancellationToken cancellation) =>
+        Migrates ? RunHookAsync("verify", "verify", cancellation) : Task.CompletedTask;
+
+    private Task ActivateAsync(CancellationToken cancellation) =>
+        shadow.Info.ReadsOnly ? Task.CompletedTask : RunHookAsync("activate", "activate", cancellation);
+
+    private async Task CleanUpAsync(CancellationToken cancellation)
+    {
+        if (!Own(parts.Table.Find(_application)).NeedsCleanup)
+            return;
+        await RunHookAsync("cleanup", "cleanup", cancellation);
+        Change(record => record with { NeedsCleanup = false });
+    }
+
+    private async Task FinishAsync(CancellationToken cancellation)
+    {
+        // Whoever sees the shadow run may rely on its being cut off from the source, and on its being compared.
+        Change(record => record.With(info => info with { Phase = ShadowPhase.Ready, Progress = null, Message = null }));
+        await parts.Routes.FlushAsync(cancellation);
+        await MirrorAsync(MirrorStage.Compare, cancellation);
+        Change(record => record.With(info => info with { State = ShadowState.Running }));
+    }
+
+    private OperationStep Phase(ShadowPhase phase, Func<CancellationToken, Task> run) =>
+        Step(
+            phase.ToString(),
+            async cancellation =>
+            {
+                Change(record => Entered(record, phase));
+                await parts.Table.WaitAsync(_application, record => Own(record).Allowed >= phase, cancellation);
+                Change(record => Entered(record, phase));
+                long began = parts.Clock.GetTimestamp();
+                await run(cancellation);
+                double elapsed = phase == ShadowPhase.Start ? 0 : parts.Clock.GetElapsedTime(began).TotalMilliseconds;
+                long size = parts.Disk.SizeOf(shadow);
+                parts.Table.Show(shadow, record => record.With(info => Measured(info, elapsed, size)));
+            }
+        );
+
+    private static ShadowRecord Entered(ShadowRecord record, ShadowPhase phase) =>
+        record.With(info =>
+            info with
+            {
+                Phase = phase,
+                State = record.Allowed >= phase ? ShadowState.Preparing : ShadowState.Waiting,
+                Progress = null,
+                Message = null,
+            }
+        );
+
+    private static ShadowInfo Measured(ShadowInfo info, double elapsed, long size) =>
+        info with
+        {
+            MigrationMilliseconds = info.MigrationMilliseconds + elapsed,
+            DiskBytes = Math.Max(info.DiskBytes, size),
+        };
+
+    private async Task<string?> RunHookAsync(string hook, string phase, CancellationToken cancellation)
+    {
+        long began = parts.Clock.GetTimestamp();
+        string? line = await parts.Hooks.RunAsync(Own(parts.Table.Find(_application)), hook, phase, cancellation);
+        double elapsed = phase is "final" or "verify" or "activate" ? parts.Clock.GetElapsedTime(began).TotalMilliseconds : 0;
+        parts.Table.Show(
+            shadow,
+            record => record.With(info => info with { PauseMilliseconds = info.PauseMilliseconds + elapsed })
+        );
+        return line;
+    }
+
+    private async Task MirrorAsync(MirrorStage stage, CancellationToken cancellation)
+    {
+        if (manifest.Gateway is not { Program: null })
+            return;
+        Change(record => record with { Mirror = stage });
+        await parts.Gateways.WaitUntilCurrentAsync(_application, cancellation);
+    }
+
+    private void Change(Func<ShadowRecord, ShadowRecord> change) =>
+        parts.Table.Update(_application, record => change(Own(record)));
+
+    private ShadowRecord Own(ShadowRecord? record) =>
+        record is { IsPreparing: true } && record.Info.Id == shadow.Info.Id
+            ? record
+            : throw new RefusalException(ProblemCode.ShadowInterrupted, $"{this} is being removed.");
+
+    private RefusalException Explained(RefusalException failure)
+    {
+        if (failure.Code is not (ProblemCode.HookFailed or ProblemCode.GuestFailed))
+            return failure;
+        if (parts.Disk.Available < 0)
+            return parts.Disk.Full(shadow);
+        bool mayNeedOutbound = manifest is { Strategy: ReleaseStrategy.Single } or { Strategy: null, HostPorts.Count: > 0 };
+        return mayNeedOutbound && shadow.Info.AllowOutbound is null
+            ? new RefusalException(
+                failure.Code,
+                failure.Message,
+                "A shadow reaches no database or service without -AllowOutbound."
+            )
+            : failure;
+    }
+}

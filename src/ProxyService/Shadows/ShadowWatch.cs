@@ -1,0 +1,80 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Hosting;
+using VersionManager.ProxyService.Shadows.Records;
+
+namespace VersionManager.ProxyService.Shadows;
+
+/// <summary>Ends shadows that fill the disk, have crashed, have lost their command, or whose version is deployed.</summary>
+internal sealed class ShadowWatch(ShadowRunner runner, ShadowParts parts) : SupervisedLoop(parts.Clock)
+{
+    // The disk is checked again before a shadow that writes this fast could use up what is available.
+    private const double BytesPerMillisecond = 2e6;
+    private static readonly TimeSpan MeasurementInterval = TimeSpan.FromSeconds(1);
+
+    private Task _measuring = Task.CompletedTask;
+
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        runner.Resume();
+        return base.StartAsync(cancellationToken);
+    }
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        await _measuring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await runner.DisposeAsync();
+    }
+
+    protected override async Task TurnAsync(CancellationToken stoppingToken)
+    {
+        await parts.Table.WaitForAnyAsync(shadow => shadow.IsLive || shadow.NeedsLease, stoppingToken);
+        long available = parts.Disk.Available;
+        foreach (ShadowRecord shadow in parts.Table.All)
+            Check(shadow, available);
+        if (_measuring.IsCompleted && parts.Table.All.Any(shadow => shadow.IsPreparing))
+            _measuring = Task.Run(() => MeasureAsync(stoppingToken), stoppingToken);
+        await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(available / BytesPerMillisecond, 2, 250)), Clock, stoppingToken);
+    }
+
+    protected override void ReportFailure(Exception exception, int inARow) => ShadowLog.WatchFailed(parts.Log, exception);
+
+    private void Check(ShadowRecord shadow, long available)
+    {
+        if (shadow.IsLive && available < 0)
+        {
+            parts.Guests.Kill(shadow);
+            Measure(shadow);
+            runner.Fail(shadow, parts.Disk.Full(shadow));
+        }
+        else if (shadow.Info.State == ShadowState.Removing)
+            return;
+        else if (parts.Admission.IsDeployed(shadow.Key) || (shadow.Info.IsTemporary && runner.HasExpired(shadow)))
+            runner.Remove(shadow);
+        else if (runner.HasExpired(shadow))
+            runner.Fail(shadow, new(ProblemCode.ShadowInterrupted, "The command that prepared the cluster's shadows is gone."));
+        else if (
+            shadow.Info.State == ShadowState.Running
+            && parts.Guests.Of(shadow) is var guest and not { State: GuestState.Running }
+        )
+            runner.Fail(
+                shadow,
+                new(ProblemCode.GuestFailed, $"The shadow of {shadow.Key} crashed: {guest?.Reason ?? "it is gone."}")
+            );
+    }
+
+    // Walking a large folder takes long, so it neither delays the disk check nor takes more than a tenth of the time.
+    private async Task MeasureAsync(CancellationToken cancellation)
+    {
+        long began = Clock.GetTimestamp();
+        foreach (ShadowRecord shadow in parts.Table.All.Where(shadow => shadow.IsPreparing))
+            Measure(shadow);
+        await Task.Delay(MeasurementInterval + (9 * Clock.GetElapsedTime(began)), Clock, cancellation);
+    }
+
+    private void Measure(ShadowRecord shadow)
+    {
+        long size = parts.Disk.SizeOf(shadow);
+        parts.Table.Show(shadow, record => record.With(info => info with { DiskBytes = Math.Max(info.DiskBytes, size) }));
+    }
+}
