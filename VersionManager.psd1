@@ -19,9 +19,10 @@
         'VersionManager.Gateway.Format.ps1xml'
         'VersionManager.Health.Format.ps1xml'
         'VersionManager.Rollout.Format.ps1xml'
+        'VersionManager.Shadow.Format.ps1xml'
         'VersionManager.Traffic.Format.ps1xml'
     )
-    TypesToProcess       = @('VersionManager.Types.ps1xml', 'VersionManager.Traffic.Types.ps1xml')
+    TypesToProcess       = @('VersionManager.Types.ps1xml', 'VersionManager.Shadow.Types.ps1xml', 'VersionManager.Traffic.Types.ps1xml')
     FunctionsToExport    = @()
     VariablesToExport    = @()
     AliasesToExport      = @()
@@ -35,6 +36,7 @@
         'Get-AppHealth'
         'Get-AppRollout'
         'Get-AppSetting'
+        'Get-AppShadow'
         'Get-AppTraffic'
         'Get-AppUpgrade'
         'Get-AppUsage'
@@ -53,6 +55,7 @@
         'Publish-AppVersion'
         'Register-VmPort'
         'Remove-AppSetting'
+        'Remove-AppShadow'
         'Remove-VmGuest'
         'Resume-AppRollout'
         'Set-AppGateway'

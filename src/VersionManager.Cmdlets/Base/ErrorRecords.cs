@@ -83,6 +83,7 @@ internal static class ErrorRecords
             or ProblemCode.VersionNotFound
             or ProblemCode.GuestNotFound
             or ProblemCode.PortNotFound
+            or ProblemCode.ShadowNotFound
             or ProblemCode.HookMissing
             or ProblemCode.NoOlderVersion
             or ProblemCode.VersionWithdrawn => ErrorCategory.ObjectNotFound,
@@ -92,6 +93,7 @@ internal static class ErrorRecords
             or ProblemCode.UpgradeInProgress
             or ProblemCode.MigrationInProgress
             or ProblemCode.CutoverInProgress
+            or ProblemCode.ShadowInUse
             or ProblemCode.SourceBusy => ErrorCategory.ResourceBusy,
             ProblemCode.CutoverAborted => ErrorCategory.OperationStopped,
             ProblemCode.CutoverBlocked or ProblemCode.CoordinatorUnavailable => ErrorCategory.ResourceUnavailable,

@@ -58,6 +58,13 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
                     application is not null
                     && version is not null
                     && !await RunsAsync(target, application, version, cancellation).ConfigureAwait(false);
+                if (expected && await IsShadowAsync(target, application!, version!, cancellation).ConfigureAwait(false))
+                {
+                    output.WriteHost(
+                        $"{target.Name}: {application} {version} is a shadow, so no upgrade follows. See Get-AppShadow."
+                    );
+                    return;
+                }
                 IReadOnlyList<AppUpgrade> upgrades = await new UpgradeFollower(target, output)
                     .OverAsync(application, version, expected, TimeSpan.FromSeconds(TimeoutSec), cancellation)
                     .ConfigureAwait(false);
@@ -102,6 +109,18 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
         string command = upgrade.AwaitsCutover ? "Switch-AppVersion" : "Start-StateMigration";
         return $"{upgrade.Node}: " + (upgrade.Reason ?? $"{version} waits for the operator. Run: {command} {version}");
     }
+
+    private static async Task<bool> IsShadowAsync(
+        VmNode node,
+        string application,
+        Version version,
+        CancellationToken cancellation
+    ) =>
+        node.Capabilities.Contains(Capability.Shadows)
+        && (await node.Client.FindShadowAsync(application, cancellation).ConfigureAwait(false))?.Version == version
+        && !(await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false)).Any(known =>
+            known.Application == application && known.Version == version && known.State == AppVersionState.Upgrading
+        );
 
     private static async Task<bool> RunsAsync(VmNode node, string application, Version version, CancellationToken cancellation) =>
         (await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false)).Any(v =>

@@ -19,9 +19,13 @@ namespace VersionManager.Cmdlets;
 /// <code>Publish-AppVersion ./build/2.0 -Node n1 | Wait-AppUpgrade</code>
 /// <para>Publishes a newer version to one node. From there it spreads by itself, with the application's own messages.</para>
 /// </example>
-[Cmdlet(VerbsData.Publish, "AppVersion", SupportsShouldProcess = true)]
+/// <example>
+/// <code>Publish-AppVersion ./build/2.0 -Node n1 -Shadow</code>
+/// <para>Runs 2.0 with a copy of the state and without clients, for Compare-AppVersion.</para>
+/// </example>
+[Cmdlet(VerbsData.Publish, "AppVersion", SupportsShouldProcess = true, DefaultParameterSetName = RealSet)]
 [OutputType(typeof(PublishedRelease))]
-public sealed class PublishAppVersionCommand : NodeActionCmdlet
+public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
 {
     // A few nodes are for trying the module out.
     internal const int MostUnsigned = 10;
@@ -37,23 +41,25 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
     public string[] Path { get; set; } = [];
 
     /// <summary>Only sends the release; the nodes do not upgrade to its version.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter NoStart { get; set; }
 
     /// <summary>Publishes to more than ten nodes that run any release, also one that nobody signed.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter Force { get; set; }
 
     /// <summary>An operator's SSH key, for republishing a withdrawn version on nodes that require signed records: a private
     /// key without a passphrase, or any key whose private half is in the SSH agent.</summary>
-    [Parameter]
+    [Parameter(ParameterSetName = RealSet)]
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
     private protected override string Activity => "Publishing a release";
 
     private protected override string DetachAdvice =>
-        "Nodes keep what was sent. Run Publish-AppVersion again to send the rest; see nodes that have it all with Get-AppUpgrade.";
+        Shadow
+            ? "Shadows that have started go on, except those of a cluster. See them with Get-AppShadow."
+            : "Nodes keep what was sent. Run Publish-AppVersion again to send the rest; see nodes that have it all with Get-AppUpgrade.";
 
     /// <inheritdoc/>
     protected override void ProcessRecord()
@@ -68,6 +74,15 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
+        if (Shadow)
+            PublishShadows();
+        else
+            PublishVersions();
+        base.EndProcessing();
+    }
+
+    private void PublishVersions()
+    {
         Prepare((publication, targets) => publication.CheckDaemonsAsync(targets));
         if (!NoStart)
             WarnOfDataLoss();
@@ -80,7 +95,6 @@ public sealed class PublishAppVersionCommand : NodeActionCmdlet
             foreach ((NodeReference node, ReleaseFolder release) in _asked)
                 Enqueue(node, release, signer);
         }
-        base.EndProcessing();
     }
 
     private protected override void ProcessNode(NodeReference node) =>

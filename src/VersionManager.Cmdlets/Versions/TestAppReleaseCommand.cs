@@ -5,7 +5,9 @@ using VersionManager.Fleet.Releases;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Checks a release's manifest, files, scripts and signature without contacting a node.</summary>
+/// <summary>Checks a release's manifest, files, scripts and signature, and optionally rehearses the upgrade.</summary>
+/// <remarks>Without -Rehearse, no node is contacted. A rehearsal outputs one result for each node, in place of the
+/// checks that passed.</remarks>
 /// <example>
 /// <code>Test-AppRelease ./build/2.0 -ErrorAction Stop</code>
 /// <para>Lists the results, and stops a CI script if a required check fails.</para>
@@ -14,9 +16,13 @@ namespace VersionManager.Cmdlets;
 /// <code>if (Test-AppRelease ./build/2.0 -Quiet) { Publish-AppVersion ./build/2.0 -Node n1 }</code>
 /// <para>Publishes the release only if it passes.</para>
 /// </example>
-[Cmdlet(VerbsDiagnostic.Test, "AppRelease")]
-[OutputType(typeof(ReleaseCheck), typeof(bool))]
-public sealed class TestAppReleaseCommand : VmCmdlet
+/// <example>
+/// <code>Test-AppRelease ./db-18 -Rehearse -Node n1</code>
+/// <para>Migrates a copy of the real data, and reports the duration, the disk space and the pause to expect.</para>
+/// </example>
+[Cmdlet(VerbsDiagnostic.Test, "AppRelease", SupportsShouldProcess = true, DefaultParameterSetName = OfflineSet)]
+[OutputType(typeof(ReleaseCheck), typeof(bool), typeof(AppRehearsal))]
+public sealed partial class TestAppReleaseCommand : VmCmdlet
 {
     private string? _allowedSigners;
 
@@ -62,8 +68,16 @@ public sealed class TestAppReleaseCommand : VmCmdlet
     protected override void ProcessRecord()
     {
         foreach (string folder in Path.Select(SessionState.Path.GetUnresolvedProviderPathFromPSPath))
-            Report(folder, new ReleaseInspection(folder, Exclude ?? [], _allowedSigners, TimeProvider.System).Run(Cancellation));
+        {
+            if (Rehearse)
+                _rehearsals.AddRange(Node.Select(node => (folder, node)));
+            else
+                Report(folder, Inspect(folder));
+        }
     }
+
+    private IReadOnlyList<ReleaseCheck> Inspect(string folder) =>
+        new ReleaseInspection(folder, Exclude ?? [], _allowedSigners, TimeProvider.System).Run(Cancellation);
 
     private void Report(string folder, IReadOnlyList<ReleaseCheck> checks)
     {

@@ -138,4 +138,13 @@ public enum NodeErrorKind
 
     /// <summary>Different hosts are listed under one name.</summary>
     DuplicateNodeName,
+
+    /// <summary>A shadow did not become ready, or ended while it was in use.</summary>
+    ShadowFailed,
+
+    /// <summary>A shadow's cleanup hook keeps failing.</summary>
+    ShadowNotRemoved,
+
+    /// <summary>A rehearsal found a problem, or could not be run.</summary>
+    RehearsalFailed,
 }

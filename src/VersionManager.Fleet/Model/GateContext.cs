@@ -3,7 +3,7 @@ namespace VersionManager.Fleet;
 /// <summary>The argument of a gate script.</summary>
 /// <param name="Application">The application's name.</param>
 /// <param name="Version">The new version.</param>
-/// <param name="Phase">Canary, Wave, Bake, or BeforeSwitch for a cutover.</param>
+/// <param name="Phase">Canary, Wave, Bake, BeforeSwitch for a cutover, or Rehearsal.</param>
 /// <param name="Step">The step's number in the plan, from 1.</param>
 /// <param name="Node">The names of the step's nodes in this session, without those that failed.</param>
 /// <param name="Address">Their IPv4 addresses, in the same order.</param>

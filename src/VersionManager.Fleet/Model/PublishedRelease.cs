@@ -20,4 +20,7 @@ public sealed record PublishedRelease(
 {
     /// <summary>The release's label; null if it has none.</summary>
     public string? Label { get; init; }
+
+    /// <summary>The shadow that runs the release; null unless one was requested.</summary>
+    public AppShadow? Shadow { get; init; }
 }

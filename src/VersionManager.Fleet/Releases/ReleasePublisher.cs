@@ -26,6 +26,16 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
         CancellationToken cancellation
     )
     {
+        PublishedRelease sent = await SendAsync(node, progress, cancellation).ConfigureAwait(false);
+        await node
+            .Client.CommitReleaseAsync(sent.Application, sent.Version, new(start) { Signature = Republication }, cancellation)
+            .ConfigureAwait(false);
+        return sent with { Started = start };
+    }
+
+    /// <summary>Sends the release without committing it; otherwise like <see cref="PublishAsync"/>.</summary>
+    public async Task<PublishedRelease> SendAsync(VmNode node, Action<long, long> progress, CancellationToken cancellation)
+    {
         string application = release.Manifest.Application;
         Version version = release.Manifest.Version;
         NodeCapabilities capabilities = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
@@ -47,11 +57,16 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             using FilesContent content = new(missing, sent => progress(Math.Min(sent, total), total));
             await node.Client.UploadFilesAsync(application, version, content, cancellation).ConfigureAwait(false);
         }
-        await node
-            .Client.CommitReleaseAsync(application, version, new(start) { Signature = Republication }, cancellation)
-            .ConfigureAwait(false);
         int distinct = release.Manifest.Files.Select(f => f.Sha256).Distinct().Count();
-        return new PublishedRelease(node.Name, application, version, missing.Count, total, distinct - missing.Count, start)
+        return new PublishedRelease(
+            node.Name,
+            application,
+            version,
+            missing.Count,
+            total,
+            distinct - missing.Count,
+            Started: false
+        )
         {
             Label = release.Manifest.Label,
         };

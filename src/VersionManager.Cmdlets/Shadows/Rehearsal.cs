@@ -1,0 +1,137 @@
+using System.Management.Automation;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet;
+using VersionManager.Fleet.Events;
+using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Shadows;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>The work of <c>Test-AppRelease -Rehearse</c>: prepares temporary shadows, checks them and removes them.</summary>
+internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, int throttle, PipelineOutput output)
+{
+    private readonly ReleaseManifest _manifest = release.Manifest;
+
+    public IReadOnlyList<ScriptBlock> Checks { get; init; } = [];
+
+    public TimeSpan CheckTimeout { get; init; }
+
+    public async Task<AppRehearsal[]> RunAsync(IEnumerable<NodeReference> nodes, CancellationToken cancellation)
+    {
+        ShadowGroup group = ShadowRun.Group(release, nodes, options with { IsTemporary = true }, throttle, output);
+        await using (group.ConfigureAwait(false))
+        {
+            try
+            {
+                await group.PrepareAsync(cancellation).ConfigureAwait(false);
+                await CheckAsync([.. group.Members.Where(member => member.IsReady)], cancellation).ConfigureAwait(false);
+            }
+            finally
+            {
+                await ShadowRun.RemoveAsync(group, cancellation).ConfigureAwait(false);
+            }
+        }
+        foreach (ShadowMember member in group.Members)
+            Warn(member);
+        return [.. group.Members.Select(ResultOf)];
+    }
+
+    private async Task CheckAsync(ShadowMember[] ready, CancellationToken cancellation)
+    {
+        if (ready.Length == 0 || Checks.Count == 0)
+            return;
+        VmNode[] nodes = await Task.WhenAll(ready.Select(member => member.ConnectAsync(cancellation))).ConfigureAwait(false);
+        for (int step = 1; step <= Checks.Count; step++)
+        {
+            var context = new GateContext(
+                _manifest.Application,
+                _manifest.Version,
+                "Rehearsal",
+                step,
+                [.. nodes.Select(node => node.Name)],
+                [.. nodes.Select(node => node.IPAddress!)],
+                Percent: 0,
+                Headers: []
+            );
+            if (await RunCheckAsync(Checks[step - 1], context, cancellation).ConfigureAwait(false) is not { } failure)
+                continue;
+            foreach (ShadowMember member in ready)
+                member.Fail(new NodeException(NodeErrorKind.RehearsalFailed, member.Name, $"Check {step} failed. {failure}"));
+            return;
+        }
+    }
+
+    private async Task<string?> RunCheckAsync(ScriptBlock script, GateContext context, CancellationToken cancellation)
+    {
+        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        late.CancelAfter(CheckTimeout);
+        CancellationToken token = late.Token;
+        try
+        {
+            // After Ctrl-C the pipeline's thread does not respond any more.
+            return await output
+                .InvokeAsync(cmdlet => new ScriptGate(script, cmdlet).Run(context, token))
+                .WaitAsync(cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return $"It took longer than {CheckTimeout.TotalSeconds:0} s (-CheckTimeoutSec).";
+        }
+    }
+
+    private void Warn(ShadowMember member)
+    {
+        output.Done(member.Name);
+        if (member is not { IsReady: true, Info: { } shadow })
+            return;
+        long limit = _manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds;
+        if (shadow.PauseMilliseconds > limit)
+            output.WriteWarning(
+                $"{member.Name}: the estimated pause of {Figures.Milliseconds(shadow.PauseMilliseconds)} exceeds the release's "
+                    + $"limit of {Figures.Milliseconds(limit)}, at which a cutover aborts. -MaxPause sets another limit."
+            );
+        if (shadow.ReadsOnly && _manifest.Hooks.Migrate is not null)
+            output.WriteWarning(
+                $"{member.Name}: the migrate hook did not run, because -AllowOutbound may lead to the active version's database. "
+                    + "If the shadow has a database of its own, add -AllowWrites."
+            );
+        else if (
+            _manifest.Hooks is { Migrate: not null, Verify: null }
+            && _manifest.Strategy != ReleaseStrategy.Cutover
+            && Checks.Count == 0
+        )
+            output.WriteWarning($"{member.Name}: nothing has verified the copy. Give the release a verify hook, or use -Check.");
+    }
+
+    private AppRehearsal ResultOf(ShadowMember member)
+    {
+        ShadowInfo? shadow = member.Info;
+        string[] reasons =
+        [
+            .. new[] { member.Failure, member.RemovalFailure }.OfType<Exception>().Select(WithoutNode).Distinct(),
+        ];
+        return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version)
+        {
+            From = shadow?.From,
+            Phase = shadow?.Phase,
+            Duration = TimeSpan.FromMilliseconds(Math.Round(shadow?.MigrationMilliseconds ?? 0)),
+            EstimatedPause =
+                shadow?.Phase == ShadowPhase.Ready
+                    ? TimeSpan.FromMilliseconds(Math.Ceiling(shadow.PauseMilliseconds ?? 0))
+                    : null,
+            DiskBytes = shadow?.DiskBytes ?? 0,
+            AvailableBytes = shadow?.AvailableBytes ?? 0,
+            Note = shadow?.Note is { } note ? Contracts.TerminalText.EscapeLine(note) : null,
+            Reason = reasons.Length == 0 ? null : Contracts.TerminalText.Escape(string.Join(' ', reasons)),
+        };
+
+        string WithoutNode(Exception error) =>
+            error.Message.StartsWith($"{member.Name}: ", StringComparison.Ordinal)
+            && error.Message[(member.Name.Length + 2)..] is [var first, .. var rest]
+                ? char.ToUpperInvariant(first) + rest
+                : error.Message;
+    }
+}

@@ -1,0 +1,61 @@
+using System.Management.Automation;
+using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Cmdlets;
+
+public sealed partial class PublishAppVersionCommand
+{
+    private const string RealSet = "Version",
+        ShadowSet = "Shadow";
+
+    /// <summary>Runs the version as a shadow with a copy of the real state, and waits until it is ready. It responds to no
+    /// client and does not spread. Repeating this starts from a new copy.</summary>
+    [Parameter(Mandatory = true, ParameterSetName = ShadowSet)]
+    public SwitchParameter Shadow { get; set; }
+
+    /// <summary>What the shadow may connect to: tcp/5432 for one of the release's host ports, or an address or network and a
+    /// port, such as 10.0.0.5:5432 or udp/10.0.0.0/24:53.</summary>
+    [Parameter(ParameterSetName = ShadowSet)]
+    [ValidateOutbound]
+    public string[]? AllowOutbound { get; set; }
+
+    /// <summary>Migrates a shadow with the single strategy and sends it writes, despite -AllowOutbound. Use it only if the shadow
+    /// has a database of its own.</summary>
+    [Parameter(ParameterSetName = ShadowSet)]
+    public SwitchParameter AllowWrites { get; set; }
+
+    /// <summary>The shadow's memory limit, such as 512M. The default is the release's, or half of the node's available
+    /// memory.</summary>
+    [Parameter(ParameterSetName = ShadowSet)]
+    [ValidateNotNullOrEmpty]
+    public string? ShadowMemory { get; set; }
+
+    /// <summary>The shadow's CPU limit in cores. The default is half of the node's cores, or the release's limit if that is
+    /// lower.</summary>
+    [Parameter(ParameterSetName = ShadowSet)]
+    [ValidateRange(0.01, 1024)]
+    public double? ShadowCpus { get; set; }
+
+    private void PublishShadows()
+    {
+        var options = new ShadowRequest("")
+        {
+            AllowOutbound = AllowOutbound,
+            AllowWrites = AllowWrites,
+            Memory = ShadowMemory,
+            Cpus = ShadowCpus,
+        };
+        _asked.RemoveAll(asked =>
+            !ShouldProcess(
+                asked.Node.Name,
+                $"Run {NameOf(asked.Release)} as a shadow, with a copy of the state and without clients"
+            )
+        );
+        foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
+        {
+            Progress.Begin($"Preparing a shadow of {NameOf(nodes.Key)}", nodes.Count());
+            Run(output => new ShadowPublication(options, ThrottleLimit, output).RunAsync(nodes.Key, nodes, Cancellation));
+        }
+    }
+}

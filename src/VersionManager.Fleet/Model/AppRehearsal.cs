@@ -1,0 +1,38 @@
+using VersionManager.Contracts.Shadows;
+
+namespace VersionManager.Fleet;
+
+/// <summary>The result of rehearsing an upgrade on one node: the output of <c>Test-AppRelease -Rehearse</c>.</summary>
+/// <param name="Node">The node's name.</param>
+/// <param name="Application">The application's name.</param>
+/// <param name="Version">The version that was rehearsed.</param>
+public sealed record AppRehearsal(string Node, string Application, Version Version)
+{
+    /// <summary>Whether the migration, its verification and all checks succeeded, and the shadow was removed.</summary>
+    public bool Passed => Reason is null;
+
+    /// <summary>The version whose state was copied; null if the shadow did not start.</summary>
+    public Version? From { get; init; }
+
+    /// <summary>The last phase that the shadow reached; null if it did not start.</summary>
+    public ShadowPhase? Phase { get; init; }
+
+    /// <summary>How long the migration took, without the application's start and the checks.</summary>
+    public TimeSpan Duration { get; init; }
+
+    /// <summary>How long the hooks took that a cutover runs while clients wait. Zero for other strategies, and null if the
+    /// migration failed.</summary>
+    public TimeSpan? EstimatedPause { get; init; }
+
+    /// <summary>The largest size that the new version's state reached.</summary>
+    public long DiskBytes { get; init; }
+
+    /// <summary>The disk space that was available for it.</summary>
+    public long AvailableBytes { get; init; }
+
+    /// <summary>The last line of output of the release's check hook.</summary>
+    public string? Note { get; init; }
+
+    /// <summary>Why the rehearsal failed; null if it passed.</summary>
+    public string? Reason { get; init; }
+}

@@ -1,0 +1,219 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Fleet.Shadows;
+
+/// <summary>
+/// The shadows of one release on several nodes. Until it is disposed of, it follows them and renews their leases. The members of
+/// a clustered release go through the phases together, and fail together.
+/// </summary>
+/// <param name="release">The release.</param>
+/// <param name="members">The nodes. Each records its own outcome.</param>
+/// <param name="options">The request, apart from its id and members.</param>
+internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMember> members, ShadowRequest options)
+    : IAsyncDisposable
+{
+    internal static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5),
+        SlowestPoll = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _ended = new();
+    private readonly List<Task> _following = [];
+
+    /// <summary>The shadows' id.</summary>
+    public string Id { get; } = RandomNumberGenerator.GetHexString(16, lowercase: true);
+
+    public IReadOnlyList<ShadowMember> Members => members;
+
+    /// <summary>How many nodes get the release at once.</summary>
+    public int Throttle { get; init; } = 32;
+
+    /// <summary>Gets a node's name, its status, and its progress from 0 to 1 if that is known.</summary>
+    public Action<string, string, double?> Progress { get; init; } = (_, _, _) => { };
+
+    /// <summary>Gets warnings.</summary>
+    public Action<string> Warn { get; init; } = _ => { };
+
+    private string Application => release.Manifest.Application;
+
+    private bool IsCluster => release.Manifest.Clustered;
+
+    private IEnumerable<ShadowMember> Working => members.Where(member => member.Failure is null);
+
+    // A member that has not reported yet is in its first phase.
+    private ShadowPhase Allowed => members.Min(member => member.Info?.Phase ?? ShadowPhase.Start);
+
+    /// <summary>Sends the release and starts the shadows. Returns when each member is ready or has failed.</summary>
+    public async Task PrepareAsync(CancellationToken cancellation)
+    {
+        var publisher = new ReleasePublisher(release, Warn);
+        await ForEachAsync(Working, (member, token) => SendAsync(member, publisher, token), cancellation).ConfigureAwait(false);
+        if (FailTogether())
+            return;
+        List<string> addresses = [];
+        foreach (ShadowMember member in IsCluster ? members : [])
+            addresses.Add((await member.ConnectAsync(cancellation).ConfigureAwait(false)).IPAddress!);
+        ShadowRequest request = options with { Id = Id, Members = IsCluster ? addresses : null };
+        await ForEachAsync(Working, (member, token) => StartAsync(member, request, token), cancellation).ConfigureAwait(false);
+        while (!FailTogether() && Working.Any(member => !member.IsReady))
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes shadows, and waits until nothing of them is left or their member has a removal failure.</summary>
+    public async Task RemoveAsync(IEnumerable<ShadowMember> which, CancellationToken cancellation)
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        ShadowMember[][] started = [.. which.Where(member => member.IsStarted).Select(member => new[] { member })];
+        await FleetRunner
+            .RunAsync(
+                started,
+                Math.Max(1, started.Length),
+                (member, token) =>
+                {
+                    Progress(member.Name, "Removing the shadow", null);
+                    return member.RemoveAsync(Application, Id, force: false, token);
+                },
+                (member, error) => member.RemovalFailure = error,
+                cancellation
+            )
+            .ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await StopFollowingAsync().ConfigureAwait(false);
+        _ended.Dispose();
+    }
+
+    private async Task StopFollowingAsync()
+    {
+        await _ended.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(_following).ConfigureAwait(false);
+    }
+
+    private Task ForEachAsync(
+        IEnumerable<ShadowMember> which,
+        Func<ShadowMember, CancellationToken, Task> work,
+        CancellationToken cancellation
+    ) =>
+        FleetRunner.RunAsync(
+            [.. which.Select(member => new[] { member })],
+            Throttle,
+            work,
+            (member, error) => member.Fail(error),
+            cancellation
+        );
+
+    private async Task SendAsync(ShadowMember member, ReleasePublisher publisher, CancellationToken cancellation)
+    {
+        VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
+        await node.RefreshAsync(cancellation).ConfigureAwait(false);
+        await node.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
+        member.Sent = await publisher
+            .SendAsync(
+                node,
+                (sent, total) => Progress(member.Name, "Sending the release", total == 0 ? null : (double)sent / total),
+                cancellation
+            )
+            .ConfigureAwait(false);
+    }
+
+    private async Task StartAsync(ShadowMember member, ShadowRequest request, CancellationToken cancellation)
+    {
+        VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
+        member.IsStarted = true;
+        await node
+            .Client.CommitReleaseAsync(
+                Application,
+                release.Manifest.Version,
+                new(Start: false) { Shadow = request },
+                cancellation
+            )
+            .ConfigureAwait(false);
+        lock (_following)
+            _following.Add(FollowUntilFailureAsync(member));
+    }
+
+    private async Task FollowUntilFailureAsync(ShadowMember member)
+    {
+        try
+        {
+            await FollowAsync(member, _ended.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (_ended.IsCancellationRequested)
+        {
+            // The group is done with its shadows.
+        }
+        catch (Exception error)
+        {
+            member.Fail(error);
+        }
+    }
+
+    private async Task FollowAsync(ShadowMember member, CancellationToken cancellation)
+    {
+        Stopwatch renewed = Stopwatch.StartNew(),
+            unchanged = Stopwatch.StartNew();
+        ShadowPhase told = ShadowPhase.Start;
+        while (true)
+        {
+            ShadowPhase allowed = IsCluster ? Allowed : told;
+            bool renews = allowed > told || ((IsCluster || options.IsTemporary) && renewed.Elapsed > RenewalInterval);
+            ShadowInfo? shadow = await member.AskAsync(ReadAsync, cancellation).ConfigureAwait(false);
+            if (renews)
+                (told, renewed) = (allowed, Stopwatch.StartNew());
+            if (shadow?.Phase != member.Info?.Phase)
+                unchanged.Restart();
+            Take(member, shadow);
+            await Task.Delay(
+                    TimeSpan.FromTicks(Math.Clamp(unchanged.Elapsed.Ticks / 10, PollInterval.Ticks, SlowestPoll.Ticks)),
+                    cancellation
+                )
+                .ConfigureAwait(false);
+
+            async Task<ShadowInfo?> ReadAsync(NodeClient client, CancellationToken token)
+            {
+                if (renews)
+                    await client.RenewShadowAsync(Application, new ShadowLease(Id, allowed), token).ConfigureAwait(false);
+                return await client.FindShadowAsync(Application, token).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private void Take(ShadowMember member, ShadowInfo? shadow)
+    {
+        if (shadow is null || shadow.Id != Id || shadow is { State: ShadowState.Removing, Failure: null })
+            throw new NodeException(
+                NodeErrorKind.ShadowFailed,
+                member.Name,
+                $"{member.Name}: the shadow of {Application} was removed. Get-AppEvent shows by whom."
+            );
+        if (shadow != member.Info && shadow.State is ShadowState.Preparing or ShadowState.Waiting)
+            Progress(member.Name, $"{shadow.Phase}{(shadow.Message is { } said ? $": {said}" : "")}", shadow.Progress);
+        member.Info = shadow;
+        if (shadow.Failure is not null)
+            throw new NodeException(
+                NodeErrorKind.ShadowFailed,
+                member.Name,
+                $"{member.Name}: the shadow failed in phase {shadow.Phase}. {shadow.Reason}"
+            );
+    }
+
+    private bool FailTogether()
+    {
+        if (!IsCluster || members.FirstOrDefault(member => member.Failure is not null) is not { } failed)
+            return false;
+        foreach (ShadowMember member in Working)
+            member.Fail(
+                new NodeException(
+                    NodeErrorKind.ShadowFailed,
+                    member.Name,
+                    $"{member.Name}: the cluster's shadow failed on {failed.Name}."
+                )
+            );
+        return true;
+    }
+}
