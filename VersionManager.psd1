@@ -15,6 +15,7 @@
     CompatiblePSEditions = @('Core')
     FormatsToProcess     = @(
         'VersionManager.Format.ps1xml'
+        'VersionManager.Comparison.Format.ps1xml'
         'VersionManager.Event.Format.ps1xml'
         'VersionManager.Gateway.Format.ps1xml'
         'VersionManager.Health.Format.ps1xml'
@@ -28,6 +29,7 @@
     AliasesToExport      = @()
     CmdletsToExport      = @(
         'Approve-AppRollout'
+        'Compare-AppVersion'
         'Connect-VmNode'
         'Disconnect-VmNode'
         'Export-VmReport'

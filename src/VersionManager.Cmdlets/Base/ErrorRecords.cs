@@ -34,6 +34,15 @@ internal static class ErrorRecords
     public static ErrorRecord NoNodeMatches(string message, string selector) =>
         new ErrorRecord(new ItemNotFoundException(message), "NoNodeMatches", ErrorCategory.ObjectNotFound, selector);
 
+    /// <summary>The record for an HTML page that could not be saved.</summary>
+    public static ErrorRecord ReportNotWritten(string path, Exception error) =>
+        new ErrorRecord(
+            new IOException($"The report was not written to {path}. {error.Message}", error),
+            "ReportNotWritten",
+            ErrorCategory.WriteError,
+            path
+        );
+
     private static ErrorCategory CategoryOf(NodeErrorKind kind) =>
         kind switch
         {

@@ -80,8 +80,7 @@ public sealed class ExportVmReportCommand : NodeQueryCmdlet
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            var failure = new IOException($"The report was not written to {path}. {error.Message}", error);
-            WriteError(new ErrorRecord(failure, "ReportNotWritten", ErrorCategory.WriteError, path));
+            WriteError(ErrorRecords.ReportNotWritten(path, error));
         }
     }
 }

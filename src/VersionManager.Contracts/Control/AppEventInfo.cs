@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Contracts.Control;
@@ -48,6 +49,9 @@ public sealed record AppEventInfo(
 
     /// <summary>The result of a gate.</summary>
     public GateResult? Gate { get; init; }
+
+    /// <summary>The details of a comparison's gate.</summary>
+    public ComparisonSummary? Comparison { get; init; }
 }
 
 /// <summary>Whether an event needs attention.</summary>
@@ -81,6 +85,9 @@ public sealed record RecordGatesRequest(
 {
     /// <summary>The most results in one request.</summary>
     public const int MaxResults = 64;
+
+    /// <summary>The comparison that the first result is about; null for none.</summary>
+    public ComparisonSummary? Comparison { get; init; }
 }
 
 /// <summary>The parameters of <c>GET /v1/events</c>, which returns the newest matching events first.</summary>

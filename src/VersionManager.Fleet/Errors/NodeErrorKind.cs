@@ -147,4 +147,7 @@ public enum NodeErrorKind
 
     /// <summary>A rehearsal found a problem, or could not be run.</summary>
     RehearsalFailed,
+
+    /// <summary>A shadow cannot be compared: it is not ready, or no gateway mirrors requests to it.</summary>
+    ComparisonUnavailable,
 }

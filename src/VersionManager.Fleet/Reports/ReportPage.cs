@@ -10,13 +10,31 @@ internal static class ReportPage
     [
         new OutcomeSection(),
         new GapSection(),
+        new ComparisonSection(),
         new TrafficSection(),
         new WaveSection(),
         new GateSection(),
         new TimelineSection(),
     ];
 
-    public static string Render(RolloutHistory history)
+    public static string Render(RolloutHistory history) =>
+        Render(
+            $"Rollout of {history.Application} {history.Version}",
+            $"{history.Period.Start.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC · {history.Last.Rollout}",
+            $"{Sections.Select(section => Section(section.Title, section.Render(history)))}",
+            history.Created
+        );
+
+    /// <summary>The page of a comparison that has just ended.</summary>
+    public static string Render(AppComparison comparison, DateTimeOffset now) =>
+        Render(
+            $"Shadow of {comparison.Application} {comparison.Version}",
+            $"{(now - comparison.Duration).UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC",
+            Section(new ComparisonSection().Title, ComparisonSection.Render(comparison)),
+            now
+        );
+
+    private static string Render(string title, Html subtitle, Html sections, DateTimeOffset created)
     {
         Html style = ReadStyle();
         string hash = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(style.ToString())));
@@ -26,21 +44,21 @@ internal static class ReportPage
             <meta http-equiv="Content-Security-Policy"
              content="default-src 'none'; style-src 'sha256-{hash}'; base-uri 'none'; form-action 'none'">
             <meta name="viewport" content="width=device-width, initial-scale=1">
-            <title>Rollout of {history.Application} {history.Version}</title>
+            <title>{title}</title>
             <style>{style}</style></head><body>
-            <header><h1>Rollout of {history.Application} {history.Version}</h1>
-            <p class="muted">{history.Period.Start.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC · {history.Last.Rollout}</p></header>
-            <main>{Sections.Select(section => Render(section, history))}</main>
-            <footer class="muted">Exported by VersionManager on {history.Created.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC.</footer>
+            <header><h1>{title}</h1>
+            <p class="muted">{subtitle}</p></header>
+            <main>{sections}</main>
+            <footer class="muted">Exported by VersionManager on {created.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC.</footer>
             </body></html>
 
             """;
         return page.ToString();
     }
 
-    private static Html Render(IReportSection section, RolloutHistory history) =>
-        section.Render(history) is { } content
-            ? Html.Of($"""<section id="{section.Title.ToLowerInvariant()}"><h2>{section.Title}</h2>{content}</section>""")
+    private static Html Section(string title, Html? content) =>
+        content is not null
+            ? Html.Of($"""<section id="{title.ToLowerInvariant()}"><h2>{title}</h2>{content}</section>""")
             : Html.Empty;
 
     private static Html ReadStyle()

@@ -1,0 +1,87 @@
+using System.Management.Automation;
+using VersionManager.Fleet;
+using VersionManager.Fleet.Comparisons;
+using VersionManager.Fleet.Reports;
+using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Shadows;
+
+namespace VersionManager.Cmdlets;
+
+public sealed partial class CompareAppVersionCommand
+{
+    private const string MirrorSet = "Mirror";
+    private const int Week = 604_800;
+
+    private static readonly ComparisonOptions MirrorDefaults = new();
+
+    /// <summary>The requests to compare, over all nodes. The default of 1,000 finds a fault in 1 % of them.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateRange(1, int.MaxValue)]
+    public int MinimumSample { get; set; } = MirrorDefaults.MinimumSample;
+
+    /// <summary>The least time to compare for, in seconds. The default is 10.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateRange(0d, (double)Week)]
+    public double DurationSec { get; set; } = MirrorDefaults.Seconds;
+
+    /// <summary>How much longer to wait for the sample, in seconds. The default is 300.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateRange(0, Week)]
+    public int SampleTimeoutSec { get; set; } = MirrorDefaults.TimeoutSeconds;
+
+    /// <summary>The percentage of the requests that may differ. The default is 0.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateRange(0d, 100d)]
+    public double Tolerance { get; set; }
+
+    /// <summary>Rules for fields whose differences do not count, such as '$.version' or 'header:ETag'.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateNotNullOrEmpty]
+    public string[]? Ignore { get; set; }
+
+    /// <summary>Also writes the result to this file, as a self-contained HTML page. An existing file is replaced.</summary>
+    [Parameter(ParameterSetName = MirrorSet)]
+    [ValidateNotNullOrEmpty]
+    public string? ReportPath { get; set; }
+
+    private void CompareMirrored(string application, Version? version, NodeReference[] nodes)
+    {
+        string? path = ReportPath is null ? null : GetUnresolvedProviderPathFromPSPath(ReportPath);
+        string action = $"Start a new comparison of the shadow of {application}{(path is null ? "" : $", and write {path}")}";
+        if (!ShouldProcess(PlanText.Names(nodes.Select(node => node.Name)), action))
+            return;
+        var options = new ComparisonOptions(MinimumSample, DurationSec, SampleTimeoutSec, Tolerance, Ignore);
+        AppComparison? result = null;
+        Progress.Begin(Activity, 1);
+        Run(async output =>
+        {
+            IReadOnlyList<ShadowMember> members = await new ComparedShadows(application, version, output)
+                .FindAsync(new NodeSurvey(ThrottleLimit, Cancellation), nodes)
+                .ConfigureAwait(false);
+            if (members.FirstOrDefault(member => member.IsReady)?.Info is not { } shadow)
+                return;
+            var run = new ComparisonRun(members, options)
+            {
+                Progress = (status, done) => output.Progress(application, status, done),
+            };
+            result = new AppComparison(application, shadow.Version, await run.RunAsync(Cancellation).ConfigureAwait(false));
+        });
+        if (result is null)
+            return;
+        if (path is not null)
+            SaveReport(path, result);
+        WriteObject(result);
+    }
+
+    private void SaveReport(string path, AppComparison result)
+    {
+        try
+        {
+            ReportFile.Write(path, ReportPage.Render(result, DateTimeOffset.UtcNow), overwrite: true);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            Report(ErrorRecords.ReportNotWritten(path, error));
+        }
+    }
+}
