@@ -61,6 +61,7 @@ public sealed class Router : IAsyncDisposable
                 _rules,
                 new SharedRefresh<RuleChange>(_turn, also => RenderAsync(also, _context.Stopping.Token)).RunAsync
             );
+        Tracer = new RelayTracer(_context, _rules, _offload);
         _tcp = new TcpRelay(_context);
         _hold = new ClientHold(_context, new HoldRules(RuleOptions, options.Tools), () => _offload?.Cache);
         if (options is { Ip6Address: { } ip6, Offload: true })
@@ -88,6 +89,9 @@ public sealed class Router : IAsyncDisposable
 
     /// <summary>Opens streams to peers' daemons.</summary>
     public PeerConnector Connector => _context.Connector;
+
+    /// <summary>Records the messages of a probe.</summary>
+    public RelayTracer Tracer { get; }
 
     /// <summary>Counters and peers now.</summary>
     public RouterSnapshot Snapshot()
@@ -317,7 +321,7 @@ public sealed class Router : IAsyncDisposable
         {
             Held = _held,
             Nodes = _peers.Nodes(),
-            Offload = _offload?.Elements(table) ?? OffloadElements.None,
+            Offload = Tracer.Restrict(_offload?.Elements(table) ?? OffloadElements.None, table),
         };
         await _rules.ApplyAsync(elements, cancellation, also);
         EarlierDatagrams.ForgetEnding(_applied, table);

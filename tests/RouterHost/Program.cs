@@ -38,7 +38,7 @@ internal static class Program
         host.Say("up");
         // Lines: "start TABLE", "table TABLE", "decide Ready", "connect ADDRESS PURPOSE", "snapshot", "resources",
         // "paths", "warnings", "clients", "disconnect VERSION", "repair THOROUGH", "forget ADDRESS", "remove", "quit",
-        // "watch VERSION", "drain STEP".
+        // "watch VERSION", "drain STEP", "trace STEP".
         while (await Console.In.ReadLineAsync() is { } line)
         {
             string[] words = line.Split(' ', 2);
@@ -116,6 +116,9 @@ internal static class Program
                 break;
             case "drain":
                 await host.Drain!.RunAsync(rest);
+                break;
+            case "trace":
+                await TraceCommands.RunAsync(router.Tracer, rest.Split(' '), host.Say);
                 break;
             case "repair":
                 foreach (string restored in await router.RepairAsync(bool.Parse(rest), default))

@@ -56,6 +56,7 @@ internal sealed record ControlContext(
     RolloutEndpoints Rollouts,
     ShadowEndpoints Shadows,
     CoordinatorEndpoints Coordinator,
+    TraceEndpoints Traces,
     UpgradeRunner UpgradeRunner,
     MigrationTable Migrations,
     MigrationRunner MigrationRunner,

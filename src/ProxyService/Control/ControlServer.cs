@@ -123,6 +123,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         UpgradeEndpoints.Map(application, context);
         MigrationEndpoints.Map(application, context);
         TrafficEndpoints.Map(application, context);
+        context.Traces.Map(application);
         context.Rollouts.Map(application);
         context.Shadows.Map(application);
         GatewayEndpoints.Map(application, context);

@@ -15,6 +15,9 @@ internal static class ControlServices
             .AddSingleton<RolloutEndpoints>()
             .AddSingleton<ShadowEndpoints>()
             .AddSingleton<CoordinatorEndpoints>()
+            .AddSingleton<Tracing.TraceTable>()
+            .AddSingleton<Tracing.ProbeSender>()
+            .AddSingleton<TraceEndpoints>()
             .AddSingleton<ControlContext>()
             .AddSingleton<ControlServer>();
 }

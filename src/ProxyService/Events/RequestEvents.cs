@@ -52,6 +52,7 @@ internal static class RequestEvents
             SyncVersionRequest body => (body.Application, body.Version),
             StartMigrationRequest body => (body.Application, body.To),
             RegisterPortRequest body => (body.Application, null),
+            Contracts.Tracing.ProbeRequest body => (named, body.Version),
             RollBackRequest body => (named, body.Version),
             SwitchRequest body => (named, body.Version),
             _ => (named, ReleaseRules.Version(request.Parameter("version") ?? "", out Version? parsed) is null ? parsed : null),
@@ -72,11 +73,13 @@ internal static class RequestEvents
             or "POST /v1/versions/{application}/verify-key"
             or "POST /v1/fleet/request"
             or "POST /v1/events"
+            or "DELETE /v1/traces/{application}/{id}"
             or "PUT /v1/shadows/{application}/lease"
             or "POST /v1/releases/{application}/{version}/files"
             or "PUT /v1/releases/{application}/{version}/files/{sha256}" => null,
 
             // If these succeed, another event says more.
+            "PUT /v1/traces/{application}/{id}" => isRefused ? $"Trace {target}" : null,
             "POST /v1/releases" => isRefused ? "Upload a release" : null,
             "PUT /v1/rollouts/{application}" => isRefused ? $"Change the rollout of {target}" : null,
             "PUT /v1/rollouts/{application}/lock" => isRefused ? $"Take the rollout lock of {target}" : null,
@@ -94,6 +97,7 @@ internal static class RequestEvents
             "POST /v1/guests" => $"Start a guest of {target}",
             "DELETE /v1/guests/{application}/{version}" => $"Remove the guest of {target}",
             "POST /v1/guests/{application}/{version}/commands" => $"Run a command in {target}",
+            "POST /v1/traces/{application}/{id}/probes" => $"Send a traced probe to {target}",
             "POST /v1/migrations" => $"Migrate state to {target}",
             "DELETE /v1/migrations/{application}" => $"Cancel the migration of {target}",
             "POST /v1/traffic/{application}/switch" => $"Switch to {target}",

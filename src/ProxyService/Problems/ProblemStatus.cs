@@ -19,6 +19,7 @@ internal static class ProblemStatus
             or ProblemCode.VersionNotFound
             or ProblemCode.GuestNotFound
             or ProblemCode.ShadowNotFound
+            or ProblemCode.TraceNotFound
             or ProblemCode.PortNotFound => StatusCodes.Status404NotFound,
             ProblemCode.ReleaseConflict
             or ProblemCode.VersionAlreadyRunning
@@ -33,6 +34,7 @@ internal static class ProblemStatus
             or ProblemCode.DataLossNotAccepted
             or ProblemCode.RolloutInProgress
             or ProblemCode.ShadowInUse
+            or ProblemCode.TraceInUse
             or ProblemCode.ShadowInterrupted
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>

@@ -12,6 +12,9 @@ namespace VersionManager.ProxyService.Routes;
 /// <summary>The data path, as the daemon uses it.</summary>
 internal interface IDataPath : IRouterUsage, IAsyncDisposable
 {
+    /// <inheritdoc cref="Router.Tracer"/>
+    RelayTracer Tracer { get; }
+
     /// <summary>Installs the kernel's rules and begins to carry flows, by <paramref name="table"/>.</summary>
     Task StartAsync(RouteTable table, CancellationToken cancellation);
 
@@ -51,6 +54,8 @@ internal interface IDataPath : IRouterUsage, IAsyncDisposable
 /// <summary>The data path of a real node.</summary>
 internal sealed class RouterDataPath(Router router) : IDataPath
 {
+    public RelayTracer Tracer => router.Tracer;
+
     public Task StartAsync(RouteTable table, CancellationToken cancellation) => router.StartAsync(table, cancellation);
 
     public Task ApplyAsync(RouteTable table, CancellationToken cancellation) => router.ApplyAsync(table, cancellation);

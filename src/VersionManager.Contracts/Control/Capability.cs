@@ -88,6 +88,9 @@ public static class Capability
     /// <summary>Supports the single strategy.</summary>
     public const string SingleStrategy = "single-strategy";
 
+    /// <summary>Traces a probe through the relay, and serves <c>/v1/traces</c>.</summary>
+    public const string Traces = "traces";
+
     /// <summary>Rolls a version back without making it permanently obsolete.</summary>
     public const string Withdraw = "withdraw";
 
@@ -122,6 +125,7 @@ public static class Capability
         Signatures,
         SignedRecords,
         SingleStrategy,
+        Traces,
         Withdraw,
     ];
 }

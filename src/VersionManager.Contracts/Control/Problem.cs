@@ -139,6 +139,12 @@ public enum ProblemCode
 
     /// <summary>The shadow was stopped before it was ready, or while it was in use.</summary>
     ShadowInterrupted,
+
+    /// <summary>The application has another trace on the node.</summary>
+    TraceInUse,
+
+    /// <summary>The application has no such trace on the node.</summary>
+    TraceNotFound,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

@@ -1,5 +1,6 @@
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
+using VersionManager.DataPath.Tracing;
 using VersionManager.DataPath.Usage;
 using VersionManager.Hosting;
 using VersionManager.Kernel.Networking;
@@ -10,6 +11,7 @@ namespace VersionManager.DataPath.Routing;
 internal sealed class RouterContext
 {
     private RouteTable _table = RouteTable.Empty;
+    private volatile TracedGuests? _traces;
 
     public RouterContext(RouterOptions options, PeerTable peers, UsageTable usage, KernelSets sets, RouterLog log)
     {
@@ -88,6 +90,13 @@ internal sealed class RouterContext
             return true;
         offload.Wanted(peer, now);
         return false;
+    }
+
+    /// <summary>The guests that are traced; null while there are none.</summary>
+    public TracedGuests? Traces
+    {
+        get => _traces;
+        set => _traces = value;
     }
 
     /// <summary>The current route table. Each decision reads it once.</summary>

@@ -22,6 +22,8 @@ public sealed class ControlApiTests
         "DELETE /v1/ports/{protocol}/{port}",
         "DELETE /v1/rollouts/{application}/lock",
         "DELETE /v1/settings/{application}/{name}",
+        "DELETE /v1/shadows/{application}",
+        "DELETE /v1/traces/{application}/{id}",
         "DELETE /v1/traffic/{application}/switch",
         "DELETE /v1/upgrades/{application}/{version}",
         "DELETE /v1/versions/{application}/{version}/clients",
@@ -46,6 +48,8 @@ public sealed class ControlApiTests
         "GET /v1/rollouts/{application}",
         "GET /v1/rollouts/{application}/sample",
         "GET /v1/settings",
+        "GET /v1/shadows",
+        "GET /v1/traces/{application}/{id}",
         "GET /v1/traffic",
         "GET /v1/upgrades",
         "GET /v1/usage",
@@ -63,6 +67,7 @@ public sealed class ControlApiTests
         "POST /v1/releases/{application}/{version}/commit",
         "POST /v1/releases/{application}/{version}/files",
         "POST /v1/rollouts/{application}/verify",
+        "POST /v1/traces/{application}/{id}/probes",
         "POST /v1/traffic/{application}/members",
         "POST /v1/traffic/{application}/plan",
         "POST /v1/traffic/{application}/switch",
@@ -75,6 +80,8 @@ public sealed class ControlApiTests
         "PUT /v1/rollouts/{application}",
         "PUT /v1/rollouts/{application}/lock",
         "PUT /v1/settings/{application}/{name}",
+        "PUT /v1/shadows/{application}/lease",
+        "PUT /v1/traces/{application}/{id}",
     ];
 
     [Fact]

@@ -65,6 +65,8 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
 
     public IReadOnlyList<PeerInfo> Peers() => [.. Nodes.Select(node => new PeerInfo(node, PeerState.Node))];
 
+    public RelayTracer Tracer => throw new NotSupportedException("There is no relay to trace.");
+
     public bool Forget(IPAddress host)
     {
         int before = Nodes.Count;

@@ -117,6 +117,7 @@ internal sealed class RouterProcess : IDisposable
                         or "memory"
                         or "resources"
                         or "peersays"
+                        or "trace"
                         or "restored"
             )
             {

@@ -110,6 +110,9 @@ internal sealed class SimulatedDataPath : IDataPath
     public IClientDrain BeginDrain(ReleaseKey key) => new Drain(this, key);
 
     /// <inheritdoc/>
+    public RelayTracer Tracer => throw new NotSupportedException("There is no relay to trace.");
+
+    /// <inheritdoc/>
     public bool Forget(IPAddress host) => false;
 
     /// <inheritdoc/>

@@ -52,7 +52,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
 
         GuestFlow flow = new(loop, guest, guestAddress, guestPort, destination.Address, destination.Port);
         loop.Entered(flow);
-        flow.Charge(guest, destination.Address);
+        flow.Charge(guest, guestPort, destination.Address, destination.Port);
         flow.Deadline = loop.Events.Now + (long)loop.Context.Options.ConnectTimeout.TotalMilliseconds;
         if (flow.Guest.Open(loop.Events, descriptor))
             flow.Connect();

@@ -230,7 +230,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
             return true;
         }
 
-        Charge(guest, _peer);
+        Charge(guest, _port, _peer, _sourcePort);
         if (!Guest.Open(Loop.Events, descriptor))
             Abort();
         return true;

@@ -102,6 +102,7 @@ internal sealed unsafe class StreamDirection(TcpLoop loop, TcpFlow flow, StreamE
         _start = start;
         _count = count;
         Count(count);
+        Trace(block + start, count);
     }
 
     /// <summary>Returns its buffers.</summary>
@@ -147,6 +148,7 @@ internal sealed unsafe class StreamDirection(TcpLoop loop, TcpFlow flow, StreamE
 
         _first.Keep(loop.Blocks, loop.Scratch + behind, (int)count);
         Count((int)count);
+        Trace(loop.Scratch + behind, (int)count);
         if (_bulk.IsBulk((int)count, loop.Events.Now) && loop.Pipes.TryRent(out SplicePipe pipe))
             _pipe = pipe;
         return behind + count == 0 || Write(loop.Scratch, behind + (int)count);
@@ -176,6 +178,13 @@ internal sealed unsafe class StreamDirection(TcpLoop loop, TcpFlow flow, StreamE
 
     private bool Splice()
     {
+        // A trace cannot see spliced bytes.
+        if (loop.Context.Traces is { } traces && flow.StateIn(traces) is not null)
+        {
+            ReturnPipe();
+            return Read(0);
+        }
+
         nint count = LibC.Splice(
             from.Descriptor,
             null,
@@ -262,6 +271,12 @@ internal sealed unsafe class StreamDirection(TcpLoop loop, TcpFlow flow, StreamE
     {
         end.Failed = true;
         return false;
+    }
+
+    private void Trace(byte* bytes, int count)
+    {
+        if (loop.Context.Traces is { } traces && count > 0 && flow.StateIn(traces) is { } traced)
+            traced.Trace.Record(traced, outward, new ReadOnlySpan<byte>(bytes, count));
     }
 
     private void Count(int bytes)

@@ -1,5 +1,7 @@
+using VersionManager.Contracts;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Sockets;
+using VersionManager.DataPath.Tracing;
 using VersionManager.DataPath.Usage;
 
 namespace VersionManager.DataPath.Routing.Tcp;
@@ -8,6 +10,10 @@ namespace VersionManager.DataPath.Routing.Tcp;
 /// ended.</summary>
 internal abstract class TcpFlow
 {
+    private RouteGuest? _charged;
+    private FlowKey _key;
+    private TracedFlow? _traced;
+
     /// <param name="loop">The loop that runs it.</param>
     protected TcpFlow(TcpLoop loop)
     {
@@ -96,6 +102,14 @@ internal abstract class TcpFlow
         Leave();
     }
 
+    /// <summary>The flow's state in its guest's trace; null if the guest is not traced.</summary>
+    public TracedFlow? StateIn(TracedGuests traces)
+    {
+        if (_traced is not { Trace.HasEnded: false })
+            _traced = _charged is null ? null : traces.Of(_charged)?.Follow(_key, isNew: false);
+        return _traced;
+    }
+
     /// <summary>Continues the opening.</summary>
     protected abstract void Step(StreamEnd end);
 
@@ -106,8 +120,10 @@ internal abstract class TcpFlow
     protected abstract void ReleaseOpening();
 
     /// <summary>Charges the flow's bytes from now on to a version.</summary>
-    protected void Charge(RouteGuest guest, uint peer)
+    protected void Charge(RouteGuest guest, ushort guestPort, uint peer, ushort peerPort)
     {
+        (_charged, _key) = (guest, new FlowKey(TransportProtocol.Tcp, peer, guestPort, peerPort));
+        _traced = Loop.Context.Traces?.Of(guest)?.Follow(_key, isNew: true);
         VersionCounters counters = guest.Counters!;
         counters.Met(peer, Loop.Events.Now);
         Counters = counters.Of(Loop.Index);
@@ -142,6 +158,7 @@ internal abstract class TcpFlow
     private void Leave()
     {
         Closed = true;
+        _traced?.Trace.Closed(_traced, wasEstablished: Relaying);
         ReleaseOpening();
         Out.Release();
         In.Release();

@@ -230,6 +230,7 @@ internal sealed unsafe class UdpRouter : IDisposable
         // From now on guests' datagrams to this remote arrive on its own socket, which the kernel finds faster and which sends
         // the replies.
         _remotes.Of(path.Remote, path.RemotePort)?.Meet(path.Guest);
+        _context.Traces?.Record(guest, path.GuestPort, path.Remote, path.RemotePort, isOutput: true, new(payload, length));
         byte* start = payload - DatagramHeader.Length;
         guest.Header(DatagramKind.Data, path.GuestPort, path.RemotePort).TryWrite(new Span<byte>(start, DatagramHeader.Length));
         _sender.Add(_overlay.Descriptor, start, DatagramHeader.Length + length, path.Remote, _context.Options.OverlayPort);
@@ -275,6 +276,7 @@ internal sealed unsafe class UdpRouter : IDisposable
         }
 
         remote.Meet(guest.Address);
+        _context.Traces?.Record(guest, header.DestinationPort, peer, header.SourcePort, isOutput: false, new(payload, length));
         _sender.Add(remote.Descriptor, payload, length, guest.Address, header.DestinationPort);
         VersionCounters.Cell counters = guest.Counters!.Of(_cell);
         counters.DatagramsIn++;
@@ -294,7 +296,7 @@ internal sealed unsafe class UdpRouter : IDisposable
 
     private void Hold(DatagramPath path, byte* payload, int length, bool answers)
     {
-        byte[] copy = WithRoom(payload, length);
+        byte[] copy = DatagramCopy.WithRoom(payload, length);
         _peerHold.Hold(
             path.Guest,
             path.Remote,
@@ -314,7 +316,7 @@ internal sealed unsafe class UdpRouter : IDisposable
     /// datagram's sender.</summary>
     private void HoldForProof(uint peer, DatagramHeader header, byte* payload, int length)
     {
-        byte[] copy = WithRoom(payload, length);
+        byte[] copy = DatagramCopy.WithRoom(payload, length);
         _peerHold.HoldOf(
             peer,
             length,
@@ -350,7 +352,7 @@ internal sealed unsafe class UdpRouter : IDisposable
             return;
         }
 
-        byte[] copy = WithRoom(payload, length);
+        byte[] copy = DatagramCopy.WithRoom(payload, length);
         _versionQueues.Hold(
             peer,
             application,
@@ -365,13 +367,6 @@ internal sealed unsafe class UdpRouter : IDisposable
                 }
             }
         );
-    }
-
-    private static byte[] WithRoom(byte* payload, int length)
-    {
-        byte[] copy = new byte[DatagramHeader.Length + length];
-        new ReadOnlySpan<byte>(payload, length).CopyTo(copy.AsSpan(DatagramHeader.Length));
-        return copy;
     }
 
     private void Tick()
