@@ -326,8 +326,9 @@ public sealed class Router : IAsyncDisposable
         await _rules.ApplyAsync(elements, cancellation, also);
         EarlierDatagrams.ForgetEnding(_applied, table);
         EarlierDatagrams.ForgetDemoted(_applied, table);
+        Fencing.ShadowFence.Close(_options, _applied, table);
         // What is tracked for a guest that left would go to the next one with its private address.
-        foreach (RouteGuest left in _applied.Guests.Where(guest => !table.StillHas(guest)))
+        foreach (RouteGuest left in _applied.Guests.Concat(_applied.Shadows).Where(guest => !table.StillHas(guest)))
         {
             Conntrack.Forget(left.PrivateAddress);
             _offload?.EndStreamsOf(left);
@@ -342,7 +343,7 @@ public sealed class Router : IAsyncDisposable
 
     private void Publish(RouteTable table)
     {
-        foreach (RouteGuest guest in table.Guests)
+        foreach (RouteGuest guest in table.Guests.Concat(table.Shadows))
             guest.Counters = _usage.Of(guest.Application, guest.Version);
         _context.Table = table;
     }

@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Shadows;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
@@ -15,7 +16,7 @@ internal sealed class HostAccess(GuestOptions options, IPAddress node)
     private static readonly string[] NameServer = ["tcp/53", "udp/53"];
 
     /// <summary>The guest with every port that it needs of its node: those of its release, and that of the node's own name server
-    /// where the node asks no other.</summary>
+    /// where the node asks no other. A shadow gets only those that it is allowed.</summary>
     /// <exception cref="GuestException">The operator does not allow a port.</exception>
     public GuestSpec Grant(GuestSpec spec)
     {
@@ -30,11 +31,13 @@ internal sealed class HostAccess(GuestOptions options, IPAddress node)
                 $"'hostPorts' in release.json has {string.Join(" and ", refused)}, which this node's configuration "
                     + "does not allow. Add that to 'hostPorts' there, and restart the daemon."
             );
-        return ResolverFile.Find("/", node) is null
-            ? spec with
-            {
-                Manifest = spec.Manifest with { HostPorts = [.. wanted.Union(NameServer.Except(spec.Manifest.Ports))] },
-            }
-            : spec;
+        OutboundRule[]? rules = spec.Shadow?.ParseRules();
+        IEnumerable<string> granted = wanted.Where(port =>
+            rules?.Contains(new OutboundRule(ManagedPort.Parse(port), null)) != false
+        );
+        // A shadow that may reach no other host has no use for names.
+        if (rules?.Any(rule => rule.Network is not null) != false && ResolverFile.Find("/", node) is null)
+            granted = granted.Union(NameServer.Except(spec.Manifest.Ports));
+        return spec with { Manifest = spec.Manifest with { HostPorts = [.. granted] } };
     }
 }

@@ -9,6 +9,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -25,6 +26,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
     private readonly VersionTable _versions;
     private readonly Func<ReleaseKey, Version?> _predecessor;
     private readonly ReleaseStore _releases;
+    private readonly ShadowTable _shadows;
     private readonly Func<RouteTable, CancellationToken, Task> _apply;
     private readonly ILogger<RoutePublisher> _log;
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
@@ -44,6 +46,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
         VersionTable versions,
         Func<ReleaseKey, Version?> predecessor,
         ReleaseStore releases,
+        ShadowTable shadows,
         Func<RouteTable, CancellationToken, Task> apply,
         TimeProvider clock,
         ILogger<RoutePublisher> log
@@ -55,12 +58,14 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
         _versions = versions;
         _predecessor = predecessor;
         _releases = releases;
+        _shadows = shadows;
         _apply = apply;
         _log = log;
         _applied = new ChangeFeed<Applied>(new Applied(0, [], Error: null), clock);
         guests.Changed += Ask;
         ports.Changed += Ask;
         versions.Changed += Ask;
+        shadows.Changed += ShadowChanged;
     }
 
     /// <summary>Begins to publish, with the current state.</summary>
@@ -97,6 +102,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
         _guests.Changed -= Ask;
         _ports.Changed -= Ask;
         _versions.Changed -= Ask;
+        _shadows.Changed -= ShadowChanged;
         return base.StopAsync(cancellationToken);
     }
 
@@ -131,6 +137,12 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
         _wake.Writer.TryWrite(true);
     }
 
+    private void ShadowChanged(ShadowRecord? before, ShadowRecord? after)
+    {
+        if ((before?.IsLive, before?.ReachesSource) != (after?.IsLive, after?.ReachesSource))
+            Ask();
+    }
+
     /// <summary>Builds the table of the current state.</summary>
     public RouteTable Build()
     {
@@ -160,6 +172,7 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
             .Concat(ports.Select(port => port.Application))
             .Concat(view.Marked)
             .Distinct(StringComparer.Ordinal);
+        ShadowRoutes[] shadows = ShadowRoutes.Of(_shadows.All, _guests.Shadows, _releases, key => AddressOf(key, guests));
         return new RouteTable(
             [
                 .. names.Select(name => new RouteApplication(
@@ -173,16 +186,24 @@ internal sealed class RoutePublisher : SupervisedLoop, IRoutePublisher
                     HoldsClients = view.TrafficOf(name).IsExclusive,
                     Release = view.Announced(name) is { } maximal ? _releases.Find(new ReleaseKey(name, maximal))?.Digest : null,
                 }),
+                .. shadows.Select(shadow => shadow.Application),
             ],
-            routed,
-            [.. ports.Select(port => new RoutePort(port.Managed, port.Application))]
+            [.. routed, .. shadows.Select(shadow => shadow.Guest)],
+            [
+                .. ports.Select(port => new RoutePort(port.Managed, port.Application)),
+                .. shadows.SelectMany(shadow => shadow.Ports),
+            ]
         );
     }
 
     private IPAddress? Predecessor(GuestInfo guest, IReadOnlyList<GuestInfo> guests) =>
         _predecessor(new ReleaseKey(guest.Application, guest.Version)) is { } version
-        && guests.FirstOrDefault(g =>
-            g.Application == guest.Application && g.Version == version && g.State is GuestState.Running or GuestState.Stopping
+            ? AddressOf(new ReleaseKey(guest.Application, version), guests)
+            : null;
+
+    private static IPAddress? AddressOf(ReleaseKey key, IReadOnlyList<GuestInfo> guests) =>
+        guests.FirstOrDefault(g =>
+            g.Application == key.Application && g.Version == key.Version && g.State is GuestState.Running or GuestState.Stopping
         )
             is { } older
             ? IPAddress.Parse(older.PrivateAddress)

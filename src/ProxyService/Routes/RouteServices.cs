@@ -2,6 +2,7 @@ using VersionManager.DataPath;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Routes;
@@ -24,6 +25,7 @@ internal static class RouteServices
                 provider.GetRequiredService<VersionTable>(),
                 provider.GetRequiredService<PredecessorRoutes>().Of,
                 provider.GetRequiredService<ReleaseStore>(),
+                provider.GetRequiredService<ShadowTable>(),
                 // The data path holds streams until the routes have their version, so each needs the other.
                 (table, cancellation) => provider.GetRequiredService<IDataPath>().ApplyAsync(table, cancellation),
                 provider.GetRequiredService<TimeProvider>(),

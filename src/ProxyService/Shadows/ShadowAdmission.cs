@@ -3,6 +3,8 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
@@ -15,12 +17,16 @@ namespace VersionManager.ProxyService.Shadows;
 /// <param name="Versions">The states of the real versions.</param>
 /// <param name="Upgrades">The upgrades to real versions.</param>
 /// <param name="Disk">The disk space for shadows.</param>
+/// <param name="Ports">The ports of the real versions.</param>
+/// <param name="Releases">Their releases.</param>
 /// <param name="Clock">The clock.</param>
 internal sealed record ShadowAdmission(
     string Address,
     VersionTable Versions,
     UpgradeTable Upgrades,
     ShadowDisk Disk,
+    PortRegistry Ports,
+    ReleaseStore Releases,
     TimeProvider Clock
 )
 {
@@ -108,16 +114,30 @@ internal sealed record ShadowAdmission(
             );
     }
 
-    private static string[] ParseOutbound(IReadOnlyList<string> texts, ReleaseManifest manifest)
+    // A newer release may have dropped a port at which an older version or its gateway still listens.
+    private HashSet<ManagedPort> PortsOf(ReleaseManifest manifest) =>
+        [
+            .. from key in Versions.View.Running
+            where key.Application == manifest.Application
+            from port in Releases.Find(key)?.Manifest.Gateway?.Ports ?? []
+            select ManagedPort.Parse(port),
+            .. Ports.All.Where(port => port.Application == manifest.Application).Select(port => port.Managed),
+            .. manifest.Ports.Concat(manifest.Gateway?.Ports ?? []).Select(ManagedPort.Parse),
+        ];
+
+    private string[] ParseOutbound(IReadOnlyList<string> texts, ReleaseManifest manifest)
     {
         if (texts.Count > OutboundRule.MaximalCount)
             throw Invalid($"allowOutbound: a shadow has at most {OutboundRule.MaximalCount} destinations.");
         try
         {
             OutboundRule[] rules = [.. texts.Select(text => OutboundRule.Parse(text ?? "")).Distinct()];
+            HashSet<ManagedPort> own = PortsOf(manifest);
             foreach (OutboundRule rule in rules)
             {
-                if (manifest.Ports.Concat(manifest.Gateway?.Ports ?? []).Select(ManagedPort.Parse).Contains(rule.Port))
+                if (rule.Port.Port is WellKnown.OverlayPort or (>= WellKnown.FirstVersionPort and <= WellKnown.LastVersionPort))
+                    throw Invalid($"allowOutbound: {rule} has a port that daemons use to reach real versions.");
+                if (own.Contains(rule.Port))
                     throw Invalid(
                         $"allowOutbound: {rule} has a port of the application itself, which leads to its real versions."
                     );

@@ -22,7 +22,7 @@ internal static class EphemeralPort
     /// may.</summary>
     public static ReadOnlySpan<byte> Purpose => "ephemeral"u8;
 
-    /// <summary>Whether <paramref name="port"/> is one, and no application has registered it.</summary>
-    public static bool IsUnregistered(RouteTable table, int port) =>
-        port is >= First and <= Last && table.OwnerOf(TransportProtocol.Tcp, port) is null;
+    /// <summary>Whether <paramref name="port"/> is one, and neither registered nor a port of the sending shadow.</summary>
+    public static bool IsUnregistered(RouteTable table, int port, RouteGuest sender) =>
+        port is >= First and <= Last && table.OwnerOf(TransportProtocol.Tcp, port, sender.ApplicationEntry.Id) is null;
 }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.Contracts.Shadows;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Networking;
@@ -22,6 +23,7 @@ public sealed class RouteTable
     private readonly FrozenDictionary<(ulong Application, ulong Version), RouteGuest> _guestsByVersion;
     private readonly FrozenDictionary<ulong, RouteApplication> _applications;
     private readonly FrozenDictionary<int, RouteApplication> _ports;
+    private readonly FrozenSet<(ulong Application, int Port)> _shadowPorts;
 
     /// <summary>A table of these applications, guests and ports.</summary>
     /// <exception cref="ArgumentException">A guest or port names an application that is not in the table; or two applications,
@@ -33,12 +35,15 @@ public sealed class RouteTable
     )
     {
         Applications = applications;
-        Guests = guests;
-        Ports = ports;
+        Guests = [.. guests.Where(guest => !guest.IsShadow)];
+        Shadows = [.. guests.Where(guest => guest.IsShadow)];
+        Ports = [.. ports.Where(port => !ShadowName.IsShadow(port.Application))];
+        ShadowPorts = [.. ports.Where(port => ShadowName.IsShadow(port.Application))];
         _applications = applications.ToFrozenDictionary(a => a.Id);
         _guestsByAddress = guests.ToFrozenDictionary(g => g.Address);
         _guestsByVersion = guests.ToFrozenDictionary(g => (ApplicationHash.Of(g.Application), g.VersionCode));
-        _ports = ports.ToFrozenDictionary(p => Key(p.Port.Protocol, p.Port.Port), p => Named(p.Application));
+        _ports = Ports.ToFrozenDictionary(p => Key(p.Port.Protocol, p.Port.Port), p => Named(p.Application));
+        _shadowPorts = ShadowPorts.Select(p => (Named(p.Application).Id, Key(p.Port.Protocol, p.Port.Port))).ToFrozenSet();
         foreach (RouteGuest guest in guests)
             guest.ApplicationEntry = Named(guest.Application);
         RoutePort[] holding = [.. ports.Where(port => Named(port.Application).HoldsClients)];
@@ -52,8 +57,14 @@ public sealed class RouteTable
     /// <summary>The applications of which this node runs, or is about to run, a version, or knows a mark.</summary>
     public IReadOnlyList<RouteApplication> Applications { get; }
 
-    /// <summary>The guests, ready or not.</summary>
+    /// <summary>The guests of real versions, ready or not.</summary>
     public IReadOnlyList<RouteGuest> Guests { get; }
+
+    /// <summary>The guests with a <see cref="ShadowName"/>. Only the relay carries their flows.</summary>
+    public IReadOnlyList<RouteGuest> Shadows { get; }
+
+    /// <summary>The ports at which shadows reach each other. They are not registered on the node.</summary>
+    public IReadOnlyList<RoutePort> ShadowPorts { get; }
 
     /// <summary>The managed ports.</summary>
     public IReadOnlyList<RoutePort> Ports { get; }
@@ -108,6 +119,14 @@ public sealed class RouteTable
     /// <summary>The application that registered a port; null where none did.</summary>
     public RouteApplication? OwnerOf(TransportProtocol protocol, int port) => _ports.GetValueOrDefault(Key(protocol, port));
 
+    /// <summary>The same for the flows of one application: a shadow owns the ports of its release.</summary>
+    internal RouteApplication? OwnerOf(TransportProtocol protocol, int port, ulong applicationId) =>
+        IsShadowPort(applicationId, protocol, port) ? ApplicationOf(applicationId) : OwnerOf(protocol, port);
+
+    /// <summary>Whether the application is a shadow that has the port.</summary>
+    internal bool IsShadowPort(ulong applicationId, TransportProtocol protocol, int port) =>
+        _shadowPorts.Count > 0 && _shadowPorts.Contains((applicationId, Key(protocol, port)));
+
     private static int Key(TransportProtocol protocol, int port) => ((int)protocol << 16) | port;
 
     private RouteApplication Named(string name) =>
@@ -159,6 +178,9 @@ public sealed record RouteGuest(
 {
     /// <summary>Whether the guest has the host's IPv6 address too.</summary>
     public bool HasIp6 { get; init; }
+
+    /// <summary>Whether the guest is a shadow.</summary>
+    public bool IsShadow { get; } = ShadowName.IsShadow(Application);
 
     /// <summary>The private address in host byte order.</summary>
     public uint Address { get; } = Ipv4.ToUInt32(PrivateAddress);

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Shadows;
 using VersionManager.DataPath.Routes;
 
 namespace VersionManager.DataPath.Routing;
@@ -8,7 +9,7 @@ internal static class VersionHold
     /// <summary>The bytes of objects that one wait takes.</summary>
     public const int Cost = 8 << 10;
 
-    /// <summary>Begins to wait; <paramref name="decided"/> is called once, on a pool thread, unless cancelled.</summary>
+    /// <summary>Begins to wait; <paramref name="decided"/> is called once, on any thread, unless cancelled.</summary>
     /// <param name="context">What the loops share.</param>
     /// <param name="peer">The peer whose flow waits.</param>
     /// <param name="bytes">What the wait takes of the budget, until it is over.</param>
@@ -27,6 +28,12 @@ internal static class VersionHold
         CancellationToken cancellation
     )
     {
+        // A shadow never spreads, so there is nothing to wait for.
+        if (ShadowName.IsShadow(application))
+        {
+            decided(RouteDecision.NoSuchVersion);
+            return true;
+        }
         if (!context.Held.TryTake(peer, bytes))
             return false;
         context.Background.Run(

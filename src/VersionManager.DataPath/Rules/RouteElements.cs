@@ -24,8 +24,14 @@ internal static class RouteElements
             }
         }
 
+        managed.UnionWith(
+            from shadow in table.Shadows
+            join port in table.ShadowPorts on shadow.Application equals port.Application
+            select new GuestPort(shadow.Address, port.Port)
+        );
+
         HashSet<GuestPredecessor> predecessors = [];
-        foreach (RouteGuest guest in table.Guests)
+        foreach (RouteGuest guest in table.Guests.Concat(table.Shadows))
             if (guest.Predecessor is { } predecessor)
                 predecessors.Add(new GuestPredecessor(guest.Address, Ipv4.ToUInt32(predecessor)));
         return new NodeElements(managed, registered, defaults, predecessors)

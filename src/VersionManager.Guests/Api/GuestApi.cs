@@ -73,7 +73,7 @@ public static class GuestApi
     private static AgentSpec SpecOf(Guest guest) =>
         new()
         {
-            Application = guest.Application,
+            Application = guest.Spec.Manifest.Application,
             Version = guest.Version,
             HostName = Environment.MachineName,
             Agent = guest.Spec.Manifest.Root is null ? null : AgentProgram.CommandLine(guest.Spec.Manifest),
@@ -164,7 +164,8 @@ public static class GuestApi
     {
         string text = $"{http.Request.RouteValues["protocol"]}/{http.Request.RouteValues["port"]}";
         Problem? problem = ManagedPort.TryParse(text, out ManagedPort port)
-            ? await change(guest, port, http.RequestAborted)
+            // A shadow's ports are those of its manifest, and the node registers none of them.
+            ? (guest.Spec.Shadow is null ? await change(guest, port, http.RequestAborted) : null)
             : new Problem(
                 ProblemCode.InvalidRequest,
                 $"'{text}' is not a port.",

@@ -36,14 +36,17 @@ internal static class GuestLayout
             // The usual path, where a start script looks for `vmproxy register`.
             new(options.DaemonPath, WellKnown.DaemonPath, ReadOnly: true),
             .. AgentProgram.Needs(manifest),
-            new(guest.Spec.ReleaseTree, manifest.Path, ReadOnly: true),
-            // The folder of all versions: so a migration can also read a version that came to the node after this guest.
-            new(GuestFolders.Versions(options, manifest.Application), Versions, ReadOnly: true),
+            // With the slash, an earlier daemon that has lost its records does not find the release, and so does not adopt a
+            // shadow as the real version.
+            new(guest.Spec.ReleaseTree + (guest.Spec.Shadow is null ? "" : "/"), manifest.Path, ReadOnly: true),
         ];
+        // The folder of all versions: so a migration can also read a version that came to the node after this guest.
+        if (guest.Spec.Shadow is null)
+            binds.Add(new LaunchBind(GuestFolders.Versions(options, manifest.Application), Versions, ReadOnly: true));
         for (int i = 0; i < manifest.State.Count; i++)
             binds.Add(
                 new LaunchBind(
-                    GuestFolders.State(options, manifest.Application, manifest.Version, i),
+                    GuestFolders.State(options, guest.Application, guest.Version, i),
                     manifest.State[i],
                     ReadOnly: false
                 )
@@ -75,7 +78,7 @@ internal static class GuestLayout
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
-            ["VM_APPLICATION"] = guest.Application,
+            ["VM_APPLICATION"] = guest.Spec.Manifest.Application,
             ["VM_VERSION"] = guest.Version.ToString(),
             ["VM_ADDRESS"] = guest.Link.Network.Address.ToString(),
             ["VM_PATH"] = guest.Spec.Manifest.Path,
@@ -92,6 +95,8 @@ internal static class GuestLayout
         }
         foreach ((string name, string value) in guest.Spec.Manifest.Environment)
             environment[name] = value;
+        if (guest.Spec.Shadow is not null)
+            environment["VM_SHADOW"] = "1";
         return environment;
     }
 

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using VersionManager.Guests.Model;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Processes;
 using static Tmds.Linux.LibC;
@@ -35,6 +36,8 @@ public static class LaunchCommand
             foreach (string address in plan.ForgetFlowsOf)
                 Conntrack.Forget(IPAddress.Parse(address));
             ProcessLimits.StopSparing();
+            if (plan is { IsKernel: true, Shadow: not null })
+                ProcessLimits.SetOomScore(ShadowSpec.OomScore);
             ProcessCalls.UnshareMounts();
             string root = GuestRoot.Mount(plan);
             if (plan.Log is { } log)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using VersionManager.Guests.Model;
 
 namespace VersionManager.Guests.Launch;
 
@@ -52,6 +53,9 @@ internal sealed record LaunchPlan
 
     /// <summary>The private address whose old flows the kernel shall forget before the guest runs.</summary>
     public IReadOnlyList<string> ForgetFlowsOf { get; init; } = [];
+
+    /// <summary>What makes the guest a shadow, for a daemon that has lost its records; null for a real version.</summary>
+    public ShadowSpec? Shadow { get; init; }
 }
 
 /// <summary>How a <see cref="LaunchPlan"/> is written.</summary>

@@ -18,6 +18,9 @@ internal static class ReleaseRoot
     private const string Unpacked = "unpacked";
     private const string Root = "root";
 
+    // A shadow and the real guest of a version share the root.
+    private static readonly KeyedLock<string> Unpacking = new();
+
     /// <summary>The folder of the unpacked root; null where the guest has its node's.</summary>
     public static string? FolderOf(GuestSpec spec) =>
         spec.Manifest.Root is null ? null : Path.Combine(Beside(spec, Unpacked), Root);
@@ -26,7 +29,10 @@ internal static class ReleaseRoot
     /// <exception cref="GuestException">The archive cannot be unpacked, or not within <paramref name="timeout"/>.</exception>
     public static async Task UnpackAsync(GuestSpec spec, ToolRunner tools, TimeSpan timeout, CancellationToken cancellation)
     {
-        if (FolderOf(spec) is not { } folder || Directory.Exists(folder))
+        if (FolderOf(spec) is not { } folder)
+            return;
+        using IDisposable unpacking = await Unpacking.EnterAsync(folder, cancellation);
+        if (Directory.Exists(folder))
             return;
         string staging = Beside(spec, Root + ".new");
         FolderTree.Delete(staging);

@@ -32,9 +32,9 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     public IPAddress PrivateAddress { get; } = Contracts.PrivateAddress.Of(Network.Address, Slot);
 
     /// <summary>The guest's IPv6 address on the node's side; null where the guest has none. The rules of links translate it from
-    /// Linux 5.16 on, and User-mode Linux has no IPv6 here.</summary>
+    /// Linux 5.16 on, and User-mode Linux and shadows have no IPv6 here.</summary>
     public IPAddress? Ip6PrivateAddress =>
-        Network.Ip6 is { } ip6 && NetworkNamespace is not null && !TranslatesAfterRouting
+        Network.Ip6 is { } ip6 && NetworkNamespace is not null && !TranslatesAfterRouting && Shadow is null
             ? Contracts.Ip6PrivateAddress.Of(ip6.Address, Slot)
             : null;
 
@@ -48,6 +48,12 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
 
     /// <summary>Where the guest reaches other programs of its node.</summary>
     internal HostPorts HostPorts { get; init; } = HostPorts.None;
+
+    /// <summary>What a shadow may reach; null for a real version.</summary>
+    internal ShadowFilter? Shadow { get; init; }
+
+    /// <summary>Whether the link has an nft table of family ip too.</summary>
+    internal bool HasIpTable => TranslatesAfterRouting || Shadow is not null;
 
     /// <summary>The settings of the guest's kernel.</summary>
     internal IReadOnlyDictionary<string, string> GuestSettings =>
@@ -206,6 +212,8 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
             // The host's programs reach the default version at 127.0.0.1 too.
             ($"net/ipv4/conf/{Name}/route_localnet", "1"),
             ($"net/ipv4/neigh/{Name}/proxy_delay", "0"),
+            // Without its table, a shadow's packets have the host's address as their source, and must be dropped.
+            .. Shadow is null ? [] : new[] { ($"net/ipv4/conf/{Name}/accept_local", "0") },
             .. Ip6PrivateAddress is null ? [] : new[] { ($"net/ipv6/conf/{Name}/disable_ipv6", "0") },
         ];
 

@@ -25,9 +25,9 @@ internal sealed class LinkKeeper(ToolRunner tools)
         }
         if (links.Count == 0)
             return LinkRepair.None;
-        bool afterRouting = links.Any(link => link.TranslatesAfterRouting),
+        bool hasIpTables = links.Any(link => link.HasIpTable),
             hasIp6 = links.Any(link => link.Ip6PrivateAddress is not null);
-        LinkListing listing = await LinkListing.ReadAsync(tools, afterRouting, hasIp6, cancellation);
+        LinkListing listing = await LinkListing.ReadAsync(tools, hasIpTables, hasIp6, cancellation);
         List<string> damage = [];
         foreach (GuestLink link in links.Where(link => link.IsIn(listing)))
         {
@@ -40,7 +40,7 @@ internal sealed class LinkKeeper(ToolRunner tools)
             if (!known || missing.Length > 0)
             {
                 await link.ConfigureAsync(tools, cancellation);
-                _tables[link] = (await LinkListing.ReadAsync(tools, afterRouting, hasIp6, cancellation)).Tables[link.Table];
+                _tables[link] = (await LinkListing.ReadAsync(tools, hasIpTables, hasIp6, cancellation)).Tables[link.Table];
             }
             await FollowAsync(link, listing.Routes, cancellation);
         }

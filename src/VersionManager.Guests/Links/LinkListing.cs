@@ -20,18 +20,18 @@ internal sealed record LinkListing(
 {
     /// <summary>Reads it.</summary>
     /// <param name="tools">Runs <c>ip</c> and <c>nft</c>.</param>
-    /// <param name="afterRouting">Whether links have a table of family <c>ip</c> too.</param>
+    /// <param name="hasIpTables">Whether links have a table of family <c>ip</c> too.</param>
     /// <param name="hasIp6">Whether guests have IPv6.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="ToolException">A tool refused.</exception>
     public static async Task<LinkListing> ReadAsync(
         ToolRunner tools,
-        bool afterRouting,
+        bool hasIpTables,
         bool hasIp6,
         CancellationToken cancellation
     )
     {
-        string families = afterRouting ? "list ruleset netdev\nlist ruleset ip" : "list ruleset netdev";
+        string families = hasIpTables ? "list ruleset netdev\nlist ruleset ip" : "list ruleset netdev";
         Task<string> tables = tools.Nft.CheckAsync(families, NftFormat.WithoutElements, cancellation);
         string[] answers = await tools.AskIpAsync(
             ["link show", IpRoute.Query, "neigh show nud permanent"],

@@ -10,7 +10,9 @@ internal static class LinkRuleScript
     public static string Full(GuestLink link)
     {
         string host = Hexadecimal(link.Network.Address),
-            own = Hexadecimal(link.PrivateAddress);
+            own = Hexadecimal(link.PrivateAddress),
+            // A shadow's filter translates what it allows.
+            translate = link.Shadow is null ? $"ip saddr set {link.PrivateAddress} " : "";
         // All chains end in a drop: only what is translated passes.
         return $$"""
                 {{None(link.Table)}}
@@ -23,12 +25,14 @@ internal static class LinkRuleScript
                     # For the node itself; the daemon hears them before this.
                     meta pkttype { broadcast, multicast } drop
                     icmp type { destination-unreachable, time-exceeded, parameter-problem } @th,192,32 {{host}} @th,192,32 set {{own}}
-                    ip saddr {{link.Network.Address}} ip saddr set {{link.PrivateAddress}} accept
+                    ip saddr {{link.Network.Address}} {{translate}}accept
                     {{Ip6Link.FromGuest(link)}}
                   }
                 }
 
-                """ + (link.TranslatesAfterRouting ? AfterRouting(link, own, host) : AtTheLink(link, own, host));
+                """
+            + (link.TranslatesAfterRouting ? AfterRouting(link, own, host) : AtTheLink(link, own, host))
+            + link.Shadow?.Table(link);
     }
 
     /// <summary>Removes a link's tables; that there are none is no error.</summary>

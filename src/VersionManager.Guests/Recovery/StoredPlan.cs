@@ -11,7 +11,8 @@ namespace VersionManager.Guests.Recovery;
 /// <summary>The fields of a guest's <see cref="LaunchPlan"/> that identify it, as any release has written them.</summary>
 /// <param name="Binds">The mounts, among them the release tree and the predecessor's state.</param>
 /// <param name="ForgetFlowsOf">The guest's private addresses: a list, or a single string in 904ad65.</param>
-internal sealed record StoredPlan(IReadOnlyList<LaunchBind> Binds, JsonElement? ForgetFlowsOf)
+/// <param name="Shadow">What makes the guest a shadow; null for a real version.</param>
+internal sealed record StoredPlan(IReadOnlyList<LaunchBind> Binds, JsonElement? ForgetFlowsOf, ShadowSpec? Shadow = null)
 {
     /// <summary>Whether the guest was started with IPv6.</summary>
     public bool HasIp6 => ForgetFlowsOf is { ValueKind: JsonValueKind.Array } addresses && addresses.GetArrayLength() > 1;
@@ -24,18 +25,18 @@ internal sealed record StoredPlan(IReadOnlyList<LaunchBind> Binds, JsonElement? 
     {
         // releases/APPLICATION/VERSION/tree
         string tree =
-            Binds.FirstOrDefault(bind => Path.GetFileName(bind.Source) == "tree")?.Source
+            Binds
+                .Select(bind => Shadow is null ? bind.Source : bind.Source.TrimEnd('/'))
+                .FirstOrDefault(source => Path.GetFileName(source) == "tree")
             ?? throw new JsonException("The launch plan mounts no release.");
         string release = Path.GetDirectoryName(tree)!;
         // guests/APPLICATION/VERSION/state/0
         string? state = Binds.FirstOrDefault(bind => bind.Target == GuestLayout.Predecessor + "/0")?.Source;
         string? predecessor = state?.Split('/') is [.., var version, _, _] ? Path.Combine(release, "..", version) : null;
-        return new GuestSpec(
-            ManifestIn(release),
-            tree,
-            isolation,
-            Directory.Exists(predecessor) ? ManifestIn(predecessor) : null
-        );
+        return new GuestSpec(ManifestIn(release), tree, isolation, Directory.Exists(predecessor) ? ManifestIn(predecessor) : null)
+        {
+            Shadow = Shadow,
+        };
     }
 
     private static ReleaseManifest ManifestIn(string release) =>

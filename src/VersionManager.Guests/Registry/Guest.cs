@@ -25,7 +25,7 @@ public sealed class Guest
     /// <summary>What the guest is made of.</summary>
     public GuestSpec Spec => Record.Spec;
 
-    /// <summary>The application's name.</summary>
+    /// <summary>The application's name, or that of its shadows.</summary>
     public string Application => Spec.Application;
 
     /// <summary>The version that the guest runs.</summary>
@@ -77,7 +77,7 @@ public sealed class Guest
 
     /// <summary>Adds the application's current settings to a command's environment.</summary>
     internal GuestCommand WithSettings(GuestCommand command) =>
-        Folders.Options.Settings?.EnvironmentOf(Application) is { Count: > 0 } settings
+        Folders.Options.Settings?.EnvironmentOf(Spec.Manifest.Application) is { Count: > 0 } settings
             ? command with
             {
                 Environment = command.Environment.UnionBy(settings, variable => variable.Key).ToDictionary(),
@@ -86,7 +86,7 @@ public sealed class Guest
 
     /// <summary>The last lines of the log without secrets, for an error message.</summary>
     internal string LastOutput() =>
-        LogFile.LastWords(LogPath, tail => Folders.Options.Settings?.RedactTail(Application, tail) ?? tail);
+        LogFile.LastWords(LogPath, tail => Folders.Options.Settings?.RedactTail(Spec.Manifest.Application, tail) ?? tail);
 
     /// <summary>Makes or removes something of the guest while nobody else does (<see cref="Gate"/>).</summary>
     internal async Task AloneAsync(Func<Task> work)

@@ -38,7 +38,10 @@ internal sealed record GuestRecord
 /// <summary>The guests of a node, as they are kept in <c>state/guests.json</c>.</summary>
 internal sealed record GuestRecords : IVersionedState
 {
-    public const int CurrentFormat = 1;
+    // Earlier daemons refuse it. They would take a shadow for the real version.
+    public const int CurrentFormat = 2;
+
+    public const int FormatWithoutShadows = 1;
 
     public required int Format { get; init; }
 

@@ -225,6 +225,9 @@ internal sealed class GuestTable
             )
             {
                 HostPorts = new HostPorts([.. record.Spec.Manifest.HostPorts.Select(ManagedPort.Parse)]),
+                Shadow = record.Spec.Shadow is { } shadow
+                    ? new ShadowFilter([.. record.Spec.Manifest.Ports.Select(ManagedPort.Parse)], shadow.ParseRules())
+                    : null,
             },
             new GuestFolders(_options, record.Spec.Application, record.Spec.Version, record.Slot)
         );
@@ -232,7 +235,9 @@ internal sealed class GuestTable
     private static GuestRecords Records(IReadOnlyList<Guest> guests, int lastSlot) =>
         new()
         {
-            Format = GuestRecords.CurrentFormat,
+            Format = guests.Any(guest => guest.Spec.Shadow is not null)
+                ? GuestRecords.CurrentFormat
+                : GuestRecords.FormatWithoutShadows,
             LastSlot = lastSlot,
             Guests = [.. guests.Select(guest => guest.Record)],
         };

@@ -14,6 +14,10 @@ internal static class ProcessLimits
             File.WriteAllText(file, "0");
     }
 
+    /// <summary>Sets the <c>oom_score_adj</c> of this process and its future children, from -1000 to 1000.</summary>
+    public static void SetOomScore(int score) =>
+        File.WriteAllText("/proc/self/oom_score_adj", score.ToString(CultureInfo.InvariantCulture));
+
     /// <summary>How many files this process and its children may have open.</summary>
     public static long MaximalOpenFiles()
     {

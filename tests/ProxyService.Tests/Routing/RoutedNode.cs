@@ -47,7 +47,13 @@ internal sealed class RoutedNode : IDisposable
 
     public NetworkNamespace this[string version] => _guests[version].Namespace;
 
-    public async Task AddGuestAsync(string version, int slot, params string[] hostPorts)
+    public IPAddress PrivateAddressOf(string version) => _guests[version].Private;
+
+    public Task AddGuestAsync(string version, int slot, params string[] hostPorts) =>
+        AddGuestAsync(version, slot, shadow: null, hostPorts);
+
+    /// <summary>Adds a guest; <see cref="Table(string, string[])"/> leaves it out unless its name is a version.</summary>
+    public async Task AddGuestAsync(string version, int slot, ShadowFilter? shadow, string[] hostPorts)
     {
         NodeNetwork place = new(Address, 24, null, "eth0", 1500)
         {
@@ -58,6 +64,7 @@ internal sealed class RoutedNode : IDisposable
         {
             TranslatesAfterRouting = _options.Contains(OfOlderKernels),
             HostPorts = new HostPorts([.. hostPorts.Select(ManagedPort.Parse)]),
+            Shadow = shadow,
         };
         ToolRunner commands = NodeTools.In(Namespace);
         await GuestLink.PrepareNodeAsync(commands, default);
@@ -94,9 +101,11 @@ internal sealed class RoutedNode : IDisposable
     public string Table(string defaultVersion, string[] ready, (string Version, string From)[] predecessors)
     {
         Dictionary<string, string> after = predecessors.ToDictionary(p => p.Version, p => $":after-{_guests[p.From].Private}");
-        IEnumerable<string> guests = _guests.Select(g =>
-            $"App:{g.Key}@{g.Value.Private}{(ready.Contains(g.Key) ? "" : ":starting")}{after.GetValueOrDefault(g.Key)}"
-        );
+        IEnumerable<string> guests = _guests
+            .Where(g => Version.TryParse(g.Key, out _))
+            .Select(g =>
+                $"App:{g.Key}@{g.Value.Private}{(ready.Contains(g.Key) ? "" : ":starting")}{after.GetValueOrDefault(g.Key)}"
+            );
         IEnumerable<string> ports = Enumerable.Range(7000, 20).SelectMany(p => new[] { $"tcp/{p}=App", $"udp/{p}=App" });
         string maximal = ready.OrderBy(Version.Parse).LastOrDefault() ?? "-";
         return $"App:{maximal}:{defaultVersion} {string.Join(' ', guests)} {string.Join(' ', ports)}";

@@ -178,7 +178,7 @@ internal sealed class OffloadUsage(
             (RouteGuest? guest, uint peer) = table.GuestAt(flow.Source) is { } sender
                 ? (sender, flow.Destination)
                 : (table.GuestAt(flow.Answerer), flow.Source);
-            if (guest is not null && context.Peers.StateOf(peer) is PeerState.Node or PeerState.Down)
+            if (guest is { IsShadow: false } && context.Peers.StateOf(peer) is PeerState.Node or PeerState.Down)
                 open[guest]++;
         }
 

@@ -34,7 +34,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
         : base(loop)
     {
         (_guest, _guestAddress, _guestPort, _destination, _port) = (guest, guestAddress, guestPort, destination, port);
-        _isEphemeral = EphemeralPort.IsUnregistered(loop.Context.Table, port);
+        _isEphemeral = EphemeralPort.IsUnregistered(loop.Context.Table, port, guest);
     }
 
     /// <summary>Begins a flow for a connection that the intercepting listener accepted.</summary>
@@ -54,7 +54,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
         loop.Entered(flow);
         flow.Charge(guest, guestPort, destination.Address, destination.Port);
         flow.Deadline = loop.Events.Now + (long)loop.Context.Options.ConnectTimeout.TotalMilliseconds;
-        if (flow.Guest.Open(loop.Events, descriptor))
+        if (flow.Guest.Open(loop.Events, descriptor) && loop.IsWithinLimit(guest))
             flow.Connect();
         else
             flow.Abort();
@@ -183,7 +183,8 @@ internal sealed unsafe class GuestFlow : TcpFlow
 
     private void ConnectPlainly(GuestFlowPhase phase = GuestFlowPhase.ToUnmanaged)
     {
-        if (Loop.Context.Options.Unmanaged == UnmanagedPolicy.Deny)
+        // A shadow's link passes an ephemeral port only if the operator has allowed that destination.
+        if (Loop.Context.Options.Unmanaged == UnmanagedPolicy.Deny || (_guest.IsShadow && !_isEphemeral))
         {
             Fail(DropReason.Denied);
             return;

@@ -211,7 +211,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
     private bool TryConnect()
     {
         RouteTable table = Loop.Context.Table;
-        RouteApplication? owner = table.OwnerOf(TransportProtocol.Tcp, _port);
+        RouteApplication? owner = table.OwnerOf(TransportProtocol.Tcp, _port, _applicationId);
         RouteGuest? guest = table.GuestOf(_applicationId, _version);
         if (guest is not { Ready: true } && !_isEphemeral)
             return false;

@@ -1,4 +1,6 @@
 using System.Runtime.InteropServices;
+using VersionManager.DataPath.Routes;
+using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Events;
 using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Sockets;
@@ -13,6 +15,9 @@ internal sealed unsafe class TcpLoop : IDisposable
 
     /// <summary>Bytes that a splicing direction may have in its pipe.</summary>
     public const int PipeSize = 256 * 1024;
+
+    // Of all loops together. An earlier daemon holds a shadow's connections, and this many fit into one peer's hold budget.
+    private const int MaximalShadowFlows = 1024;
 
     private readonly List<TcpFlow> _opening = [];
     private readonly LinkedList<TcpFlow> _flows = new();
@@ -56,6 +61,15 @@ internal sealed unsafe class TcpLoop : IDisposable
 
     /// <summary>Whether there is room for another flow.</summary>
     public bool HasRoom => _flows.Count < Context.Options.MaximalFlowsPerThread;
+
+    /// <summary>Whether a guest may keep the flow that it has just opened; counts a refusal. Only shadows have a limit.</summary>
+    public bool IsWithinLimit(RouteGuest guest)
+    {
+        if (!guest.IsShadow || guest.Counters!.Of(Index).OpenFlows <= MaximalShadowFlows / Context.Options.Threads)
+            return true;
+        Context.Usage.Dropped(DropReason.Overloaded);
+        return false;
+    }
 
     /// <summary>Adds a flow that is being opened.</summary>
     public void Entered(TcpFlow flow)

@@ -24,7 +24,8 @@ internal sealed class PeerHold(RouterContext context, EventLoop events)
     {
         if (!_held.TryGetValue(address, out HeldDatagrams? held))
             _held.Add(address, held = new HeldDatagrams(context.Held));
-        if (!held.TryAdd(guest, length, deliver))
+        // All shadows together get one host's share of the budget.
+        if (!held.TryAdd(context.Table.GuestAt(guest) is { IsShadow: true } ? 0 : guest, length, deliver))
             context.Usage.Dropped(DropReason.HoldFull);
         Ask(address);
     }

@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Sockets;
 using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Native;
@@ -11,7 +13,7 @@ internal sealed unsafe class PlainDatagrams(RouterContext context)
     /// <summary>Sends a datagram without a header.</summary>
     public void Send(DatagramPath path, byte* payload, int length)
     {
-        if (context.Options.Unmanaged == UnmanagedPolicy.Deny)
+        if (context.Options.Unmanaged == UnmanagedPolicy.Deny || NeedsHeader(path))
         {
             context.Usage.Dropped(DropReason.Denied);
             return;
@@ -29,5 +31,14 @@ internal sealed unsafe class PlainDatagrams(RouterContext context)
         if (LibC.SendTo(descriptor, payload, (nuint)length, MSG_DONTWAIT | MSG_NOSIGNAL, &address, SocketAddress4.Size) < 0)
             context.Usage.Dropped(DropReason.SendFailed);
         LibC.Close(descriptor);
+    }
+
+    // A shadow's link passes other datagrams only if the operator has allowed their destination.
+    private bool NeedsHeader(DatagramPath path)
+    {
+        RouteTable table = context.Table;
+        return table.GuestAt(path.Guest) is not { } guest
+            || table.IsShadowPort(guest.ApplicationEntry.Id, TransportProtocol.Udp, path.RemotePort)
+            || table.IsShadowPort(guest.ApplicationEntry.Id, TransportProtocol.Udp, path.GuestPort);
     }
 }

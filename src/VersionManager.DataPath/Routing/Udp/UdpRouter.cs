@@ -213,8 +213,8 @@ internal sealed unsafe class UdpRouter : IDisposable
     }
 
     private static bool IsManaged(RouteTable table, ulong application, int onePort, int otherPort) =>
-        table.OwnerOf(TransportProtocol.Udp, otherPort)?.Id == application
-        || table.OwnerOf(TransportProtocol.Udp, onePort)?.Id == application;
+        table.OwnerOf(TransportProtocol.Udp, otherPort, application)?.Id == application
+        || table.OwnerOf(TransportProtocol.Udp, onePort, application)?.Id == application;
 
     private void SendToPeer(RouteGuest guest, DatagramPath path, byte* payload, int length)
     {
@@ -252,7 +252,7 @@ internal sealed unsafe class UdpRouter : IDisposable
         bool mayHold
     )
     {
-        bool toServer = table.OwnerOf(TransportProtocol.Udp, header.DestinationPort)?.Id == application.Id;
+        bool toServer = table.OwnerOf(TransportProtocol.Udp, header.DestinationPort, application.Id)?.Id == application.Id;
         // A guest that is not ready may be a client already: replies reach it, also at its future service port.
         if (
             guest is null

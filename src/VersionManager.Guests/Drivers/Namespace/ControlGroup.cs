@@ -57,6 +57,14 @@ internal static class ControlGroup
         }
     }
 
+    /// <summary>Gives a group a low share of disk time, if the kernel has I/O weights. runc would fail without them.</summary>
+    public static void LowerIoWeight(string path)
+    {
+        string[] names = ["io.weight", "io.bfq.weight", "blkio.weight", "blkio.bfq.weight"];
+        foreach (string file in Folders(path).SelectMany(folder => names.Select(name => $"{folder}/{name}")).Where(File.Exists))
+            File.WriteAllText(file, "10");
+    }
+
     /// <summary>The processes in a group, in any hierarchy.</summary>
     public static IReadOnlyList<int> Processes(string path) => [.. Folders(path).SelectMany(ProcessesIn).Distinct()];
 

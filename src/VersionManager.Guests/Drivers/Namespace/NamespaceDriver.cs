@@ -45,6 +45,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             Hidden = guest.Spec.Manifest.Root is null ? GuestLayout.Hidden(guest) : [],
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
+            Shadow = guest.Spec.Shadow,
             Program = ToolRunner.Find("runc"),
             Arguments =
             [
@@ -79,6 +80,8 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         );
         if (!result.Succeeded)
             throw new GuestException(ProblemCode.GuestFailed, "runc did not start the guest: " + Why(result, runcLog));
+        if (guest.Spec.Shadow is not null)
+            ControlGroup.LowerIoWeight(ControlGroup.Of(options, guest.Slot));
         int pid = int.Parse(await File.ReadAllTextAsync(pidFile, cancellation), CultureInfo.InvariantCulture);
         return NodeProcess.Find(pid)
             ?? throw new GuestException(

@@ -21,7 +21,8 @@ internal sealed record OciProcess(
     string Cwd,
     OciCapabilities Capabilities,
     IReadOnlyList<OciLimit> Rlimits,
-    bool NoNewPrivileges
+    bool NoNewPrivileges,
+    int? OomScoreAdj
 );
 
 internal sealed record OciUser(uint Uid, uint Gid);
@@ -56,7 +57,7 @@ internal sealed record OciDevice(bool Allow, string? Type, long? Major, long? Mi
 
 internal sealed record OciMemory(long Limit);
 
-internal sealed record OciCpu(long Quota, long Period);
+internal sealed record OciCpu(long Quota, long Period, long? Shares);
 
 internal sealed record OciPids(long Limit);
 

@@ -11,6 +11,9 @@ internal static class OciConfigBuilder
 {
     private const long CpuPeriodMicroseconds = 100_000;
 
+    // Other guests have 1024.
+    private const long ShadowCpuShares = 64;
+
     // What container engines commonly leave to root in a container: it may switch users and bind low ports, not reconfigure its
     // host.
     private static readonly string[] Capabilities =
@@ -36,6 +39,9 @@ internal static class OciConfigBuilder
         long? memory = GuestMemory.Parse(guest.Spec.Manifest.Memory);
         // A guest may not have more than its host: raising a limit is a privilege that the daemon need not have.
         long files = Math.Min(guest.Folders.Options.OpenFiles, ProcessLimits.MaximalOpenFiles());
+        bool isShadow = guest.Spec.Shadow is not null;
+        // With raw sockets, a shadow could forge a source address that passes while its link's rules are flushed.
+        string[] capabilities = isShadow ? [.. Capabilities.Except(["CAP_NET_RAW"])] : Capabilities;
         return new OciConfig(
             "1.0.2",
             new OciProcess(
@@ -44,9 +50,10 @@ internal static class OciConfigBuilder
                 [.. AgentProgram.CommandLine(guest.Spec.Manifest), "init"],
                 AgentEnvironment,
                 "/",
-                new OciCapabilities(Capabilities, Capabilities, Capabilities),
+                new OciCapabilities(capabilities, capabilities, capabilities),
                 [new OciLimit("RLIMIT_NOFILE", files, files)],
-                NoNewPrivileges: true
+                NoNewPrivileges: true,
+                isShadow ? ShadowSpec.OomScore : null
             ),
             new OciRoot(Path.Combine(guest.Folders.MountPoint, "root"), Readonly: false),
             hostName,
@@ -79,9 +86,13 @@ internal static class OciConfigBuilder
                     [new OciDevice(false, null, null, null, "rwm")],
                     memory is { } limit ? new OciMemory(limit) : null,
                     guest.Spec.Manifest.Cpus is { } cpus
-                        ? new OciCpu((long)Math.Round(cpus * CpuPeriodMicroseconds), CpuPeriodMicroseconds)
+                        ? new OciCpu(
+                            (long)Math.Round(cpus * CpuPeriodMicroseconds),
+                            CpuPeriodMicroseconds,
+                            isShadow ? ShadowCpuShares : null
+                        )
                         : null,
-                    new OciPids(guest.Folders.Options.Processes)
+                    new OciPids(guest.Folders.Options.Processes / (isShadow ? 2 : 1))
                 ),
                 OciFilter.Filter,
                 [

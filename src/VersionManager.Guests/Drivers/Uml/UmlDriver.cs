@@ -50,6 +50,7 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
             Hidden = GuestLayout.Hidden(guest),
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
+            Shadow = guest.Spec.Shadow,
             Program = ToolRunner.Find("linux.uml"),
             Arguments = KernelArguments(guest),
             Environment = ["PATH=/usr/sbin:/usr/bin:/sbin:/bin", "TMPDIR=/dev/shm", "HOME=/"],
