@@ -10,6 +10,8 @@
     Invoke-AppUpgrade. Set VM_OPERATOR to name the job in events and in the lock.
 .EXAMPLE
     pwsh -File Invoke-FleetUpgrade.ps1 -Inventory hosts.ini -Path ./shop -CanaryPercent 5,50 -Wave 25% -BakeSec 300 -Retire
+.EXAMPLE
+    pwsh -File Invoke-FleetUpgrade.ps1 -Inventory hosts.ini -Path ./shop -Compare -CompareIgnore '$.version,header:ETag'
 #>
 [CmdletBinding(SupportsShouldProcess)]
 param(
@@ -43,6 +45,17 @@ param(
     [int] $SampleTimeoutSec,
     [double] $ObserveSec,
     [double] $BakeSec,
+    [switch] $Rehearse,
+    [switch] $Compare,
+    [int] $CompareSample,
+    [double] $CompareSec,
+    [int] $CompareTimeoutSec,
+    [double] $CompareTolerance,
+    [string[]] $CompareIgnore,
+    [string[]] $AllowOutbound,
+    [switch] $AllowWrites,
+    [string] $ShadowMemory,
+    [double] $ShadowCpus,
     [switch] $RequireApproval,
     [int] $ApprovalTimeoutSec,
     [switch] $Retire,

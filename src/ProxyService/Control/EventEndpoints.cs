@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http.Features;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Events;
@@ -48,6 +49,7 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
             gates is not { Rollout.Length: 16, Step: >= 0, Results.Count: <= RecordGatesRequest.MaxResults }
             || gates.Id == Guid.Empty
             || !gates.Results.All(IsValid)
+            || (gates.Comparison is { } comparison && !IsValid(comparison))
         )
             throw Requests.Invalid(
                 "The gate results are invalid.",
@@ -74,6 +76,7 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
                     Rollout = gates.Rollout,
                     Step = gates.Step,
                     Gate = result,
+                    Comparison = index == 0 ? gates.Comparison : null,
                 }
             );
         }
@@ -85,6 +88,19 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
         result is { Gate: not null, Message: not null }
         && Enum.IsDefined(result.Outcome)
         && new[] { result.Value, result.Baseline, result.Limit }.All(number => double.IsFinite(number ?? 0));
+
+    private static bool IsValid(ComparisonSummary comparison) =>
+        comparison is { Reason: not null, Nodes: not null, Differences: not null, Noise: not null }
+        && Enum.IsDefined(comparison.Verdict)
+        && comparison.Nodes.Concat(comparison.Ignore ?? []).All(text => text is not null)
+        && comparison.Noise.All(noise => noise is { Route: not null, Field: not null, Reason: not null })
+        && comparison.Differences.All(found =>
+            found is { Route: not null, Field: not null, Examples: not null }
+            && found.Examples.All(example => example is { Request: not null })
+        )
+        && new[] { comparison.ActiveLatency, comparison.ShadowLatency }.All(latency =>
+            latency is null || double.IsFinite(latency.P50 + latency.P99)
+        );
 
     private static long? Number(HttpContext http, string name) =>
         Requests.Query(http, name) is not { } text ? null

@@ -27,6 +27,7 @@ internal sealed class EventRecorder(EventJournal journal, SettingStore settings,
                         Node = Line(gate.Node),
                     }
                     : null,
+                Comparison = entry.Comparison?.Abridge(text => Line(secrets.Redact(text))),
             }
         );
     }

@@ -173,6 +173,7 @@ public sealed partial class InvokeAppUpgradeCommand
             RequireApproval = RequireApproval,
             Retire = Retire,
             AcceptDataLoss = AcceptDataLoss,
+            Shadow = ShadowFor(release),
             Times = new RolloutTimes(
                 ObserveSec,
                 WaveObserveSec,

@@ -18,6 +18,9 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
     private readonly CoordinatorSurvey _coordinators = new();
     private int _unsigned;
 
+    /// <summary>Whether the rollout runs a shadow.</summary>
+    public bool ReadsShadows { get; init; }
+
     /// <summary>Why nodes would reject the release or the rollout.</summary>
     public IEnumerable<string> Problems => _problems.Distinct().Order(StringComparer.Ordinal).Concat(_coordinators.Problems());
 
@@ -43,6 +46,13 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         if (!view.Capabilities.Has(Capability.Rollouts))
             return snapshot;
 
+        if (ReadsShadows && view.Capabilities.Has(Capability.Shadows))
+            snapshot = snapshot with
+            {
+                SupportsShadows = true,
+                Shadow = await node.Client.FindShadowAsync(_application, cancellation).ConfigureAwait(false),
+                HasGateway = await node.Client.HasHttpGatewayAsync(_application, cancellation).ConfigureAwait(false),
+            };
         await _coordinators.AddAsync(node, cancellation).ConfigureAwait(false);
         IEnumerable<string> peers = (await node.Client.GetUsageAsync(_application, cancellation).ConfigureAwait(false))
             .Where(usage => usage.State == AppVersionState.Running)

@@ -21,7 +21,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     /// <exception cref="NodeException">The rollout cannot start. The message lists every problem.</exception>
     public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes, int throttle, CancellationToken cancellation)
     {
-        var reader = new SnapshotReader(release, author.Signer);
+        var reader = new SnapshotReader(release, author.Signer) { ReadsShadows = options.Shadow is not null };
         Task<FleetSnapshot> reading = reader.ReadAsync(new NodeSurvey(throttle, cancellation), nodes);
         List<string> problems = [.. InspectRelease(cancellation)];
         FleetSnapshot fleet = await reading.ConfigureAwait(false);
@@ -49,13 +49,19 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         }
 
         var checks = new FleetChecks(release.Manifest, fleet, options);
-        Require([.. problems, .. checks.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
+        var shadows = new ShadowChecks(release.Manifest, fleet, options);
+        Require([
+            .. problems,
+            .. checks.Problems(),
+            .. shadows.Problems(),
+            .. new OptionChecks(release.Manifest, fleet, options).Problems(),
+        ]);
         await new DataLossWarning(output, throttle, cancellation)
             .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
             .ConfigureAwait(false);
         if (reader.UnsignedNodes > PublishAppVersionCommand.MostUnsigned)
             output.WriteWarning($"{reader.UnsignedNodes} nodes run unsigned releases. See Install-VmNode -AllowedSigner.");
-        return new PreparedUpgrade(TargetOf(Plan(fleet)), fleet, IsNew: true, [.. checks.Warnings()]);
+        return new PreparedUpgrade(TargetOf(Plan(fleet)), fleet, IsNew: true, [.. checks.Warnings(), .. shadows.Warnings()]);
 
         RolloutTarget TargetOf(RolloutEnvelope record) =>
             new(record, nodes, author, fleet.Reachable.All(node => node.Status!.HasCoordinator)) { Release = release };

@@ -20,11 +20,13 @@ internal static class ShadowRun
         if (release.Manifest is { State.Count: > 0, Hooks.Migrate: null })
             output.WriteWarning("The release has no migrate hook, so its shadow starts with empty state, as the upgrade would.");
         return new ShadowGroup(
-            release,
+            new(release.Manifest.Application, release.Manifest.Version),
+            release.Manifest.Clustered,
             [.. nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase).Select(Member)],
             options
         )
         {
+            Release = release,
             Throttle = throttle,
             Progress = output.Progress,
             Warn = output.WriteWarning,

@@ -79,6 +79,7 @@ internal sealed class RolloutLoop(
         Task<RolloutRecord> running = context.Step.Kind switch
         {
             StepKind.Upload => new UploadStep(context).RunAsync(cancellation),
+            StepKind.Shadow => new ShadowStep(context).RunAsync(cancellation),
             StepKind.Switch => new SwitchStep(context).RunAsync(cancellation),
             StepKind.Retire => new RetireStep(context).RunAsync(cancellation),
             StepKind.Approval => new GateStep(context).RunAsync(cancellation),

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Fleet.Releases;
@@ -10,10 +11,11 @@ namespace VersionManager.Fleet.Shadows;
 /// The shadows of one release on several nodes. Until it is disposed of, it follows them and renews their leases. The members of
 /// a clustered release go through the phases together, and fail together.
 /// </summary>
-/// <param name="release">The release.</param>
+/// <param name="key">The application and version.</param>
+/// <param name="isCluster">Whether the release is clustered.</param>
 /// <param name="members">The nodes. Each records its own outcome.</param>
 /// <param name="options">The request, apart from its id and members.</param>
-internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMember> members, ShadowRequest options)
+internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<ShadowMember> members, ShadowRequest options)
     : IAsyncDisposable
 {
     internal static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -28,6 +30,9 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
 
     public IReadOnlyList<ShadowMember> Members => members;
 
+    /// <summary>The release to send; null if the nodes have it.</summary>
+    public ReleaseFolder? Release { get; init; }
+
     /// <summary>How many nodes get the release at once.</summary>
     public int Throttle { get; init; } = 32;
 
@@ -37,9 +42,7 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
     /// <summary>Gets warnings.</summary>
     public Action<string> Warn { get; init; } = _ => { };
 
-    private string Application => release.Manifest.Application;
-
-    private bool IsCluster => release.Manifest.Clustered;
+    private string Application => key.Application;
 
     private IEnumerable<ShadowMember> Working => members.Where(member => member.Failure is null);
 
@@ -49,14 +52,14 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
     /// <summary>Sends the release and starts the shadows. Returns when each member is ready or has failed.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
-        var publisher = new ReleasePublisher(release, Warn);
+        ReleasePublisher? publisher = Release is null ? null : new(Release, Warn);
         await ForEachAsync(Working, (member, token) => SendAsync(member, publisher, token), cancellation).ConfigureAwait(false);
         if (FailTogether())
             return;
         List<string> addresses = [];
-        foreach (ShadowMember member in IsCluster ? members : [])
+        foreach (ShadowMember member in isCluster ? members : [])
             addresses.Add((await member.ConnectAsync(cancellation).ConfigureAwait(false)).IPAddress!);
-        ShadowRequest request = options with { Id = Id, Members = IsCluster ? addresses : null };
+        ShadowRequest request = options with { Id = Id, Members = isCluster ? addresses : null };
         await ForEachAsync(Working, (member, token) => StartAsync(member, request, token), cancellation).ConfigureAwait(false);
         while (!FailTogether() && Working.Any(member => !member.IsReady))
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
@@ -107,11 +110,13 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
             cancellation
         );
 
-    private async Task SendAsync(ShadowMember member, ReleasePublisher publisher, CancellationToken cancellation)
+    private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {
         VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         await node.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
+        if (publisher is null)
+            return;
         member.Sent = await publisher
             .SendAsync(
                 node,
@@ -126,12 +131,7 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
         VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
         member.IsStarted = true;
         await node
-            .Client.CommitReleaseAsync(
-                Application,
-                release.Manifest.Version,
-                new(Start: false) { Shadow = request },
-                cancellation
-            )
+            .Client.CommitReleaseAsync(Application, key.Version, new(Start: false) { Shadow = request }, cancellation)
             .ConfigureAwait(false);
         lock (_following)
             _following.Add(FollowUntilFailureAsync(member));
@@ -160,8 +160,8 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
         ShadowPhase told = ShadowPhase.Start;
         while (true)
         {
-            ShadowPhase allowed = IsCluster ? Allowed : told;
-            bool renews = allowed > told || ((IsCluster || options.IsTemporary) && renewed.Elapsed > RenewalInterval);
+            ShadowPhase allowed = isCluster ? Allowed : told;
+            bool renews = allowed > told || ((isCluster || options.IsTemporary) && renewed.Elapsed > RenewalInterval);
             ShadowInfo? shadow = await member.AskAsync(ReadAsync, cancellation).ConfigureAwait(false);
             if (renews)
                 (told, renewed) = (allowed, Stopwatch.StartNew());
@@ -204,7 +204,7 @@ internal sealed class ShadowGroup(ReleaseFolder release, IReadOnlyList<ShadowMem
 
     private bool FailTogether()
     {
-        if (!IsCluster || members.FirstOrDefault(member => member.Failure is not null) is not { } failed)
+        if (!isCluster || members.FirstOrDefault(member => member.Failure is not null) is not { } failed)
             return false;
         foreach (ShadowMember member in Working)
             member.Fail(

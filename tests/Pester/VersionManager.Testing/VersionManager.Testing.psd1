@@ -37,6 +37,7 @@
         'Reset-TestResolver'
         'Restore-TestNode'
         'Set-FakeAnswer'
+        'Set-FakeComparison'
         'Set-FakeCutover'
         'Set-FakeHistory'
         'Set-FakeRollout'

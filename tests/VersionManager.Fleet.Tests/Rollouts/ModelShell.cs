@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
@@ -18,6 +19,7 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
     public Problem? StopProblem { get; init; }
     public bool HasRelease { get; init; } = true;
     public Func<GateContext, Task<string?>>? Gate { get; init; }
+    public Func<IReadOnlyList<string>, Task<ShadowOutcome>>? Shadow { get; init; }
     public int ScriptGates => Gate is null ? 0 : 1;
     public List<RolloutRecord> Revisions { get; } = [];
     public List<GateResult> Results { get; } = [];
@@ -74,11 +76,14 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
 
     public Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation) => Gate!(context);
 
+    public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) => Shadow!(members);
+
     public void Revised(RolloutRecord record) => Revisions.Add(record);
 
     public void Waiting(string reason) => Assert.NotEmpty(reason);
 
-    public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results) => Results.AddRange(results);
+    public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison) =>
+        Results.AddRange(results);
 
     private ModelNode Find(string member) => fleet.Nodes.Single(node => node.Name == member);
 

@@ -112,6 +112,9 @@ internal sealed class RolloutActions(RolloutTarget target, PipelineOutput output
             .ConfigureAwait(false);
     }
 
+    public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) =>
+        new RolloutShadow(target, Plan, output, throttle).RunAsync(members, cancellation);
+
     public Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation)
     {
         GateContext local = context with { Node = [.. context.Node.Select(member => target[member].Reference.Name)] };

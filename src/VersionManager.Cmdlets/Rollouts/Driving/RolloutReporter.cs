@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
@@ -37,14 +38,17 @@ internal sealed class RolloutReporter(RolloutTarget target, PipelineOutput outpu
 
     public void Waiting(string reason) => output.Progress(target.Record.Application, reason);
 
-    public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results)
+    public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison = null)
     {
         // The rollback that follows prints the other failures.
         foreach (GateResult result in results.Where(result => result is not { Outcome: GateOutcome.Failed, Node: null }))
             output.WriteHost(
                 $"  {result.Gate}{(result.Node is null ? "" : $" on {result.Node}")}: {result.Outcome}. {result.Message}"
             );
-        var request = new RecordGatesRequest(Guid.NewGuid(), record.Application, record.Version, record.Id, record.Step, results);
+        var request = new RecordGatesRequest(Guid.NewGuid(), record.Application, record.Version, record.Id, record.Step, results)
+        {
+            Comparison = comparison?.Abridge(text => text),
+        };
         foreach (RolloutMember member in record.Members.OrderByDescending(member => member.Stage).Take(EventCopies))
             _events.Enqueue(Task.Run(() => RecordAsync(target[member.Name], request)));
     }

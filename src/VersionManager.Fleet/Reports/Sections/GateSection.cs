@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Events;
+using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Reports;
 
@@ -46,7 +47,7 @@ internal sealed class GateSection : IReportSection
         };
         Func<double?, string> format = gate.Gate switch
         {
-            GateRules.Errors or GateRules.Probes => Figures.Percent,
+            GateRules.Errors or GateRules.Probes or ShadowPlan.ComparisonGate => Figures.Percent,
             GateRules.Latency => Figures.Milliseconds,
             _ => Figures.Number,
         };

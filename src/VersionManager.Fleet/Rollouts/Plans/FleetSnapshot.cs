@@ -44,6 +44,15 @@ internal sealed record NodeSnapshot(string Name, string? Address)
     public RolloutStatus? Status { get; init; }
     public IReadOnlyList<string> Peers { get; init; } = [];
 
+    /// <summary>Whether its daemon runs shadows. This and the next two are read only for a rollout that needs one.</summary>
+    public bool SupportsShadows { get; init; }
+
+    /// <summary>The application's shadow; null if it has none.</summary>
+    public ShadowInfo? Shadow { get; init; }
+
+    /// <summary>Whether the application's clients pass the HTTP gateway.</summary>
+    public bool HasGateway { get; init; }
+
     /// <summary>Whether it has a different release with the new version's number.</summary>
     public bool HasOtherRelease { get; init; }
 

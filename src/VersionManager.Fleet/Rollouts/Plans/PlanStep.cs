@@ -24,6 +24,7 @@ internal sealed record PlanStep(StepKind Kind, IReadOnlyList<string> Nodes, Gate
 internal enum StepKind
 {
     Upload,
+    Shadow,
     Start,
     Split,
     Promote,

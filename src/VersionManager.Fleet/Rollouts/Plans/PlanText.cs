@@ -22,6 +22,15 @@ internal static class PlanText
         GatePolicy gates = record.Gates;
         yield return $"Gates: at most {gates.MaxRestarts} crashes, {gates.MaxErrorIncrease} percentage points more errors and "
             + $"{gates.MaxLatencyRatio} times the latency; minimum sample {gates.MinimumSample}.";
+        if (plan.Shadow is { } shadow)
+        {
+            if (shadow.Comparison is { } comparison)
+                yield return $"Comparison: at most {comparison.Tolerance}% of the requests differ"
+                    + (comparison.Ignore is { Count: > 0 } rules ? $", ignoring {string.Join(", ", rules)}." : ".");
+            if (shadow.Request.AllowOutbound is { Count: > 0 } allowed)
+                yield return $"The shadow may connect to {string.Join(", ", allowed)}"
+                    + (shadow.Request.AllowWrites ? ", and gets writes." : ".");
+        }
         if (plan.ScriptGates > 0)
             yield return $"Gate scripts: {plan.ScriptGates}.";
         yield return plan.FailureBudget == 0
@@ -39,6 +48,7 @@ internal static class PlanText
         return step.Kind switch
         {
             StepKind.Upload => $"Upload the release to {nodes}.",
+            StepKind.Shadow => $"Run {record.Version} as a shadow on {nodes}, and {Purpose(plan.Shadow!)}.",
             StepKind.Start => $"Start {record.Version} without clients on {nodes}{gates}.",
             StepKind.Split => $"Canary: give {record.Version} {Clients(step.Clients!)} on {nodes}{gates}.",
             StepKind.Promote => $"{step.Gate}: give {record.Version} all clients on {nodes}{gates}.",
@@ -62,6 +72,12 @@ internal static class PlanText
     /// <summary>Text from a node or script, as a sentence of bounded length.</summary>
     public static string Sentence(string text, int max) =>
         text.Length > max ? $"{text[..max]}..." : text.TrimEnd().TrimEnd('.') + ".";
+
+    private static string Purpose(ShadowPlan shadow) =>
+        shadow.Comparison is { } comparison
+            ? $"compare at least {comparison.MinimumSample} requests"
+                + (comparison.Seconds > 0 ? $" for {comparison.Seconds} s" : "")
+            : "rehearse the migration";
 
     private static string Clients(CanaryRule rule)
     {

@@ -17,6 +17,7 @@ internal sealed record RolloutOptions
     public bool Retire { get; init; }
     public bool AcceptDataLoss { get; init; }
     public RolloutTimes Times { get; init; } = new();
+    public ShadowPlan? Shadow { get; init; }
 
     /// <summary>Whether the canary gets only some of a node's clients.</summary>
     public bool SplitsClients => Percentages.Count > 0 || Clients != new CanaryRule();

@@ -39,6 +39,9 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
     /// <summary>The versions to retire, oldest first.</summary>
     public IReadOnlyList<Version> Retired { get; init; } = [];
 
+    /// <summary>The options of the <see cref="StepKind.Shadow"/> step; null if there is none.</summary>
+    public ShadowPlan? Shadow { get; init; }
+
     /// <summary>The last step that an operator approved.</summary>
     public int? Approved { get; init; }
 
@@ -98,6 +101,7 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
             && Steps.All(step =>
                 step?.Nodes?.All(names.Contains) == true && (step.Kind == StepKind.Split) == (step.Clients is not null)
             )
+            && (Shadow is { Request: not null } || Steps.All(step => step.Kind != StepKind.Shadow))
             && Retired.Concat(Baselines.Values).All(old => old is not null && old < record.Version)
             && record.Step < Steps.Count + (record.IsOpen ? 0 : 1);
     }

@@ -40,6 +40,21 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             ]
             : [];
 
+    /// <summary>The nodes that run the rollout's shadow. A shadow reaches only other shadows, so peers need one too.</summary>
+    public NodeSnapshot[] ShadowNodes
+    {
+        get
+        {
+            NodeSnapshot[] able =
+            [
+                .. Pending.Where(node => options.Shadow is not null && node is { Error: null, Active: not null }),
+            ];
+            return StartsEverywhere || SwitchesTogether ? able
+                : Layout.Canaries.Intersect(able).ToArray() is [_, ..] canaries ? canaries
+                : [.. able.Take(1)];
+        }
+    }
+
     private bool StartsEverywhere =>
         options.StartEverywhere || release.Clustered || fleet.Nodes.Any(node => node.Peers.Count > 0);
 
@@ -64,6 +79,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             SwitchesTogether = SwitchesTogether,
             RollbackLosesData = LacksReverseHook && options.AcceptDataLoss,
             Retired = Retired,
+            Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,
         };
         RolloutMember[] members =
         [
@@ -94,7 +110,14 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
     {
         // Nodes start from their own store, so a different release of the version must be replaced first.
         NodeSnapshot first = layout.Canaries.Concat(layout.Waves.SelectMany(wave => wave)).First(node => node.Error is null);
-        List<PlanStep> steps = [new(StepKind.Upload, Names(Pending.Where(node => node == first || node.HasOtherRelease)))];
+        // The shadows' nodes get it now, so that a shell without the release can start them.
+        NodeSnapshot[] shadows = ShadowNodes;
+        List<PlanStep> steps =
+        [
+            new(StepKind.Upload, Names(Pending.Where(node => node == first || node.HasOtherRelease).Union(shadows))),
+        ];
+        if (shadows.Length > 0)
+            steps.Add(new PlanStep(StepKind.Shadow, Names(shadows)));
         if (StartsEverywhere && (!SwitchesTogether || IsFirstDeployment))
             steps.Add(new PlanStep(StepKind.Start, Names(Pending)));
         if (options.SplitsClients && !IsFirstDeployment)

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Fleet.Rollouts;
@@ -29,7 +30,15 @@ internal interface IRolloutActions
 
     /// <summary>Runs a gate script. Returns why it failed, or null.</summary>
     Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation);
+
+    /// <summary>Runs the plan's shadow on members that have the release, and removes it. Failures are in the result.</summary>
+    Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation);
 }
+
+/// <summary>What a rollout's shadow showed.</summary>
+/// <param name="Result">The result of its gate.</param>
+/// <param name="Comparison">The details; null if no responses were compared.</param>
+internal sealed record ShadowOutcome(GateResult Result, ComparisonSummary? Comparison = null);
 
 /// <summary>Receives the progress of a rollout. No method may block.</summary>
 internal interface IRolloutObserver
@@ -38,5 +47,5 @@ internal interface IRolloutObserver
 
     void Waiting(string reason);
 
-    void Judged(RolloutRecord record, IReadOnlyList<GateResult> results);
+    void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison = null);
 }

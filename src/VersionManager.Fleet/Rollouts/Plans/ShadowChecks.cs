@@ -1,0 +1,65 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
+
+namespace VersionManager.Fleet.Rollouts;
+
+/// <summary>Finds what prevents a rollout's shadow, or deserves a warning.</summary>
+internal sealed class ShadowChecks(ReleaseManifest release, FleetSnapshot fleet, RolloutOptions options)
+{
+    private readonly RolloutPlanner _planner = new(release, fleet, options);
+
+    public IEnumerable<string> Problems() =>
+        options.Shadow is { } shadow && _planner.Pending.Length > 0 ? [.. OfRelease(shadow), .. OfNodes(shadow)] : [];
+
+    public IEnumerable<string> Warnings()
+    {
+        if (options.Shadow is not { } shadow || _planner.Pending.Length == 0)
+            yield break;
+        if (_planner.ShadowNodes.Length == 0)
+        {
+            yield return $"{shadow.Parameter} is skipped, because no older version runs.";
+            yield break;
+        }
+        if (Where(node => node.Shadow?.Version == release.Version) is { } replaced)
+            yield return $"The shadow of {release.Version} on {replaced} is replaced by one with a new copy of the state.";
+        if (release.Strategy == ReleaseStrategy.Single && shadow.Request is { AllowOutbound.Count: > 0, AllowWrites: false })
+            yield return "The shadow gets only reads and is not migrated, because -AllowOutbound may lead to the active "
+                + "version's database. If it has a database of its own, add -AllowWrites.";
+    }
+
+    private IEnumerable<string> OfRelease(ShadowPlan shadow)
+    {
+        if (shadow.Comparison is not null && release.Gateway is not { Program: null })
+            yield return "-Compare needs a release with the HTTP gateway. -Rehearse works with any protocol.";
+        if (shadow.Request.Memory is { } memory && ReleaseRules.Memory(memory, release.Isolation, out _) is { } fault)
+            yield return $"Invalid -ShadowMemory: {fault}";
+        if (shadow.Request.FindCpuFault(release) is { } cpus)
+            yield return $"Invalid -ShadowCpus: {cpus}";
+        IEnumerable<ManagedPort> own = release.Ports.Concat(release.Gateway?.Ports ?? []).Select(ManagedPort.Parse);
+        foreach (OutboundRule rule in (shadow.Request.AllowOutbound ?? []).Select(OutboundRule.Parse))
+        {
+            if (own.Contains(rule.Port))
+                yield return $"-AllowOutbound {rule} has a port of the application itself, which leads to its real versions.";
+            else if (rule.Network is null && !release.HostPorts.Contains(rule.Port.ToString()))
+                yield return $"-AllowOutbound {rule} is not among the release's hostPorts.";
+        }
+    }
+
+    private IEnumerable<string> OfNodes(ShadowPlan shadow)
+    {
+        if (Where(node => !node.SupportsShadows) is { } old)
+            yield return $"The daemon of {old} does not support {shadow.Parameter}. Upgrade it with Install-VmNode.";
+        if (shadow.Comparison is not null && Where(node => node is { SupportsShadows: true, HasGateway: false }) is { } direct)
+            yield return $"The active version has no HTTP gateway on {direct}, so -Compare has no requests to mirror.";
+        if (Where(node => node.Shadow is { State: not ShadowState.Failed } other && other.Version != release.Version) is { } busy)
+            yield return $"Another version runs as a shadow on {busy}. Remove it with Remove-AppShadow.";
+        if (Where(node => node.LiveVersions.Contains(release.Version)) is { } deployed)
+            yield return $"{release.Version} is already deployed on {deployed}, so it cannot run as a shadow. "
+                + $"Withdraw it with Stop-AppVersion, or leave out {shadow.Parameter}.";
+    }
+
+    private string? Where(Func<NodeSnapshot, bool> matches) =>
+        _planner.ShadowNodes.Where(matches).ToArray() is [_, ..] nodes ? PlanText.Names(nodes) : null;
+}

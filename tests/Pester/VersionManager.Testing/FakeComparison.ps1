@@ -1,0 +1,24 @@
+# Gives fake nodes a running shadow of shop 2.0, whose gateway has compared 600 requests.
+function Set-FakeComparison {
+    param(
+        [Parameter(Mandatory, Position = 0)] [object[]] $Node,
+        # Replaces properties of the gateway's comparison.
+        [hashtable] $Comparison = @{},
+        # Replaces properties of the shadow; each table is one response.
+        [hashtable[]] $Shadow = @{}
+    )
+    $info = New-FakeNodeInfo | ConvertFrom-Json
+    $info.capabilities += 'shadows', 'comparisons'
+    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    Set-FakeAnswer $Node 'GET /v1/gateways' '[{"application":"shop","state":"Running","listen":"tcp/8080"}]'
+    $responses = foreach ($changes in $Shadow) {
+        $running = @{ application = 'shop'; version = '2.0'; from = '1.0'; id = 'a'; state = 'Running'; phase = 'Ready' }
+        foreach ($name in $changes.Keys) { $running[$name] = $changes[$name] }
+        ConvertTo-Json @($running)
+    }
+    Set-FakeAnswer $Node 'GET /v1/shadows' $responses
+    $counts = @{ shadowId = 'a'; version = '2.0'; compared = 600; differences = @(); noise = @() }
+    foreach ($name in $Comparison.Keys) { $counts[$name] = $Comparison[$name] }
+    Set-FakeAnswer $Node 'GET /v1/comparisons/shop' (ConvertTo-Json $counts -Depth 5)
+    Set-FakeAnswer $Node 'PUT /v1/comparisons/shop' $null
+}
