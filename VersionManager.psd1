@@ -19,6 +19,7 @@
         'VersionManager.Event.Format.ps1xml'
         'VersionManager.Gateway.Format.ps1xml'
         'VersionManager.Health.Format.ps1xml'
+        'VersionManager.Hop.Format.ps1xml'
         'VersionManager.Rollout.Format.ps1xml'
         'VersionManager.Shadow.Format.ps1xml'
         'VersionManager.Traffic.Format.ps1xml'

@@ -137,7 +137,9 @@ public sealed class CannedApi : IAsyncDisposable
 
     private CannedAnswer Choose(string key)
     {
-        if (!_answers.TryGetValue(key, out ConcurrentQueue<CannedAnswer>? answers))
+        // A last segment that the client makes up, such as a random id, is set as "*".
+        string anyLast = key[..(key.LastIndexOf('/') + 1)] + "*";
+        if ((_answers.GetValueOrDefault(key) ?? _answers.GetValueOrDefault(anyLast)) is not { } answers)
             return key.StartsWith("GET ", StringComparison.Ordinal)
                 ? CannedAnswer.Problem("NotFound", "No such path.", 404)
                 : new CannedAnswer(202);

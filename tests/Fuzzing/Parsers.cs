@@ -30,6 +30,7 @@ public static class Parsers
             ["configuration"] = ReadConfiguration,
             ["datagram-header"] = ReadDatagramHeader,
             ["elf"] = ReadElf,
+            ["http-message"] = ReadHttpMessage,
             ["ignore-pattern"] = ReadIgnorePattern,
             ["image"] = ReadImage,
             ["inventory"] = ReadInventory,
@@ -45,6 +46,12 @@ public static class Parsers
             ["tcp-segment"] = ReadTcpSegment,
             ["traffic-message"] = ReadTrafficMessage,
         };
+
+    private static void ReadHttpMessage(byte[] input) =>
+        Check(
+            Fleet.Tracing.HttpMessageText.Normalize(Encoding.Latin1.GetString(input)).Length <= input.Length,
+            "Normalizing a message only removes from it."
+        );
 
     private static void ReadOutboundRule(byte[] input)
     {

@@ -11,6 +11,10 @@ namespace VersionManager.Cmdlets;
 /// <code>Compare-AppVersion shop -MinimumSample 100 -DurationSec 0</code>
 /// <para>Compares the next hundred or more requests on all connected nodes, and shows the fields that differ.</para>
 /// </example>
+/// <example>
+/// <code>Compare-AppVersion shop -PerHop -EntryNode n1 -Port tcp/8080 -Path '/cart?id=probe-17' -Marker probe-17</code>
+/// <para>Sends one request through the active version and the shadow, and names the first node whose output differs.</para>
+/// </example>
 [Cmdlet(VerbsData.Compare, "AppVersion", DefaultParameterSetName = MirrorSet, SupportsShouldProcess = true)]
 [OutputType(typeof(AppComparison), ParameterSetName = [MirrorSet])]
 public sealed partial class CompareAppVersionCommand : NodeQueryCmdlet
@@ -41,6 +45,8 @@ public sealed partial class CompareAppVersionCommand : NodeQueryCmdlet
             NodeReference[] nodes = [.. group.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase)];
             if (ParameterSetName == MirrorSet)
                 CompareMirrored(group.Key.Application, group.Key.Version, nodes);
+            else
+                ComparePerHop(group.Key.Application, group.Key.Version, nodes);
         }
         base.EndProcessing();
     }

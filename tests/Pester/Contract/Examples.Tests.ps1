@@ -63,6 +63,7 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
         }
         $null = Connect-VmNode $names -ErrorAction Stop
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
+        if ($Code -match '-PerHop') { Set-FakeCutover $nodes -Application shop }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused shop }
         # Resuming grants no approval, and would wait for one.

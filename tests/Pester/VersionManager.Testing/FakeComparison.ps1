@@ -8,7 +8,7 @@ function Set-FakeComparison {
         [hashtable[]] $Shadow = @{}
     )
     $info = New-FakeNodeInfo | ConvertFrom-Json
-    $info.capabilities += 'shadows', 'comparisons'
+    $info.capabilities += 'shadows', 'comparisons', 'traces'
     Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
     Set-FakeAnswer $Node 'GET /v1/gateways' '[{"application":"shop","state":"Running","listen":"tcp/8080"}]'
     $responses = foreach ($changes in $Shadow) {
@@ -21,4 +21,6 @@ function Set-FakeComparison {
     foreach ($name in $Comparison.Keys) { $counts[$name] = $Comparison[$name] }
     Set-FakeAnswer $Node 'GET /v1/comparisons/shop' (ConvertTo-Json $counts -Depth 5)
     Set-FakeAnswer $Node 'PUT /v1/comparisons/shop' $null
+    $trace = @{ addresses = @(); versions = '1.0', '2.0' | ForEach-Object { @{ version = $_; messages = @(); gaps = @() } } }
+    foreach ($method in 'PUT', 'GET') { Set-FakeAnswer $Node "$method /v1/traces/shop/*" (ConvertTo-Json $trace -Depth 3) }
 }
