@@ -9,5 +9,10 @@
 [[ $VM_VERSION == "$VM_MIGRATE_TO" || $VM_DIRECTION == reverse ]] || exit 0
 locate_versions
 is_supervised "$target_state" || exit 0
-if [[ $VM_OUTCOME == aborted ]]; then request "$target_state" revert "$VM_CUTOVER_ID"; fi
+if [[ ${VM_SHADOW_READY:-} ]]; then
+    request "$state" release-leases
+    rm -f "$state"/seed*
+elif [[ $VM_OUTCOME == aborted ]]; then
+    request "$target_state" revert "$VM_CUTOVER_ID"
+fi
 request "$target_state" clean

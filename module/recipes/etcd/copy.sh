@@ -8,8 +8,16 @@
 . "${0%/*}/lib/members.sh"
 # shellcheck source=lib/support.sh
 . "${0%/*}/lib/support.sh"
+# shellcheck source=lib/data.sh
+. "${0%/*}/lib/data.sh"
+# shellcheck source=lib/shadow.sh
+. "${0%/*}/lib/shadow.sh"
 
 locate_versions
+if [[ ${VM_SHADOW:-} && $VM_PHASE == precopy ]]; then
+    if [[ $VM_COORDINATOR == "$own_address" ]]; then start_seed; fi
+    fetch_seed
+fi
 [[ $VM_PHASE == final ]] || exit 0
 
 # Clients may have changed these since the check.
@@ -19,6 +27,11 @@ require_supported_data "$source_host"
 cluster=$(status_field "$source_host" cluster_id) || fail "Version $VM_MIGRATE_FROM does not respond."
 limit=$((VM_MAX_PAUSE_MS / 1000 + 1))
 echo '{"message":"restoring a snapshot"}'
-password=${ETCD_ROOT_PASSWORD:+$(printf %s "$ETCD_ROOT_PASSWORD" | base64 -w 0)}
-request "$target_state" restore "$limit" "$VM_CUTOVER_ID" "$cluster" "$password"
+if [[ ${VM_SHADOW:-} ]]; then
+    restore_seed
+    limit=$shadow_timeout
+else
+    password=${ETCD_ROOT_PASSWORD:+$(printf %s "$ETCD_ROOT_PASSWORD" | base64 -w 0)}
+    request "$target_state" restore "$limit" "$VM_CUTOVER_ID" "$cluster" "$password"
+fi
 retry "$limit" is_running "$target_host" || fail "Version $VM_MIGRATE_TO did not start with the restored data. See its log."

@@ -24,10 +24,4 @@ ctl "$other_guest" snapshot save "$state/snapshot.db"
 
 # The token determines the cluster id, and etcd rejects peers with another id. Members that restored different contents, or
 # nothing, therefore never form one cluster.
-ETCD_ROOT_PASSWORD='' ctl 127.0.0.1 snapshot restore "$state/snapshot.db" --data-dir "$state/incoming" --name "$own_address" \
-    --initial-advertise-peer-urls "http://$own_address:$peer_port" --initial-cluster "$(initial_cluster "$members")" \
-    --initial-cluster-token "$cutover $source_cluster $contents"
-
-ln -sfn "$cutover" "$state/restored"
-shopt -s globstar
-sync "$state"/incoming/**
+restore_snapshot "$state/snapshot.db" "$own_address" "$members" "$cutover" "$source_cluster $contents"

@@ -53,6 +53,7 @@ while read -r -u "$requests" reply command arguments; do
         restore "$control/$reply" "${arguments%% *}" "${arguments#* }"
         continue
         ;;
+    install) if [[ ${VM_SHADOW:-} ]]; then restart_around install_incoming; fi ;;
     revert) if can_revert "$arguments"; then restart_around revert_data; fi ;;
     join) restart_around set_data_aside "$arguments" ;;
     activate) commit_data ;;

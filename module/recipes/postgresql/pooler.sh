@@ -1,7 +1,7 @@
 #!/bin/bash
-# Controls the PgBouncer instances in PGBOUNCER_HOST, if any.
+# Controls the PgBouncer instances in PGBOUNCER_HOST, if any. A shadow leaves them alone.
 # usage: pooler.sh check|PAUSE|RESUME
-[[ ${PGBOUNCER_HOST:-} ]] || exit 0
+[[ ${PGBOUNCER_HOST:-} && ! ${VM_SHADOW:-} ]] || exit 0
 # shellcheck source=lib/options.sh
 . "${0%/*}/lib/options.sh"
 action=$1

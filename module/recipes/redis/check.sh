@@ -56,6 +56,10 @@ check_persistence() {
 
 require_commands "$source" CONFIG CLIENT ACL
 require_commands "$target" CONFIG ACL
+if [[ ${VM_SHADOW:-} ]]; then
+    for server in "$source" "$target"; do require_commands "$server" SCAN EXISTS; done
+    find_program cli >/dev/null
+fi
 check_limits
 check_modules
 if [[ $method == replication ]]; then

@@ -3,7 +3,17 @@
 cd "${0%/*}" && recipe=$PWD || exit
 . "$recipe/lib/server.sh"
 
-for server in own other; do
+servers=(own other)
+if [[ ${VM_SHADOW:-} ]]; then
+    # If the hook fails in the shadow's guest, it runs in the source's.
+    if [[ $VM_VERSION == "$VM_MIGRATE_TO" ]]; then source=other; else source=own; fi
+    connect "$source"
+    restore_aof_settings "$source"
+    [[ ${VM_SHADOW_READY:-} ]] || exit 0
+    servers=(own)
+fi
+
+for server in "${servers[@]}"; do
     # A server that is down loses all temporary changes.
     open_socket "$server" || continue
     if ! log_in "$server"; then
@@ -15,8 +25,6 @@ for server in own other; do
     detach "$server"
     restore_settings "$server"
     # The source stays active, and an append-only file of plain commands omits the pending ids of deleted stream entries.
-    if [[ ${VM_OUTCOME:-} == aborted && -e $work/rewritten-$server ]]; then
-        try "$server" BGREWRITEAOF || { read_info "$server" && wait_for_rewrite "$server" && call "$server" BGREWRITEAOF; }
-    fi
+    if [[ ${VM_OUTCOME:-} == aborted && -e $work/rewritten-$server ]]; then start_rewrite "$server"; fi
 done
 rm -rf "$work"

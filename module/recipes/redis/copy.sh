@@ -4,6 +4,7 @@ cd "${0%/*}" && recipe=$PWD || exit
 . "$recipe/lib/cutover.sh"
 . "$recipe/lib/limits.sh"
 . "$recipe/lib/users.sh"
+. "$recipe/lib/shadow.sh"
 
 # Prints the number of keys without a TTL in each database. The other keys can expire at any moment.
 count_keys() {
@@ -27,18 +28,22 @@ catch_up_and_compare() {
 
 check_limits
 [[ -d $work ]] || mkdir "$work"
-# Each method defines precopy, catch_up and finish_copy.
+# Each method defines precopy, continue_precopy, catch_up and finish_copy.
 # shellcheck source=/dev/null
 . "$recipe/lib/$method.sh"
 
 if [[ $VM_PHASE == precopy ]]; then
     copy_users
     precopy
+    if [[ ${VM_SHADOW:-} ]]; then
+        compare_key_names
+        continue_precopy
+    fi
 else
     # Discard commands that fenced clients have left in the source's buffers. None of them was acknowledged.
-    call "$source" CLIENT KILL TYPE normal
+    [[ ${VM_SHADOW:-} ]] || call "$source" CLIENT KILL TYPE normal
     copy_users
-    catch_up_and_compare
+    if [[ ${VM_SHADOW:-} ]]; then catch_up_and_compare_totals; else catch_up_and_compare; fi
     finish_copy
     persist "$target"
     restore_settings "$target"

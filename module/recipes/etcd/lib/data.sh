@@ -5,6 +5,7 @@
 #   previous   the directory from before a restore, until the cutover is decided
 #   restored   the id of the cutover that made the last restore
 #   active     exists while this version has the clients
+#   seed*      in a shadow, the snapshot that all members restore, and its description
 # shellcheck disable=SC2154 # common.sh sets the options.
 
 discard() {
@@ -17,6 +18,16 @@ remove_leftovers() { rm -rf "$state"/{trash,incoming,snapshot.db,snapshot.db.par
 recover_data() {
     if [[ ! -e $state/data && -e $state/previous ]]; then mv "$state/previous" "$state/data"; fi
 }
+
+# restore_snapshot FILE OWN_ADDRESS ADDRESSES CUTOVER_ID TOKEN: creates "incoming". Needs members.sh.
+restore_snapshot() (
+    ETCD_ROOT_PASSWORD='' ctl 127.0.0.1 snapshot restore "$1" --data-dir "$state/incoming" --name "$2" \
+        --initial-advertise-peer-urls "http://$2:$peer_port" --initial-cluster "$(initial_cluster "$3")" \
+        --initial-cluster-token "$4 $5"
+    ln -sfn "$4" "$state/restored"
+    shopt -s globstar
+    sync "$state"/incoming/**
+)
 
 install_incoming() {
     mkdir -p "$state/data"

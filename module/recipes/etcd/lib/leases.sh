@@ -23,9 +23,11 @@ lease_keepers=()
 
 # Renews the leases of both versions in the background. Errors are expected while the target restarts.
 hold_leases() {
-    local host
+    local host hosts=(127.0.0.1)
+    # The source of a shadow keeps its clients, and their leases must expire as usual.
+    [[ ${VM_SHADOW:-} ]] || hosts+=("$other_guest")
     release_leases
-    for host in 127.0.0.1 "$other_guest"; do
+    for host in "${hosts[@]}"; do
         while delay 0.5; do renew_leases "$host" || true; done &
         lease_keepers+=($!)
     done

@@ -32,6 +32,9 @@ configured_members() {
     read -ra hosts <<<"${list//[,[:space:]]/ }"
     if ((${#hosts[@]})); then
         resolve "${hosts[@]}"
+    elif [[ ${VM_SHADOW:-} ]]; then
+        # A shadow does not reach the older version yet. It gets the members with the copy.
+        echo "$own_address"
     elif [[ -z ${VM_PREDECESSOR_ADDRESS:-} ]] || ! retry 10 members_of "$other_guest"; then
         fail "Set ETCD_MEMBERS to the addresses of all etcd members, such as '$own_address' for a single one."
     fi

@@ -17,6 +17,8 @@ require_supported_members() {
         contains "$members" "$address" || fail "The node $address is not among the etcd members: $members."
     done
     for address in $members; do
+        [[ ! ${VM_SHADOW:-} ]] || contains "$VM_MEMBERS" "$address" ||
+            fail "The etcd member $address has no shadow. Give -Node all members: $members."
         contains "$VM_MEMBERS ${VM_EXCLUDED:-}" "$address" ||
             fail "The etcd member $address is not a node of this cutover. Remove it with 'etcdctl member remove'."
     done

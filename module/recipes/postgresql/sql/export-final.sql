@@ -1,14 +1,22 @@
 -- Runs on the fenced source, and prints the script that completes one database of the target.
-CALL vmproxy_cutover.end_transactions();
+-- The source of a shadow is not fenced, and its clients keep working.
+\getenv shadow VM_SHADOW
+\if :{?shadow}
+\else
+    CALL vmproxy_cutover.end_transactions();
+\endif
 
 -- The final marker is always 0, so that a repeated run finds it although the subscription is disabled.
 INSERT INTO vmproxy_cutover.markers VALUES (0) ON CONFLICT DO NOTHING;
 CALL vmproxy_cutover.assert_replicable();
-SELECT 'SELECT vmproxy_cutover.await_marker(0, NULL); BEGIN; ALTER SUBSCRIPTION vmproxy_cutover DISABLE;';
+\if :{?shadow}
+    -- Later writes follow the marker, so replication has to stop now rather than at the commit.
+    SELECT 'SELECT vmproxy_cutover.await_marker(0, NULL); ALTER SUBSCRIPTION vmproxy_cutover DISABLE; BEGIN;';
+\else
+    SELECT 'SELECT vmproxy_cutover.await_marker(0, NULL); BEGIN; ALTER SUBSCRIPTION vmproxy_cutover DISABLE;';
+\endif
 
-SELECT format('SELECT setval(r, v, c) FROM unnest(%L::regclass[], %L::bigint[], %L::boolean[]) s (r, v, c);',
-    array_agg(relation), array_agg(value), array_agg(called))
-FROM vmproxy_cutover.user_relations, vmproxy_cutover.sequence_state(relation) WHERE relkind = 'S';
+\ir export-sequences.sql
 
 SELECT format('SELECT %L', format('DELETE FROM ONLY %1$s; COPY %1$s %2$s FROM stdin;', relation, columns)),
     format('COPY %s %s TO stdout', relation, columns),

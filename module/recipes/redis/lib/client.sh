@@ -60,6 +60,13 @@ connect() {
     esac
 }
 
+# run_cli SERVER ARGUMENT...: runs the command-line client, whose path the caller has put in $cli.
+run_cli() (
+    unset REDISCLI_AUTH VALKEYCLI_AUTH
+    [[ ! ${password[$1]} ]] || export REDISCLI_AUTH=${password[$1]}
+    exec "${cli:?}" -h "${host[$1]}" -p "${port[$1]}" --user "$user" "${@:2}"
+)
+
 # read_info SERVER [SECTION]: sets ${info[SERVER.FIELD]}, and ${keyspace[SERVER]} to the lines about databases.
 read_info() {
     local - line IFS=$'\r\n'

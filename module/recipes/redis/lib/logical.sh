@@ -34,11 +34,7 @@ find_part() {
 }
 
 # Sends standard input to the target. With --pipe, redis-cli fails if any command does.
-send_commands() (
-    unset REDISCLI_AUTH VALKEYCLI_AUTH
-    [[ ! ${password[$target]} ]] || export REDISCLI_AUTH=${password[$target]}
-    exec "$cli" -h "${host[$target]}" -p "${port[$target]}" --user "$user" --pipe --pipe-timeout 0 >/dev/null
-)
+send_commands() { run_cli "$target" --pipe --pipe-timeout 0 >/dev/null; }
 
 # replay snapshot|log: executes $part from $offset in $database, and advances both.
 # Sets $lag to the bytes read, or sets $problem and returns 1.
@@ -72,9 +68,14 @@ reconnect() {
 }
 
 rewrite_as_commands() {
-    ((!${info[$source.aof_enabled]})) || : >"$work/rewritten-$source"
-    override "$source" aof-use-rdb-preamble no
-    override "$source" appendonly yes
+    if [[ ${VM_SHADOW:-} ]]; then
+        save_aof_settings "$source"
+        call "$source" CONFIG SET aof-use-rdb-preamble no appendonly yes
+    else
+        ((!${info[$source.aof_enabled]})) || : >"$work/rewritten-$source"
+        override "$source" aof-use-rdb-preamble no
+        override "$source" appendonly yes
+    fi
     until try "$source" BGREWRITEAOF; do
         [[ $error == *'in progress'* ]] || fail "BGREWRITEAOF failed on ${label[$source]}: $error"
         sleep 0.05
@@ -126,6 +127,11 @@ converge() {
     return 1
 }
 
+save_checkpoint() {
+    reconnect
+    echo "${info[own.run_id]}${info[other.run_id]} $horizon $offset $database $log" >"$checkpoint"
+}
+
 precopy() {
     for margin_ms in 30000 300000; do
         copy_snapshot
@@ -134,15 +140,29 @@ precopy() {
         # Flush the bulk of the data now, outside the pause.
         if ((${info[$target.aof_enabled]})); then persist "$target"; fi
         if converge; then
-            reconnect
-            echo "${info[own.run_id]}${info[other.run_id]} $horizon $offset $database $log" >"$checkpoint"
+            save_checkpoint
             return
         fi
     done
     ((copy_ms < 2 * VM_MAX_PAUSE_MS)) ||
         fail "Recent writes cannot be replayed on ${label[$target]}: $problem. A full copy needs -MaxPause of about $copy_ms ms."
     echo "Recent writes cannot be replayed ($problem), so all data is copied during the pause."
+    # The target has executed a part of the log, so it cannot continue from there.
+    log=
     reconnect
+}
+
+# Prepares the final copy again, after catch_up has moved past the checkpoint.
+continue_precopy() { if converge; then save_checkpoint; else precopy; fi; }
+
+# With "appendfsync everysec", acknowledged writes can wait in memory for a slow disk.
+wait_for_log() {
+    local size=
+    while read_info "$source" && ((${info[$source.aof_buffer_length]:-0})); do
+        # The source of a shadow keeps filling the buffer. Each flush writes all of it.
+        [[ ! ${VM_SHADOW:-} || ${info[$source.aof_current_size]} == "${size:=${info[$source.aof_current_size]}}" ]] || break
+        sleep 0.001
+    done
 }
 
 # A checkpoint is used only once, so that a killed hook cannot apply a command twice.
@@ -153,11 +173,11 @@ take_checkpoint() {
 }
 
 catch_up() {
-    # With "appendfsync everysec", acknowledged writes can wait in memory for a slow disk.
-    while read_info "$source" && ((${info[$source.aof_buffer_length]:-0})); do sleep 0.001; done
+    wait_for_log
     if ! { ((${info[$source.aof_enabled]})) && { [[ ${log:-} ]] || take_checkpoint; } && replay_log; }; then
         copy_snapshot
-        replay_log || fail "The data cannot be copied to ${label[$target]}: $problem"
+        # The clients of a shadow's source may have used a command again that cannot be replayed.
+        [[ ${VM_SHADOW:-} ]] || replay_log || fail "The data cannot be copied to ${label[$target]}: $problem"
     fi
     read_info "$target"
 }
@@ -166,6 +186,7 @@ finish_copy() {
     [[ ! -s $work/postponed ]] || send_commands <"$work/postponed" || fail "Cannot restore the TTLs on ${label[$target]}."
 }
 
+# shellcheck disable=SC2034 # run_cli uses it.
 cli=$(find_program cli)
 call "$target" SCRIPT LOAD "
     local time = redis.call('PEXPIRETIME', KEYS[1]) - $postponement

@@ -8,8 +8,11 @@ is_replicating() {
 
 start_replication() {
     local attempts=${info[$source.sync_full]} last_contact=$SECONDS
-    override "$source" repl-diskless-sync-delay 0
-    override "$source" repl-disable-tcp-nodelay no
+    # These only save time, which is not worth a change to the source of a shadow.
+    if [[ ! ${VM_SHADOW:-} ]]; then
+        override "$source" repl-diskless-sync-delay 0
+        override "$source" repl-disable-tcp-nodelay no
+    fi
     override "$target" replica-ignore-maxmemory yes
     call "$target" CONFIG SET masteruser "$user"
     call "$target" CONFIG SET masterauth "${password[$source]}"
@@ -45,5 +48,7 @@ precopy() {
     # Clients kept writing while the target rewrote its append-only file.
     catch_up 0.05
 }
+
+continue_precopy() { precopy; }
 
 finish_copy() { detach "$target"; }

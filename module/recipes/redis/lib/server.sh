@@ -22,6 +22,33 @@ restore_settings() {
     : >"$file"
 }
 
+# A failed shadow loses its files, so the source itself keeps the settings to restore: in masteruser, which a primary does not
+# use. A restart resets that together with the settings.
+saved_aof_settings='^vmproxy-shadow preamble=(yes|no) appendonly=(yes|no) masteruser=(.*)$'
+
+save_aof_settings() {
+    local saved
+    read_setting "$1" masteruser
+    [[ ! $setting =~ $saved_aof_settings ]] || return 0
+    saved="masteruser=$setting"
+    read_setting "$1" appendonly
+    saved="appendonly=$setting $saved"
+    read_setting "$1" aof-use-rdb-preamble
+    call "$1" CONFIG SET masteruser "vmproxy-shadow preamble=$setting $saved"
+}
+
+restore_aof_settings() {
+    local saved
+    read_setting "$1" masteruser
+    [[ $setting =~ $saved_aof_settings ]] || return 0
+    saved=("${BASH_REMATCH[@]}")
+    call "$1" CONFIG SET aof-use-rdb-preamble "${saved[1]}" appendonly "${saved[2]}"
+    if [[ ${saved[2]} == yes ]]; then start_rewrite "$1"; fi
+    call "$1" CONFIG SET masteruser "${saved[3]}"
+}
+
+start_rewrite() { try "$1" BGREWRITEAOF || { read_info "$1" && wait_for_rewrite "$1" && call "$1" BGREWRITEAOF; }; }
+
 is_attached() { [[ ${info[$1.role]} != master && ${info[$1.master_host]} == "$link" ]]; }
 
 wait_until_loaded() {
