@@ -5,7 +5,8 @@ namespace VersionManager.Fleet.Recipes;
 /// <summary>Copies a recipe into a release folder. It replaces only the unchanged files of an earlier copy.</summary>
 internal static class RecipeCopy
 {
-    private const string ChecksumsName = ".vm-recipe";
+    /// <summary>The file that marks a copy of a recipe, and lists its files.</summary>
+    public const string ChecksumsName = ".vm-recipe";
 
     /// <summary>Copies the recipe and builds the release. If that fails, the previous copy is restored.</summary>
     /// <param name="recipe">The recipe.</param>

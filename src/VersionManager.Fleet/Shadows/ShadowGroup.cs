@@ -112,6 +112,13 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
 
     private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {
+        if (ShadowRecipe.IsOutdated(release))
+            throw new NodeException(
+                NodeErrorKind.ShadowFailed,
+                member.Name,
+                $"{member.Name}: the release's recipe does not support shadows, and would disturb the active version. "
+                    + "Make the release again with New-AppRelease -Recipe -Force."
+            );
         VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         await node.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
