@@ -2,6 +2,7 @@ using Serilog;
 using Serilog.Events;
 using Serilog.Extensions.Logging;
 using Serilog.Formatting.Compact;
+using VersionManager.GatewayService.Comparison;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Control;
 using VersionManager.GatewayService.Daemon;
@@ -49,6 +50,8 @@ internal static class GatewayHost
             .AddPassThrough()
             .AddServerSettings()
             .AddWrites()
+            .AddSingleton(options.Mirror)
+            .AddSingleton<Mirror>()
             .AddSingleton<ClientHandler>();
         builder.WebHost.UseKestrelCore();
         builder.AddConnections(options.Connections);
@@ -60,13 +63,15 @@ internal static class GatewayHost
         ClientHandler clients = app.Services.GetRequiredService<ClientHandler>();
         ControlEndpoint control = app.Services.GetRequiredService<ControlEndpoint>();
         HandoverToken token = app.Services.GetRequiredService<HandoverToken>();
+        Mirror mirror = app.Services.GetRequiredService<Mirror>();
+        Func<HttpContext, Task> serve = clients.HandleAsync;
         app.Run(context =>
         {
             if (ControlConnection.Is(context))
                 return control.HandleAsync(context);
             if (!token.TryRedeem(context))
                 ForwardedHeaders.Apply(context);
-            return clients.HandleAsync(context);
+            return mirror.Session is { } shadow ? shadow.ServeAsync(context, serve) : clients.HandleAsync(context);
         });
         return app;
     }

@@ -1,4 +1,5 @@
 using VersionManager.Contracts;
+using VersionManager.GatewayService.Comparison;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Handover;
@@ -40,6 +41,9 @@ internal sealed record GatewayOptions
 
     /// <summary>The limits of buffered bodies.</summary>
     public BodyOptions Bodies { get; init; } = new();
+
+    /// <summary>The limits of mirroring to a shadow.</summary>
+    public MirrorOptions Mirror { get; init; } = new();
 
     /// <summary>The limits of remembered idempotency keys.</summary>
     public KeyOptions Keys { get; init; } = new();

@@ -14,6 +14,7 @@ internal sealed class ControlEndpoint(
     LiveRoutes routes,
     VersionMemory memory,
     HoldQueue queue,
+    ComparisonEndpoint comparison,
     DivergenceLog divergences,
     IdempotencyStore keys
 )
@@ -30,6 +31,7 @@ internal sealed class ControlEndpoint(
                 divergences.List(),
                 ContractsJson.Default.DivergenceList
             ),
+            ("GET" or "PUT", ["comparison"]) => comparison.HandleAsync(context),
             ("POST", ["versions", var version, "caught-up"]) => CaughtUpAsync(context, version),
             ("DELETE", ["versions", var version]) => GoneAsync(context, version),
             _ => ControlProblems.UnknownPath().WriteAsync(context.Response),

@@ -39,6 +39,9 @@ internal sealed partial class HandoverToken
     public void Attach(HttpContext context) =>
         context.Request.Headers[Header] = $"{_secret} {context.Connection.RemoteIpAddress}";
 
+    /// <summary>Whether a request was passed to the next gateway.</summary>
+    public static bool IsAttached(HttpContext context) => context.Request.Headers.ContainsKey(Header);
+
     /// <summary>Removes the token from a request. If it is genuine, restores the client's address and returns true.</summary>
     public bool TryRedeem(HttpContext context)
     {

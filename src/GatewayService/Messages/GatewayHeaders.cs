@@ -20,6 +20,9 @@ internal static class GatewayHeaders
     /// <summary>From a translator: why the message cannot be translated.</summary>
     public const string CannotTranslate = "VM-Cannot-Translate";
 
+    /// <summary>In a copy of a request: <c>shadow</c>, or <c>repeat</c> for a read that the active version gets again.</summary>
+    public const string Mirrored = "VM-Mirrored";
+
     /// <summary>In an answer: the version that gave it.</summary>
     public const string Version = "VM-Version";
 

@@ -34,6 +34,8 @@ internal sealed record KeptAnswer(Version Version, int Status, IReadOnlyList<Kep
     /// <summary>Sends the kept answer.</summary>
     public async Task ReplayAsync(HttpContext context)
     {
+        // Tells the mirror that the application has not seen this request.
+        context.Features.Set(this);
         HttpResponse response = context.Response;
         response.StatusCode = Status;
         foreach (KeptHeader header in Headers.Where(IsReplayable))

@@ -29,6 +29,8 @@ internal sealed record GatewayProblem(GatewayProblemCode Code, string Title, str
     /// <summary>Sends the problem to the client. If an answer has begun already, it is cut off instead.</summary>
     public async Task WriteAsync(HttpResponse response)
     {
+        // Tells the mirror whether the application may have seen the request.
+        response.HttpContext.Features.Set(this);
         if (response.HasStarted)
         {
             response.HttpContext.Abort();

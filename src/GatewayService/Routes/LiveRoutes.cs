@@ -11,6 +11,9 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
     private GatewayRoutes _routes = new(-1, []);
     private long _left;
 
+    /// <summary>Raised with the daemon's routes just before they take effect. Handlers must not block or throw.</summary>
+    public event Action<GatewayRoutes>? Publishing;
+
     /// <summary>The current routes.</summary>
     public RouteSnapshot Current => Volatile.Read(ref _current);
 
@@ -50,6 +53,7 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
             // A cutover opens a version only after it has received all data, and with single the versions share it.
             if (next is { FansOut: false, Active: [var open] })
                 memory.CaughtUp(open.Version);
+            Publishing?.Invoke(routes);
             Swap(next);
         }
     }

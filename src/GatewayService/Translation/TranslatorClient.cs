@@ -11,19 +11,31 @@ namespace VersionManager.GatewayService.Translation;
 internal sealed class TranslatorClient(UpstreamClient upstream, BodyReader bodies, TimeProvider time)
 {
     /// <summary>Translates a request by <paramref name="chain"/>, which has at least one translator.</summary>
-    public async Task<TranslationResult> TranslateAsync(
+    public Task<TranslationResult> TranslateAsync(
         ClientRequest request,
+        IReadOnlyList<Route> chain,
+        CancellationToken cancellationToken
+    ) =>
+        TranslateAsync(
+            new TranslatedRequest(
+                request.Method,
+                request.Target,
+                TranslatorMessages.HeadersOf(request.Context.Request),
+                request.Body,
+                []
+            ),
+            chain,
+            cancellationToken
+        );
+
+    /// <summary>The same for a copy of a request.</summary>
+    public async Task<TranslationResult> TranslateAsync(
+        TranslatedRequest request,
         IReadOnlyList<Route> chain,
         CancellationToken cancellationToken
     )
     {
-        var current = new TranslatedRequest(
-            request.Method,
-            request.Target,
-            TranslatorMessages.HeadersOf(request.Context.Request),
-            request.Body,
-            []
-        );
+        TranslatedRequest current = request;
         foreach (Route route in chain)
         {
             TranslationResult next;

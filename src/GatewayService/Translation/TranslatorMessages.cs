@@ -88,7 +88,8 @@ internal static class TranslatorMessages
     private static bool DescribesOrigin(string name) =>
         name.Equals("Host", StringComparison.OrdinalIgnoreCase) || name.Contains("Forwarded", StringComparison.OrdinalIgnoreCase);
 
-    private static bool IsContent(string name) => !TransferHeaders.Contains(name) && !Own.Contains(name);
+    /// <summary>Whether translators get a header.</summary>
+    public static bool IsContent(string name) => !TransferHeaders.Contains(name) && !Own.Contains(name);
 
     private static void Add(IEnumerable<KeyValuePair<string, string[]>> headers, HttpRequestMessage message)
     {

@@ -55,6 +55,7 @@ internal sealed record ControlContext(
     CutoverRunner Cutovers,
     RolloutEndpoints Rollouts,
     ShadowEndpoints Shadows,
+    ComparisonEndpoints Comparisons,
     CoordinatorEndpoints Coordinator,
     TraceEndpoints Traces,
     UpgradeRunner UpgradeRunner,

@@ -126,6 +126,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         context.Traces.Map(application);
         context.Rollouts.Map(application);
         context.Shadows.Map(application);
+        context.Comparisons.Map(application);
         GatewayEndpoints.Map(application, context);
         GatewaySettingEndpoints.Map(application, context);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));

@@ -14,6 +14,7 @@ internal static class ControlServices
             .AddSingleton<HealthEndpoints>()
             .AddSingleton<RolloutEndpoints>()
             .AddSingleton<ShadowEndpoints>()
+            .AddSingleton<ComparisonEndpoints>()
             .AddSingleton<CoordinatorEndpoints>()
             .AddSingleton<Tracing.TraceTable>()
             .AddSingleton<Tracing.ProbeSender>()

@@ -87,6 +87,7 @@ internal static class RequestEvents
             "DELETE /v1/rollouts/{application}/lock" => $"Give up the rollout lock of {target}",
             "POST /v1/releases/{application}/{version}/commit" when request.Body is CommitReleaseRequest { Shadow: not null } =>
                 $"Start a shadow of {target}",
+            "PUT /v1/comparisons/{application}" => $"Start a comparison with the shadow of {target}",
             "DELETE /v1/shadows/{application}" => $"Remove the shadow of {target}",
             "POST /v1/releases/{application}/{version}/commit" => $"Publish {target}",
             "POST /v1/upgrades" => $"Upgrade to {target}",

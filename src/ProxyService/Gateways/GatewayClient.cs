@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Gateways;
@@ -53,6 +54,29 @@ internal sealed class GatewayClient : IDisposable
     /// <summary>The divergences that have not ended; null when it cannot be asked.</summary>
     public Task<DivergenceList?> DivergencesAsync(CancellationToken cancellation) =>
         GetAsync("divergences", ContractsJson.Default.DivergenceList, cancellation);
+
+    /// <summary>The result of mirroring; null when it cannot be asked or has no shadow.</summary>
+    public Task<ComparisonInfo?> ComparisonAsync(CancellationToken cancellation) =>
+        GetAsync("comparison", ContractsJson.Default.ComparisonInfo, cancellation);
+
+    /// <summary>Starts a new comparison; false when it cannot be asked or has no shadow.</summary>
+    public async Task<bool> RestartComparisonAsync(ComparisonRules rules, CancellationToken cancellation)
+    {
+        try
+        {
+            using HttpResponseMessage response = await _http.PutAsJsonAsync(
+                "comparison",
+                rules,
+                ContractsJson.Default.ComparisonRules,
+                cancellation
+            );
+            return response.IsSuccessStatusCode;
+        }
+        catch (Exception e) when (IsAway(e, cancellation))
+        {
+            return false;
+        }
+    }
 
     /// <summary>Tells it that a migration made good what a version missed; false when it did not hear it.</summary>
     public Task<bool> CaughtUpAsync(Version version, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Releases;
 
@@ -95,6 +96,16 @@ internal sealed class NodeGateways(
         fleet.IsUp(application) && !fleet.IsProgram(application)
             ? await Client(application).DivergencesAsync(cancellation)
             : null;
+
+    /// <summary>The result of mirroring; null if no HTTP gateway with a shadow responds.</summary>
+    public async Task<ComparisonInfo?> ComparisonAsync(string application, CancellationToken cancellation) =>
+        fleet.IsUp(application) && !fleet.IsProgram(application) ? await Client(application).ComparisonAsync(cancellation) : null;
+
+    /// <summary>Starts a new comparison; false if no HTTP gateway with a shadow responds.</summary>
+    public async Task<bool> RestartComparisonAsync(string application, ComparisonRules rules, CancellationToken cancellation) =>
+        fleet.IsUp(application)
+        && !fleet.IsProgram(application)
+        && await Client(application).RestartComparisonAsync(rules, cancellation);
 
     /// <inheritdoc/>
     public async Task<ImmutableHashSet<Version>> BehindAsync(string application, CancellationToken cancellation) =>

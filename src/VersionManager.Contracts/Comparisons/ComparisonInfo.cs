@@ -23,6 +23,12 @@ public sealed record ComparisonInfo(
     /// <summary>The number of requests that were not mirrored, or could not be compared.</summary>
     public long Skipped { get; init; }
 
+    /// <summary>How many of the skipped requests differed, but possibly not by the shadow's fault.</summary>
+    public long Inconclusive { get; init; }
+
+    /// <summary>The number of requests that are still being mirrored or compared.</summary>
+    public long Pending { get; init; }
+
     /// <summary>The number of writes since the shadow's start that it may not have applied. Any makes it out of sync.</summary>
     public long DroppedWrites { get; init; }
 
