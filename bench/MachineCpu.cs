@@ -25,11 +25,16 @@ internal static class MachineCpu
     }
 
     /// <summary>The total resident memory of <paramref name="processes"/>, bytes.</summary>
-    public static long ResidentBytes(IEnumerable<int> processes) =>
+    public static long ResidentBytes(IEnumerable<int> processes) => Bytes(processes, "VmRSS:");
+
+    /// <summary>The most that they have had since their start.</summary>
+    public static long PeakResidentBytes(IEnumerable<int> processes) => Bytes(processes, "VmHWM:");
+
+    private static long Bytes(IEnumerable<int> processes, string label) =>
         processes.Sum(process =>
             long.Parse(
                 File.ReadLines($"/proc/{process}/status")
-                    .First(line => line.StartsWith("VmRSS:", StringComparison.Ordinal))
+                    .First(line => line.StartsWith(label, StringComparison.Ordinal))
                     .Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2],
                 CultureInfo.InvariantCulture
             ) * 1024

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using VersionManager.Bench;
 using VersionManager.Bench.Load;
+using VersionManager.Bench.Mirroring;
 using VersionManager.Bench.Peers;
 using VersionManager.Bench.Report;
 using VersionManager.Bench.Web;
@@ -11,8 +12,9 @@ Option<IPEndPoint> to = new("--to") { Required = true, CustomParser = result => 
 Option<int> milliseconds = new("--milliseconds") { DefaultValueFactory = _ => 1000 };
 Option<int> size = new("--size") { DefaultValueFactory = _ => 1 };
 Option<int> flows = new("--flows") { DefaultValueFactory = _ => 1 };
+Option<int> rate = new("--rate") { DefaultValueFactory = _ => 1000 };
 Argument<string> kind = new("kind");
-Command load = new("load", "Runs one load and prints what it measured as JSON.") { kind, to, milliseconds, size, flows };
+Command load = new("load", "Runs one load and prints what it measured as JSON.") { kind, to, milliseconds, size, flows, rate };
 load.SetAction(arguments =>
 {
     IPEndPoint server = arguments.GetValue(to)!;
@@ -28,6 +30,8 @@ load.SetAction(arguments =>
         "tcp-idle" => StreamLoads.Idle(server, count),
         "udp-rr" => DatagramLoads.RoundTrips(server, bytes, duration),
         "udp-oneway" => DatagramLoads.OneWay(server, bytes, duration),
+        "http-get" => PacedHttpLoad.Run(server, "GET", arguments.GetValue(rate), duration),
+        "http-post" => PacedHttpLoad.Run(server, "POST", arguments.GetValue(rate), duration),
         string other => throw new ArgumentException($"There is no load '{other}'."),
         null => throw new ArgumentException("Which load?"),
     };
@@ -73,6 +77,7 @@ RootCommand root = new("Measures vmproxy against a direct connection, the kernel
     serve,
     spin,
     WebCommand.Create(daemon, results),
+    MirrorCommand.Create(daemon, results),
     daemon,
     results,
     repetitions,

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Shadows;
 
 namespace VersionManager.Bench.Peers;
 
@@ -79,6 +80,39 @@ internal sealed class LabNode : IAsyncDisposable
         return guests!.Single(guest => guest.Application == manifest.Application);
     }
 
+    /// <summary>Starts such a release as a shadow, and waits until it gets requests.</summary>
+    public async Task RunShadowAsync(ReleaseManifest manifest, string file, byte[] content)
+    {
+        using HttpClient client = Client();
+        await PublishAsync(client, manifest, file, content, new ShadowRequest(Guid.NewGuid().ToString("N")));
+        while (true)
+        {
+            ShadowInfo shadow = (await client.GetFromJsonAsync("v1/shadows", ContractsJson.Default.IReadOnlyListShadowInfo))![0];
+            if (shadow.State == ShadowState.Running)
+                return;
+            if (shadow.State == ShadowState.Failed)
+                throw new InvalidOperationException($"The shadow did not start: {shadow.Reason}");
+            await Task.Delay(TimeSpan.FromMilliseconds(50));
+        }
+    }
+
+    /// <summary>Waits until an application's gateway runs, and returns its process.</summary>
+    public async Task<int> GatewayProcessAsync(string application)
+    {
+        using HttpClient client = Client();
+        while (true)
+        {
+            IReadOnlyList<GatewayInfo>? all = await client.GetFromJsonAsync(
+                "v1/gateways",
+                ContractsJson.Default.IReadOnlyListGatewayInfo
+            );
+            GatewayInfo gateway = all!.Single(info => info.Application == application);
+            if (gateway.State != GatewayState.Starting)
+                return gateway.ProcessId ?? throw new InvalidOperationException(gateway.Reason);
+            await Task.Delay(TimeSpan.FromMilliseconds(50));
+        }
+    }
+
     public async ValueTask DisposeAsync()
     {
         await Subprocess.EndAsync(_daemon);
@@ -88,7 +122,13 @@ internal sealed class LabNode : IAsyncDisposable
 
     private Process StartDaemon() => Subprocess.StartSilent([.. _program, "serve", .. Folders, "--config", Configuration]);
 
-    private static async Task PublishAsync(HttpClient client, ReleaseManifest manifest, string file, byte[] content)
+    private static async Task PublishAsync(
+        HttpClient client,
+        ReleaseManifest manifest,
+        string file,
+        byte[] content,
+        ShadowRequest? shadow = null
+    )
     {
         byte[] hash = SHA256.HashData(content);
         manifest = manifest with { Files = [new ReleaseFile(file, "0755", content.Length, Convert.ToHexStringLower(hash))] };
@@ -99,7 +139,7 @@ internal sealed class LabNode : IAsyncDisposable
         await CheckAsync(
             client.PostAsJsonAsync(
                 $"{release}/commit",
-                new CommitReleaseRequest(Start: true),
+                new CommitReleaseRequest(Start: shadow is null) { Shadow = shadow },
                 ContractsJson.Default.CommitReleaseRequest
             )
         );

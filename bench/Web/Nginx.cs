@@ -8,7 +8,9 @@ internal static class Nginx
     public static string[] Command(string configuration, string scratchFolder) =>
         ["/usr/sbin/nginx", "-e", "stderr", "-p", scratchFolder, "-c", configuration];
 
-    public static string Configuration(int port) =>
+    public static string Configuration(int port) => Configuration($$"""server { listen {{port}}; return 200 "{{Body}}"; }""");
+
+    public static string Configuration(string servers) =>
         $$"""
             daemon off;
             master_process off;
@@ -25,10 +27,7 @@ internal static class Nginx
               proxy_temp_path temp;
               scgi_temp_path temp;
               uwsgi_temp_path temp;
-              server {
-                listen {{port}};
-                return 200 "{{Body}}";
-              }
+              {{servers}}
             }
             """;
 }

@@ -63,7 +63,7 @@ internal static class WebCommand
             Write(results, ManagedPort, await run.CompareAsync(await targets.StartPortsAsync(), ["GET"], cancel));
     }
 
-    private static void Write(string folder, string name, BenchReport report)
+    public static void Write(string folder, string name, BenchReport report)
     {
         string table = TableWriter.Write(report);
         File.WriteAllText(Path.Combine(folder, name + ".md"), table);
@@ -71,7 +71,7 @@ internal static class WebCommand
         Console.WriteLine(table);
     }
 
-    private static Option<int> Positive(string name, int fallback, string description)
+    public static Option<int> Positive(string name, int fallback, string description)
     {
         var option = new Option<int>(name) { DefaultValueFactory = _ => fallback, Description = description };
         option.Validators.Add(result =>

@@ -1,10 +1,8 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using VersionManager.Bench.Peers;
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 
@@ -53,8 +51,8 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
         [
             new("HAProxy", At(HaProxyPort), await StartServerAsync(host, HaProxyPort, haproxy)),
             new("bare YARP", At(YarpPort), await StartServerAsync(host, YarpPort, yarp)),
-            new("gateway, single", At(SinglePort), await GatewayProcessAsync("single")),
-            new("gateway, no strategy", At(NoStrategyPort), await GatewayProcessAsync("no-strategy")),
+            new("gateway, single", At(SinglePort), await _node.GatewayProcessAsync("single")),
+            new("gateway, no strategy", At(NoStrategyPort), await _node.GatewayProcessAsync("no-strategy")),
         ];
     }
 
@@ -130,22 +128,6 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
         _servers.Add(server);
         await Listening.WaitAsync(place, port);
         return server.Id;
-    }
-
-    private async Task<int> GatewayProcessAsync(string application)
-    {
-        using HttpClient client = _node.Client();
-        while (true)
-        {
-            IReadOnlyList<GatewayInfo>? all = await client.GetFromJsonAsync(
-                "v1/gateways",
-                ContractsJson.Default.IReadOnlyListGatewayInfo
-            );
-            GatewayInfo gateway = all!.Single(info => info.Application == application);
-            if (gateway.State != GatewayState.Starting)
-                return gateway.ProcessId ?? throw new InvalidOperationException(gateway.Reason);
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
-        }
     }
 
     private string WriteHaProxyConfiguration(string upstream) =>
