@@ -20,11 +20,17 @@
         'VersionManager.Gateway.Format.ps1xml'
         'VersionManager.Health.Format.ps1xml'
         'VersionManager.Hop.Format.ps1xml'
+        'VersionManager.Repair.Format.ps1xml'
         'VersionManager.Rollout.Format.ps1xml'
         'VersionManager.Shadow.Format.ps1xml'
         'VersionManager.Traffic.Format.ps1xml'
     )
-    TypesToProcess       = @('VersionManager.Types.ps1xml', 'VersionManager.Shadow.Types.ps1xml', 'VersionManager.Traffic.Types.ps1xml')
+    TypesToProcess       = @(
+        'VersionManager.Types.ps1xml'
+        'VersionManager.Repair.Types.ps1xml'
+        'VersionManager.Shadow.Types.ps1xml'
+        'VersionManager.Traffic.Types.ps1xml'
+    )
     FunctionsToExport    = @()
     VariablesToExport    = @()
     AliasesToExport      = @()
@@ -44,6 +50,7 @@
         'Get-AppUpgrade'
         'Get-AppUsage'
         'Get-AppVersion'
+        'Get-AppWrite'
         'Get-StateMigration'
         'Get-VmGuest'
         'Get-VmLog'
@@ -60,6 +67,7 @@
         'Remove-AppSetting'
         'Remove-AppShadow'
         'Remove-VmGuest'
+        'Repair-AppWrite'
         'Resume-AppRollout'
         'Set-AppGateway'
         'Set-AppSetting'

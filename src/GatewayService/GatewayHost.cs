@@ -10,6 +10,7 @@ using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
+using VersionManager.GatewayService.Journaling;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.PassThrough;
 using VersionManager.GatewayService.Proxies;
@@ -45,6 +46,7 @@ internal static class GatewayHost
             .AddHandover(folder, options.Handover)
             .AddTls(options.Connections.Tls)
             .AddDoor()
+            .AddJournaling(options.DataFolder)
             .AddTranslation()
             .AddReads()
             .AddPassThrough()

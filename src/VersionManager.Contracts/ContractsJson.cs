@@ -66,5 +66,9 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(CompensationRequest))]
 [JsonSerializable(typeof(CompensationResult))]
 [JsonSerializable(typeof(GatewayUsage))]
+[JsonSerializable(typeof(Writes.WritePage))]
+[JsonSerializable(typeof(IReadOnlyList<Writes.JournalGap>))]
+[JsonSerializable(typeof(Writes.RepairRequest))]
+[JsonSerializable(typeof(Writes.RepairResult))]
 [JsonSerializable(typeof(IReadOnlyList<GatewayInfo>))]
 public sealed partial class ContractsJson : JsonSerializerContext;

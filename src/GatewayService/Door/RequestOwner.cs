@@ -40,6 +40,9 @@ internal static class RequestOwner
         IdempotencyKey.Header,
     };
 
+    /// <summary>Whether a header's name suggests that it identifies the client.</summary>
+    public static bool MayBeCredential(string header) => header.AsSpan().ContainsAny(CredentialWords);
+
     /// <summary>A hash of the host name, the exact target and the credentials.</summary>
     public static string Of(ClientRequest request)
     {

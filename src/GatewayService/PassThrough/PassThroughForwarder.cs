@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Door;
+using VersionManager.GatewayService.Journaling;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
 using VersionManager.GatewayService.Upstream;
@@ -13,7 +14,8 @@ internal sealed class PassThroughForwarder(
     LiveRoutes routes,
     UnreplicatedWrites unreplicated,
     VersionMemory memory,
-    UpstreamForwarder forwarder
+    UpstreamForwarder forwarder,
+    WriteJournal journal
 )
 {
     /// <summary>Makes one attempt.</summary>
@@ -47,7 +49,8 @@ internal sealed class PassThroughForwarder(
     {
         if (!routes.TryEnter(route))
             return false;
-        ForwarderError error;
+        ForwarderError error = ForwarderError.Request;
+        WriteCapture? capture = journal.IsOn ? StreamedWrite.TryBegin(journal, context, route, kind) : null;
         try
         {
             context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
@@ -64,6 +67,8 @@ internal sealed class PassThroughForwarder(
         }
         finally
         {
+            if (capture is not null)
+                StreamedWrite.Finish(capture, context, route, error);
             route.Use.End(kind, ClientRequest.AddressOf(context));
         }
         if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested)

@@ -14,6 +14,9 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
     /// <summary>Raised with the daemon's routes just before they take effect. Handlers must not block or throw.</summary>
     public event Action<GatewayRoutes>? Publishing;
 
+    /// <summary>Like <see cref="Publishing"/>, with the parsed routes.</summary>
+    public event Action<RouteSnapshot>? Applying;
+
     /// <summary>The current routes.</summary>
     public RouteSnapshot Current => Volatile.Read(ref _current);
 
@@ -54,6 +57,7 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
             if (next is { FansOut: false, Active: [var open] })
                 memory.CaughtUp(open.Version);
             Publishing?.Invoke(routes);
+            Applying?.Invoke(next);
             Swap(next);
         }
     }

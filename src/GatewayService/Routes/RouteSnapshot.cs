@@ -63,6 +63,9 @@ internal sealed class RouteSnapshot
     /// <summary>Whether no version is active because clients are paused.</summary>
     public bool IsPaused => _source.IsPaused;
 
+    /// <summary>The size limit of the write journal; null while it is off.</summary>
+    public long? JournalBytes => _source.JournalBytes;
+
     /// <summary>Every running version, newest first.</summary>
     public IReadOnlyList<Route> All { get; }
 

@@ -2,6 +2,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Idempotency;
+using VersionManager.GatewayService.Journaling;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
 using VersionManager.GatewayService.Translation;
@@ -37,6 +38,12 @@ internal sealed class Write : IDisposable
     /// <summary>Delays a handover until it is disposed of.</summary>
     public required IDisposable HandoverLease { get; init; }
 
+    /// <summary>Its copy for the journal; null while the journal is off.</summary>
+    public WriteCapture? Capture { get; init; }
+
+    /// <summary>Whether the client got only a part of the response.</summary>
+    public bool IsResponseBroken { get; set; }
+
     /// <summary>The lock on the write's path; null while it holds none.</summary>
     public WriteOrder.Lease? PathLease { get; set; }
 
@@ -62,6 +69,7 @@ internal sealed class Write : IDisposable
     /// <summary>Lets other writes and a handover proceed. Only the response is left, which the client may read slowly.</summary>
     public void EndTurn()
     {
+        Capture?.Acknowledge();
         ReleasePath();
         HandoverLease.Dispose();
     }

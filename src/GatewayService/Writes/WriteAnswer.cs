@@ -104,6 +104,7 @@ internal sealed class WriteAnswer(IdempotencyStore keys, DivergenceLog divergenc
             )
                 write.Results[version].Measurement?.Fail();
             // One side has left. A client with a part of an answer must see that it is incomplete.
+            write.IsResponseBroken = true;
             context.Abort();
         }
     }

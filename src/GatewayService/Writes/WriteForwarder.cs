@@ -3,6 +3,7 @@ using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Handover;
 using VersionManager.GatewayService.Idempotency;
+using VersionManager.GatewayService.Journaling;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
 
@@ -19,6 +20,7 @@ internal sealed class WriteForwarder(
     WriteFanOut fanOut,
     HandoverState handover,
     LateRequests late,
+    WriteJournal journal,
     TimeProvider time
 )
 {
@@ -59,8 +61,35 @@ internal sealed class WriteForwarder(
         await ForgetOverwrittenAsync(request);
         // An earlier write to the path may have changed the record while this one waited.
         key = key is null ? null : keys.Find(key.Key) ?? key;
-        using var write = new Write(request, key, divergences) { HandoverLease = underWay, PathLease = lease };
-        await fanOut.RunAsync(write);
+        using var write = new Write(request, key, divergences)
+        {
+            HandoverLease = underWay,
+            PathLease = lease,
+            Capture = journal.IsOn ? journal.Begin(request.Context, sole: null) : null,
+        };
+        write.Capture?.TapResponse();
+        try
+        {
+            await fanOut.RunAsync(write);
+        }
+        finally
+        {
+            // The journal may have been turned on while the write waited for a version.
+            if (write.Capture is not null || journal.IsOn)
+                Record(write);
+        }
+    }
+
+    private void Record(Write write)
+    {
+        write.Recall();
+        // An earlier attempt with the same idempotency key has recorded its own commits.
+        IEnumerable<VersionWrite> outcomes = write
+            .Results.Where(result => result.Value is not { Outcome: WriteOutcome.Committed, Response: null })
+            .OrderByDescending(result => result.Key)
+            .Select(result => new VersionWrite(result.Key, result.Value.Outcome, result.Value.Status, null));
+        WriteCapture capture = write.Capture ?? journal.Begin(write.Request.Context, sole: null);
+        capture.Finish(outcomes, write.Request.Body, write.IsResponseBroken);
     }
 
     /// <summary>

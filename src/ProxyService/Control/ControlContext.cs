@@ -56,6 +56,7 @@ internal sealed record ControlContext(
     RolloutEndpoints Rollouts,
     ShadowEndpoints Shadows,
     ComparisonEndpoints Comparisons,
+    WriteEndpoints Writes,
     CoordinatorEndpoints Coordinator,
     TraceEndpoints Traces,
     UpgradeRunner UpgradeRunner,

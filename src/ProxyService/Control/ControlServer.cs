@@ -127,6 +127,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         context.Rollouts.Map(application);
         context.Shadows.Map(application);
         context.Comparisons.Map(application);
+        context.Writes.Map(application);
         GatewayEndpoints.Map(application, context);
         GatewaySettingEndpoints.Map(application, context);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));

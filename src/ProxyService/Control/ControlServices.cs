@@ -15,6 +15,7 @@ internal static class ControlServices
             .AddSingleton<RolloutEndpoints>()
             .AddSingleton<ShadowEndpoints>()
             .AddSingleton<ComparisonEndpoints>()
+            .AddSingleton<WriteEndpoints>()
             .AddSingleton<CoordinatorEndpoints>()
             .AddSingleton<Tracing.TraceTable>()
             .AddSingleton<Tracing.ProbeSender>()

@@ -18,6 +18,7 @@ using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Repairs;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Routes;
@@ -53,6 +54,7 @@ internal static class DaemonServices
             .AddShadows(parts.Network.KnownAs)
             .AddRoutes()
             .AddCutovers(parts.Network.KnownAs)
+            .AddRepairs()
             .AddReporting()
             .AddStopping()
             .AddRollouts()

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Writes;
 
 namespace VersionManager.ProxyService.Events;
 
@@ -12,6 +13,8 @@ internal static class RequestEvents
         (string? application, Version? version) = Target(request);
         if (request is { Body: RolloutLockRequest asked, Response: RolloutLock held })
             return OfLock(application, asked, held);
+        if (request is { Body: RepairRequest repair, Response: RepairResult result })
+            return RepairEvents.Of(application, version, repair, result);
         if (request is { Route: "DELETE /v1/rollouts/{application}/lock", Refusal: null })
             return new(EventKind.Lock, application, null, $"Gave up the rollout lock of {application}.")
             {
@@ -71,6 +74,7 @@ internal static class RequestEvents
             "POST /v1/traffic/{application}/plan"
             or "POST /v1/rollouts/{application}/verify"
             or "POST /v1/versions/{application}/verify-key"
+            or "POST /v1/writes/{application}/{version}/plan"
             or "POST /v1/fleet/request"
             or "POST /v1/events"
             or "DELETE /v1/traces/{application}/{id}"
@@ -108,6 +112,7 @@ internal static class RequestEvents
             "DELETE /v1/settings/{application}/{name}" => $"Remove {setting} of {target}",
             "POST /v1/gateway-settings/{application}" => $"Change the gateway settings of {target}",
             "POST /v1/gateways/{application}/compensations" => $"Run the compensate hook of {target}",
+            "POST /v1/writes/{application}/{version}/repairs" => $"Repair the writes of {target}",
             "POST /v1/ports" => $"Register a port for {target}",
             "DELETE /v1/ports/{protocol}/{port}" =>
                 $"Unregister port {request.Parameter("port")}/{request.Parameter("protocol")}",
@@ -136,6 +141,7 @@ internal static class RequestEvents
                 .. (cutover.Exclude ?? []).Select(member => $"excluding {member}"),
             ],
             CommitReleaseRequest commit => [If(!commit.Start && commit.Shadow is null, "without starting it")],
+            SetGatewayRequest gateway => [If(gateway.Journal == true, "journal on"), If(gateway.Journal == false, "journal off")],
             RegisterPortRequest port => [$"{port.Port}/{port.Protocol}".ToLowerInvariant()],
             // Only the program, even if a whole command line was passed as one word.
             GuestCommandLine { Command: [{ } program, ..] } => [program.Split([' ', '\t', '\n', '='])[0]],

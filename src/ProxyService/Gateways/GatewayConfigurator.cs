@@ -5,17 +5,18 @@ using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Gateways;
 
-/// <summary>Applies and reports what operators set for gateways: HTTPS and trusted proxies.</summary>
+/// <summary>Applies and reports what operators set for gateways.</summary>
 internal sealed class GatewayConfigurator(
     SettingStore settings,
     GatewayCertificates certificates,
     GatewayProcesses processes,
     GatewayStore records,
+    PublishedRoutes routes,
+    IGateways gateways,
     TimeProvider clock
 )
 {
-    private const string ProgramProblem =
-        "The release has its own gateway program, which gets neither HTTPS nor trusted proxies.";
+    private const string ProgramProblem = "The release has its own gateway program, to which these settings do not apply.";
 
     private static readonly TimeSpan ReplacementTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
@@ -44,10 +45,13 @@ internal sealed class GatewayConfigurator(
     {
         lock (_lock)
             Save(application, change, managed);
+        routes.SettingsChanged();
         processes.Look();
         long started = clock.GetTimestamp();
         while (processes.IsBeingReplaced(application) && clock.GetElapsedTime(started) < ReplacementTimeout)
             await Task.Delay(Interval, clock, cancellation);
+        if (change is not { Journal: null, JournalBytes: null })
+            await gateways.WaitUntilCurrentAsync(application, cancellation);
     }
 
     private void Save(string application, SetGatewayRequest change, IEnumerable<ManagedPort> managed)
@@ -92,6 +96,9 @@ internal sealed class GatewayConfigurator(
             gateway.TrustedProxies,
             copy?.Current is { } pair ? new CertificateInfo(pair.Name, pair.Thumbprint, pair.NotAfter) : null,
             processes.IsProgram(gateway.Application) ? ProgramProblem : copy?.Problem
-        );
+        )
+        {
+            JournalBytes = gateway.JournalBytes,
+        };
     }
 }

@@ -42,6 +42,7 @@ internal static class GatewayServices
             provider.GetRequiredService<ReleaseStore>(),
             provider.GetRequiredService<IGuestHost>(),
             provider.GetRequiredService<ShadowTable>(),
+            provider.GetRequiredService<SettingStore>(),
             provider.GetRequiredService<GatewayStore>().First,
             provider.GetRequiredService<TimeProvider>()
         ));

@@ -5,6 +5,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Shadows.Records;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -19,6 +20,7 @@ internal sealed class PublishedRoutes : IDisposable
     private readonly ReleaseStore _store;
     private readonly IGuestHost _guests;
     private readonly ShadowTable _shadows;
+    private readonly SettingStore _settings;
     private readonly TimeProvider _clock;
     private readonly long _first;
     private readonly Lock _lock = new();
@@ -26,12 +28,14 @@ internal sealed class PublishedRoutes : IDisposable
     private ImmutableHashSet<ReleaseKey> _draining = [];
     private ImmutableDictionary<string, TimeSpan> _fences = ImmutableDictionary<string, TimeSpan>.Empty;
     private long _last;
+    private volatile bool _isStarted;
 
     /// <summary>A table that is empty until it is started.</summary>
     /// <param name="versions">What runs, and what is being stopped.</param>
     /// <param name="store">The releases, which have the gateway sections.</param>
     /// <param name="guests">Where the versions are.</param>
     /// <param name="shadows">The shadows, which get copies of requests.</param>
+    /// <param name="settings">The operator's settings for gateways.</param>
     /// <param name="first">The first number; greater than any that an earlier daemon gave out.</param>
     /// <param name="clock">Counts waits.</param>
     public PublishedRoutes(
@@ -39,12 +43,13 @@ internal sealed class PublishedRoutes : IDisposable
         ReleaseStore store,
         IGuestHost guests,
         ShadowTable shadows,
+        SettingStore settings,
         long first,
         TimeProvider clock
     )
     {
         (_versions, _store, _guests, _first, _last, _clock) = (versions, store, guests, first, first, clock);
-        _shadows = shadows;
+        (_shadows, _settings) = (shadows, settings);
         _feed = new ChangeFeed<ImmutableSortedDictionary<string, GatewayRoutes>>(
             ImmutableSortedDictionary.Create<string, GatewayRoutes>(StringComparer.Ordinal),
             clock
@@ -64,7 +69,15 @@ internal sealed class PublishedRoutes : IDisposable
         _versions.Changed += Refresh;
         _guests.Changed += Refresh;
         _shadows.Changed += OnShadowChanged;
+        _isStarted = true;
         Refresh();
+    }
+
+    /// <summary>Publishes the settings that gateways get with their routes.</summary>
+    public void SettingsChanged()
+    {
+        if (_isStarted)
+            Refresh();
     }
 
     /// <summary>The routes of an application at this moment.</summary>
@@ -132,6 +145,7 @@ internal sealed class PublishedRoutes : IDisposable
                 GatewayRoutes routes = Derive(view, application, [.. running[application]]) with
                 {
                     Shadow = ShadowOf(application),
+                    JournalBytes = _settings.GatewayOf(application).JournalBytes,
                 };
                 if (next.GetValueOrDefault(application) is not { } old || !AreEquivalent(old, routes))
                     next = next.SetItem(application, routes with { Sequence = ++_last });
@@ -245,6 +259,7 @@ internal sealed class PublishedRoutes : IDisposable
     private static bool AreEquivalent(GatewayRoutes old, GatewayRoutes next) =>
         old.Versions.SequenceEqual(next.Versions)
         && (old.Canary, old.Provisional, old.Shadow) == (next.Canary, next.Provisional, next.Shadow)
+        && old.JournalBytes == next.JournalBytes
         && (old.Returning ?? []).SequenceEqual(next.Returning ?? [])
         && (old.IsExclusive, old.IsSingle, old.IsPaused, old.FenceMilliseconds)
             == (next.IsExclusive, next.IsSingle, next.IsPaused, next.FenceMilliseconds);

@@ -36,6 +36,8 @@ internal static class ProblemStatus
             or ProblemCode.ShadowInUse
             or ProblemCode.TraceInUse
             or ProblemCode.ShadowInterrupted
+            or ProblemCode.JournalIncomplete
+            or ProblemCode.RepairInProgress
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>
                 StatusCodes.Status410Gone,

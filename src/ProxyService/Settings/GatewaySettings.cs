@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -9,6 +10,11 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
 {
     private const int DefaultHttpsPort = 443;
     private const int MaxTrustedProxies = 1000;
+    private const long DefaultJournalBytes = 64 << 20;
+
+    /// <summary>The size limit of the write journal; null while it is off.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? JournalBytes { get; init; }
 
     /// <summary>These settings after a change.</summary>
     /// <exception cref="RefusalException">The change is invalid.</exception>
@@ -19,7 +25,16 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
             throw Invalid($"There are more than {MaxTrustedProxies} trusted proxies. Combine them into networks.");
         if (proxies.Select(ProxyNetwork.Check).FirstOrDefault(fault => fault is not null) is { } first)
             throw Invalid(first);
-        return new GatewaySettings(Application, proxies, HttpsAfter(change));
+        return new GatewaySettings(Application, proxies, HttpsAfter(change)) { JournalBytes = JournalAfter(change) };
+    }
+
+    private long? JournalAfter(SetGatewayRequest change)
+    {
+        if (change.JournalBytes is < SetGatewayRequest.MinJournalBytes or > SetGatewayRequest.MaxJournalBytes)
+            throw Invalid("The journal's size must be from 1 MB to 1 GB.");
+        if (change.Journal ?? JournalBytes is not null)
+            return change.JournalBytes ?? JournalBytes ?? DefaultJournalBytes;
+        return change.JournalBytes is null ? null : throw Invalid("A journal that is off has no size. Add -Journal.");
     }
 
     private HttpsSettings? HttpsAfter(SetGatewayRequest change)

@@ -114,7 +114,7 @@ internal sealed class SettingStore : IGuestSettings
             Save(
                 _current.State with
                 {
-                    Gateways = gateway is { Https: null, TrustedProxies: [] } ? others : [.. others, gateway],
+                    Gateways = gateway is { Https: null, TrustedProxies: [], JournalBytes: null } ? others : [.. others, gateway],
                 }
             );
         }

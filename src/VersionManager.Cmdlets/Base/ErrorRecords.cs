@@ -86,7 +86,8 @@ internal static class ErrorRecords
             or ProblemCode.ReleaseUntrusted
             or ProblemCode.RecordUnsigned
             or ProblemCode.RecordUntrusted => ErrorCategory.SecurityError,
-            ProblemCode.InvalidRelease or ProblemCode.ReleaseTampered => ErrorCategory.InvalidData,
+            ProblemCode.InvalidRelease or ProblemCode.ReleaseTampered or ProblemCode.JournalIncomplete =>
+                ErrorCategory.InvalidData,
             ProblemCode.NotFound
             or ProblemCode.ReleaseNotFound
             or ProblemCode.VersionNotFound
@@ -103,6 +104,7 @@ internal static class ErrorRecords
             or ProblemCode.MigrationInProgress
             or ProblemCode.CutoverInProgress
             or ProblemCode.ShadowInUse
+            or ProblemCode.RepairInProgress
             or ProblemCode.SourceBusy => ErrorCategory.ResourceBusy,
             ProblemCode.CutoverAborted => ErrorCategory.OperationStopped,
             ProblemCode.CutoverBlocked or ProblemCode.CoordinatorUnavailable => ErrorCategory.ResourceUnavailable,

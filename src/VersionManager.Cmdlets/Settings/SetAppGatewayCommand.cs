@@ -3,7 +3,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Sets up HTTPS and trusted proxies for an application's gateway on nodes.</summary>
+/// <summary>Sets up HTTPS, trusted proxies and the write journal for an application's gateway on nodes.</summary>
 /// <remarks>
 /// Only the given settings change. They apply to all versions, and can be set before the first one is published. The certificate
 /// and key are files on each node, which are reloaded whenever they change.
@@ -15,6 +15,10 @@ namespace VersionManager.Cmdlets;
 /// <example>
 /// <code>Get-VmNode | Set-AppGateway shop -TrustedProxy 10.0.0.5, 10.1.0.0/24</code>
 /// <para>Keeps the X-Forwarded-* and Forwarded headers that these load balancers send.</para>
+/// </example>
+/// <example>
+/// <code>Get-VmNode | Set-AppGateway shop -Journal -JournalSize 256MB</code>
+/// <para>Records acknowledged writes for Get-AppWrite and Repair-AppWrite.</para>
 /// </example>
 [Cmdlet(VerbsCommon.Set, "AppGateway", SupportsShouldProcess = true, DefaultParameterSetName = Https)]
 public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
@@ -45,6 +49,15 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
     [ValidateNotNull]
     public string[]? TrustedProxy { get; set; }
 
+    /// <summary>Records the writes that versions acknowledge; -Journal:$false stops that and keeps the records.</summary>
+    [Parameter]
+    public SwitchParameter Journal { get; set; }
+
+    /// <summary>The journal's size limit on each node, from 1MB to 1GB; initially 64MB.</summary>
+    [Parameter]
+    [ValidateRange(SetGatewayRequest.MinJournalBytes, SetGatewayRequest.MaxJournalBytes)]
+    public long? JournalSize { get; set; }
+
     private protected override string Activity => "Changing gateways";
 
     private protected override void ProcessNode(NodeReference node)
@@ -59,7 +72,7 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
     {
         string? fault = Changes().Any()
             ? TrustedProxy?.Select(ProxyNetwork.Check).FirstOrDefault(message => message is not null)
-            : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy or -DisableHttps.";
+            : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal or -DisableHttps.";
         if (fault is not null)
             ThrowTerminatingError(
                 new ErrorRecord(
@@ -69,8 +82,15 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
                     Application
                 )
             );
-        return new SetGatewayRequest(CertificatePath, KeyPath, HttpsPort, TrustedProxy, DisableHttps);
+        return new SetGatewayRequest(CertificatePath, KeyPath, HttpsPort, TrustedProxy, DisableHttps)
+        {
+            Journal = Given(nameof(Journal), Journal),
+            JournalBytes = JournalSize,
+        };
     }
+
+    private bool? Given(string name, SwitchParameter value) =>
+        MyInvocation.BoundParameters.ContainsKey(name) ? value.IsPresent : null;
 
     private IEnumerable<string> Changes()
     {
@@ -84,5 +104,9 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
             yield return "disable HTTPS";
         if (TrustedProxy is not null)
             yield return $"trust {string.Join(", ", TrustedProxy.DefaultIfEmpty("no proxy"))}";
+        if (Given(nameof(Journal), Journal) is { } journal)
+            yield return journal ? "journal writes" : "stop journalling writes";
+        if (JournalSize is not null)
+            yield return $"limit the journal to {JournalSize >> 20} MB";
     }
 }

@@ -89,6 +89,10 @@ public sealed partial class NewAppReleaseCommand
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? CompensateHook { get; set; }
 
+    /// <summary>A command line that repairs one write of a bad version, for Repair-AppWrite: docs/repairing.md.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public string[]? RepairHook { get; set; }
+
     /// <summary>A command line that asks the application to end; -StopSignal is sent when absent.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? StopHook { get; set; }

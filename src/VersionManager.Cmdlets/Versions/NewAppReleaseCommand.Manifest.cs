@@ -57,6 +57,7 @@ public sealed partial class NewAppReleaseCommand
             Rejoin = RejoinHook ?? defaults?.Rejoin,
             Activate = ActivateHook ?? defaults?.Activate,
             Deactivate = DeactivateHook ?? defaults?.Deactivate,
+            Repair = RepairHook ?? defaults?.Repair,
         };
 
     private ReleaseMigration? Migration(ReleaseMigration defaults, bool clustered)

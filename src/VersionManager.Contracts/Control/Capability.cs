@@ -94,6 +94,9 @@ public static class Capability
     /// <summary>Rolls a version back without making it permanently obsolete.</summary>
     public const string Withdraw = "withdraw";
 
+    /// <summary>Journals writes, serves <c>/v1/writes</c>, and supports <c>hooks.repair</c> in <c>release.json</c>.</summary>
+    public const string WriteJournal = "write-journal";
+
     /// <summary>The capabilities of this build.</summary>
     public static IReadOnlyList<string> All { get; } =
     [
@@ -127,5 +130,6 @@ public static class Capability
         SingleStrategy,
         Traces,
         Withdraw,
+        WriteJournal,
     ];
 }

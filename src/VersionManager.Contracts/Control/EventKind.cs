@@ -51,6 +51,9 @@ public static class EventKind
     /// <summary>A shadow became ready, failed or was removed.</summary>
     public const string Shadow = nameof(Shadow);
 
+    /// <summary>Journalled writes were passed to a repair hook.</summary>
+    public const string Repair = nameof(Repair);
+
     /// <summary>A version was retired, withdrawn or published again.</summary>
     public const string Tombstone = nameof(Tombstone);
 

@@ -36,6 +36,9 @@ public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Ve
     /// <see cref="Versions"/>.</summary>
     public ShadowRoute? Shadow { get; init; }
 
+    /// <summary>The size limit of the write journal; null while it is off.</summary>
+    public long? JournalBytes { get; init; }
+
     /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }

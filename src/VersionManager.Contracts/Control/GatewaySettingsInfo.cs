@@ -12,7 +12,11 @@ public sealed record GatewaySettingsInfo(
     IReadOnlyList<string> TrustedProxies,
     CertificateInfo? Certificate,
     string? Problem
-);
+)
+{
+    /// <summary>The size limit of the write journal; null while it is off.</summary>
+    public long? JournalBytes { get; init; }
+}
 
 /// <summary>The HTTPS port of a gateway.</summary>
 /// <param name="Port">The TCP port.</param>
@@ -38,4 +42,17 @@ public sealed record SetGatewayRequest(
     int? HttpsPort = null,
     IReadOnlyList<string>? TrustedProxies = null,
     bool DisableHttps = false
-);
+)
+{
+    /// <summary>The smallest <see cref="JournalBytes"/>.</summary>
+    public const long MinJournalBytes = 1 << 20;
+
+    /// <summary>The largest <see cref="JournalBytes"/>.</summary>
+    public const long MaxJournalBytes = 1 << 30;
+
+    /// <summary>Turns the write journal on or off.</summary>
+    public bool? Journal { get; init; }
+
+    /// <summary>The size limit of the write journal; 64 MiB until it is set.</summary>
+    public long? JournalBytes { get; init; }
+}

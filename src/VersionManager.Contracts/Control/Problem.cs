@@ -145,6 +145,12 @@ public enum ProblemCode
 
     /// <summary>The application has no such trace on the node.</summary>
     TraceNotFound,
+
+    /// <summary>The write journal has gaps, and the request does not accept them.</summary>
+    JournalIncomplete,
+
+    /// <summary>Another repair of the application is running on the node.</summary>
+    RepairInProgress,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

@@ -189,6 +189,9 @@ public sealed record ReleaseHooks
     /// <summary>Runs when this version loses its clients, or starts without any.</summary>
     public IReadOnlyList<string>? Deactivate { get; init; }
 
+    /// <summary>Repairs one journalled write of another version (docs/repairing.md).</summary>
+    public IReadOnlyList<string>? Repair { get; init; }
+
     /// <summary>Every hook by its name in <c>release.json</c>, in the order of the format.</summary>
     public IReadOnlyList<(string Name, IReadOnlyList<string>? Command)> ByName() =>
         [
@@ -205,6 +208,7 @@ public sealed record ReleaseHooks
             ("rejoin", Rejoin),
             ("activate", Activate),
             ("deactivate", Deactivate),
+            ("repair", Repair),
         ];
 
     /// <summary>The command line of the hook with that name; null if there is none.</summary>

@@ -165,6 +165,7 @@ public static class ReleaseManifestReader
             Rejoin = cursor.Strings(hooks, "rejoin", "hooks.rejoin"),
             Activate = cursor.Strings(hooks, "activate", "hooks.activate"),
             Deactivate = cursor.Strings(hooks, "deactivate", "hooks.deactivate"),
+            Repair = cursor.Strings(hooks, "repair", "hooks.repair"),
         };
     }
 }

@@ -21,6 +21,8 @@ internal sealed partial class NodeClient
     public async Task SetGatewayAsync(string application, SetGatewayRequest request, CancellationToken cancellation)
     {
         await RequireGatewaySettingsAsync(cancellation).ConfigureAwait(false);
+        if (request.Journal is not null || request.JournalBytes is not null)
+            await RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
         await PostAsync(
                 $"/v1/gateway-settings/{Escape(application)}",
                 request,

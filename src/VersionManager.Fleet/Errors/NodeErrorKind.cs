@@ -148,6 +148,9 @@ public enum NodeErrorKind
     /// <summary>A rehearsal found a problem, or could not be run.</summary>
     RehearsalFailed,
 
+    /// <summary>A repair stopped at a write, and can be resumed.</summary>
+    RepairFailed,
+
     /// <summary>A shadow cannot be compared: it is not ready, or no gateway mirrors requests to it.</summary>
     ComparisonUnavailable,
 }

@@ -30,6 +30,12 @@ public sealed record AppGateway(
     string? Reason
 )
 {
+    /// <summary>Whether the gateway journals writes.</summary>
+    public bool Journal => JournalSize is not null;
+
+    /// <summary>The size limit of the write journal, in bytes; null while it is off.</summary>
+    public long? JournalSize { get; init; }
+
     /// <summary>One for each application that has a gateway, settings or both.</summary>
     internal static IEnumerable<AppGateway> Of(
         string node,
@@ -63,5 +69,8 @@ public sealed record AppGateway(
             settings?.Certificate?.Expires,
             settings?.TrustedProxies ?? [],
             gateway?.Reason ?? settings?.Problem
-        );
+        )
+        {
+            JournalSize = settings?.JournalBytes,
+        };
 }

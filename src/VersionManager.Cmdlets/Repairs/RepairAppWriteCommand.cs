@@ -1,0 +1,114 @@
+using System.Management.Automation;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Writes;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Passes the journalled writes of a bad version to the repair hook of the active one.</summary>
+/// <remarks>
+/// Each node repairs its writes in order and stores its progress, so the same command resumes after Ctrl-C or a failure. The bad
+/// version must no longer get writes.
+/// </remarks>
+/// <example>
+/// <code>Get-VmNode | Repair-AppWrite shop 2.0</code>
+/// <para>Repairs all writes that 2.0 acknowledged.</para>
+/// </example>
+/// <example>
+/// <code>Get-AppWrite shop 2.0 | Where-Object Target -like '/orders*' | Repair-AppWrite -Command bin/recalculate</code>
+/// <para>Repairs selected writes with a program of the active release.</para>
+/// </example>
+[Cmdlet(VerbsDiagnostic.Repair, "AppWrite", SupportsShouldProcess = true)]
+[OutputType(typeof(AppRepair))]
+public sealed class RepairAppWriteCommand : VersionActionCmdlet
+{
+    // Null selects all writes.
+    private readonly Dictionary<(string Node, ReleaseKey Key), HashSet<string>?> _selections = [];
+
+    /// <summary>The writes to repair, usually piped from Get-AppWrite; all when absent.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    [ValidateNotNullOrEmpty]
+    public string[]? WriteId { get; set; }
+
+    /// <summary>The running version whose guest runs the hook; by default the active one.</summary>
+    [Parameter]
+    [ArgumentCompleter(typeof(VersionCompleter))]
+    [VersionTransformation]
+    public Version? HookVersion { get; set; }
+
+    /// <summary>A program and its arguments, to run instead of the release's repair hook.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string[]? Command { get; set; }
+
+    /// <summary>Repairs the writes that the journal has, although it has gaps.</summary>
+    [Parameter]
+    public SwitchParameter AcceptGap { get; set; }
+
+    /// <summary>How long the hook may take for one write, in seconds, 1 to 3600.</summary>
+    [Parameter]
+    [Alias("TimeoutSeconds")]
+    [ValidateRange(1, 3600)]
+    public int TimeoutSec { get; set; } = 60;
+
+    private protected override string Activity => "Repairing writes";
+
+    private protected override string DetachAdvice =>
+        "Each node finishes its current write and stops. Run Repair-AppWrite again to resume.";
+
+    private protected override void ProcessNode(NodeReference node)
+    {
+        (string Node, ReleaseKey Key) target = (node.Name, new ReleaseKey(Application, Version));
+        if (_selections.TryAdd(target, []))
+            Enqueue(node, (connected, output, token) => RepairAsync(connected, target.Key, _selections[target], output, token));
+        if (WriteId is null)
+            _selections[target] = null;
+        else
+            _selections[target]?.UnionWith(WriteId);
+    }
+
+    private async Task RepairAsync(
+        VmNode node,
+        ReleaseKey key,
+        HashSet<string>? ids,
+        PipelineOutput output,
+        CancellationToken cancellation
+    )
+    {
+        await node.Client.RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
+        var request = new RepairRequest(ids?.ToArray(), HookVersion, Command, TimeoutSec, AcceptGap);
+        RepairResult result = await node.Client.PlanRepairAsync(key, request, cancellation).ConfigureAwait(false);
+        string action =
+            $"Pass {result.Remaining} writes of {key} to "
+            + $"{(Command is null ? "the repair hook of" : $"'{string.Join(' ', Command)}' in")} {result.HookVersion}";
+        if (!await output.InvokeAsync(_ => Confirmed(node.Name, action)).WaitAsync(cancellation).ConfigureAwait(false))
+            return;
+        request = request with { HookVersion = result.HookVersion };
+        (int repaired, int total) = (0, result.Remaining + result.AlreadyRepaired);
+        while (result is { Remaining: > 0, Failure: null })
+        {
+            output.Progress(node.Name, $"{result.Remaining} writes left", 1 - ((double)result.Remaining / total));
+            result = await node.Client.RepairAsync(key, request, cancellation).ConfigureAwait(false);
+            repaired += result.Repaired;
+        }
+        output.Write(
+            new AppRepair(
+                node.Name,
+                key.Application,
+                key.Version,
+                result.HookVersion,
+                repaired,
+                result.AlreadyRepaired + result.Repaired - repaired,
+                result.Remaining,
+                [.. result.Gaps.Select(gap => AppWriteGap.Of(node.Name, key.Application, key.Version, gap))]
+            )
+        );
+        if (result.Failure is { } failure)
+            throw new NodeException(
+                NodeErrorKind.RepairFailed,
+                node.Name,
+                $"{node.Name}: the repair of {key} stopped. {failure.TrimEnd('.')}. Run Repair-AppWrite again to resume there."
+            );
+    }
+}
