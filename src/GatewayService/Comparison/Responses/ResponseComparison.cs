@@ -3,7 +3,7 @@ using System.Text.Unicode;
 
 namespace VersionManager.GatewayService.Comparison.Responses;
 
-/// <summary>A field whose values differ; null stands for an absent value. The values are neither shortened nor redacted.</summary>
+/// <summary>A field whose values differ; null stands for an absent value. Values are not redacted.</summary>
 internal sealed record FieldDifference(string Field, string? Left, string? Right);
 
 /// <summary>What a comparison of two responses tolerates.</summary>
