@@ -44,7 +44,7 @@ public sealed partial class InvokeAppUpgradeCommand
 
     /// <summary>Rules for fields whose differences do not count, as for Compare-AppVersion.</summary>
     [Parameter]
-    [ValidateNotNullOrEmpty]
+    [ValidateIgnoreRules]
     public string[]? CompareIgnore { get; set; }
 
     /// <summary>What the shadow may connect to, as for Publish-AppVersion.</summary>

@@ -36,7 +36,7 @@ public sealed partial class CompareAppVersionCommand
 
     /// <summary>Rules for fields whose differences do not count, such as '$.version' or 'header:ETag'.</summary>
     [Parameter(ParameterSetName = MirrorSet)]
-    [ValidateNotNullOrEmpty]
+    [ValidateIgnoreRules]
     public string[]? Ignore { get; set; }
 
     /// <summary>Also writes the result to this file, as a self-contained HTML page. An existing file is replaced.</summary>

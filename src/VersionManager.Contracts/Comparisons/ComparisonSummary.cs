@@ -40,6 +40,9 @@ public record ComparisonSummary(
     /// <summary>The number of requests that were not mirrored, or could not be compared.</summary>
     public long Skipped { get; init; }
 
+    /// <summary>How many of the skipped requests differed, but possibly not by the shadow's fault.</summary>
+    public long Doubtful { get; init; }
+
     /// <summary>Whether all shadows still ran at the end, and had got every mirrored write.</summary>
     public bool InSync { get; init; }
 

@@ -46,6 +46,7 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
             Compared = Compared,
             Differing = Differing,
             Skipped = _counts.Sum(info => info.Skipped),
+            Doubtful = _counts.Sum(info => info.Inconclusive),
             InSync = OutOfSync is null,
             OutOfSync = OutOfSync,
             DroppedWrites = _counts.Sum(info => info.DroppedWrites),
@@ -89,6 +90,8 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
                 + $"and {_counts.Sum(info => info.Skipped)} skipped.";
         if (Verdict == ComparisonVerdict.Different && _counts.Sum(info => info.WritesDuringCopy) is > 0 and long writes)
             yield return $"The shadow's copy of the state may lack {writes} writes that arrived while it was made.";
+        if (_counts.Sum(info => info.Inconclusive) is > 0 and long doubtful)
+            yield return $"{doubtful} other requests differed, possibly because of a concurrent write, and did not count.";
         if (nodes.Any(node => node.ReadsOnly))
             yield return "Only reads were mirrored.";
     }

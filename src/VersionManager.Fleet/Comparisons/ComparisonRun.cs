@@ -12,6 +12,9 @@ internal sealed class ComparisonRun(IReadOnlyList<ShadowMember> members, Compari
 {
     private const double NodesPerSecond = 100;
 
+    // Longer than a gateway waits for a shadow's response.
+    private static readonly TimeSpan SettlingTimeout = TimeSpan.FromSeconds(12);
+
     /// <summary>Gets the status, and the progress from 0 to 1.</summary>
     public Action<string, double> Progress { get; init; } = (_, _) => { };
 
@@ -20,12 +23,26 @@ internal sealed class ComparisonRun(IReadOnlyList<ShadowMember> members, Compari
         NodeComparison[] nodes = await Task.WhenAll(members.Select(member => StartAsync(member, cancellation)))
             .ConfigureAwait(false);
         var elapsed = Stopwatch.StartNew();
+        Stopwatch? settling = null;
+        HashSet<string> settled = [];
         while (true)
         {
             var judge = new ComparisonJudge(nodes, options);
             double seconds = elapsed.Elapsed.TotalSeconds;
             bool isOver = seconds >= options.Seconds + (judge.NeedsSample ? options.TimeoutSeconds : 0);
-            if (isOver || nodes.All(node => node.Failure is not null))
+            // A request of the sample that hangs in the shadow must not go unnoticed.
+            if (isOver)
+            {
+                settling ??= Stopwatch.StartNew();
+                settled.UnionWith(
+                    nodes.Where(node => node is not { Failure: null, Info.Pending: > 0 }).Select(node => node.Node)
+                );
+            }
+            if (
+                settled.Count == nodes.Length
+                || settling?.Elapsed > SettlingTimeout
+                || nodes.All(node => node.Failure is not null)
+            )
                 return judge.Summarize(TimeSpan.FromMilliseconds(elapsed.ElapsedMilliseconds));
             Progress(
                 $"Compared {judge.Compared} of at least {options.MinimumSample} requests; {judge.Differing} differ.",

@@ -50,6 +50,17 @@ Describe 'Compare-AppVersion' -Tag Unit {
         $result.OutOfSync | Should -BeLike "$($nodes[1].name): the shadow $Why*"
     }
 
+    It 'waits for a response that the shadow still owes' {
+        $counts = '"shadowId":"a","version":"2.0","compared":600,"differences":[],"noise":[]'
+        Set-FakeAnswer $nodes[1] 'GET /v1/comparisons/shop' "{$counts,`"pending`":1}", "{$counts,`"differing`":1}"
+
+        (Compare-AppVersion @quick).Verdict | Should -Be Different
+    }
+
+    It 'rejects a malformed ignore rule' {
+        { Compare-AppVersion @quick -Ignore 'GET /orders' } | Should -Throw '*names no field*'
+    }
+
     It 'fails with <Id>' -ForEach @(
         @{ Id = 'ShadowNotFound'; Path = 'shadows'; Body = '[]'; Message = '*Publish-AppVersion -Shadow*' }
         @{ Id = 'ComparisonUnavailable'; Path = 'gateways'; Body = '[]'; Message = '*no HTTP gateway*' }
