@@ -3,6 +3,7 @@ using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
 
@@ -48,6 +49,12 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
             );
         }
 
+        // Checked here, because the step itself may run in a shell without the release.
+        if (options.Shadow is not null && ShadowRecipe.IsOutdated(release))
+            problems.Add(
+                "The release's recipe does not support shadows, and would disturb the active version. "
+                    + "Make the release again with New-AppRelease -Recipe -Force."
+            );
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
         Require([

@@ -112,7 +112,7 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
 
     private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {
-        if (ShadowRecipe.IsOutdated(release))
+        if (Release is not null && ShadowRecipe.IsOutdated(Release))
             throw new NodeException(
                 NodeErrorKind.ShadowFailed,
                 member.Name,

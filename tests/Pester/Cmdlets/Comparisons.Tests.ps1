@@ -86,4 +86,11 @@ Describe 'Invoke-AppUpgrade -Compare' -Tag Unit {
         { Invoke-AppUpgrade $folder -Node $nodes.name -CompareSample 5 } | Should -Throw '*-CompareSample needs -Compare*'
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
     }
+
+    It 'refuses a recipe from before shadows' {
+        $null = New-Item "$folder/recipe/.vm-recipe" -Force
+        $null = New-AppRelease $folder web 2.0 run -Force
+
+        { Invoke-AppUpgrade $folder -Node $nodes.name -Rehearse } | Should -Throw '*recipe does not support shadows*'
+    }
 }
