@@ -62,6 +62,7 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
             Set-FakeCutover $nodes -Application shop -Clustered:($Code -match '-Exclude') @direction
         }
         $null = Connect-VmNode $names -ErrorAction Stop
+        if ($Name -like '*-AppWrite') { Set-FakeJournal $nodes shop }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Code -match '-PerHop') { Set-FakeCutover $nodes -Application shop }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }

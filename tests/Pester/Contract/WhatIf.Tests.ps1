@@ -32,6 +32,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade') { $null = New-AppRelease $folder sourcerouter 2.0 run -Force }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused sourcerouter }
+        if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $nodes sourcerouter }
         $asked = @(Get-FakeRequest $nodes -Changing).Count
         if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $nodes -Application sourcerouter }
         $arguments = @{ WhatIf = $true }

@@ -59,6 +59,6 @@ function New-FakeNodeInfo {
         id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = '0.2.0'; started = $script:started
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'release-clustered',
-            'settings', 'signatures', 'single-strategy', 'withdraw'
+            'settings', 'signatures', 'single-strategy', 'withdraw', 'write-journal'
     }
 }
