@@ -1,9 +1,11 @@
 using Microsoft.AspNetCore.Connections;
+using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.PassThrough;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Reads;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Voting;
 using VersionManager.GatewayService.Writes;
 
 namespace VersionManager.GatewayService;
@@ -15,6 +17,8 @@ internal sealed partial class ClientHandler(
     PassThroughForwarder passThrough,
     ReadForwarder reads,
     WriteForwarder writes,
+    Voter voter,
+    DissentJudge judge,
     HoldOptions hold,
     TimeProvider time,
     ILogger<ClientHandler> logger
@@ -44,6 +48,8 @@ internal sealed partial class ClientHandler(
                 }
             }
             ClientRequest? request = routes is null ? null : await door.AdmitAsync(context);
+            if (request?.Routes.Voting is { } voting && await TryServeWithVotingAsync(request, voting))
+                return;
             while (request is { Kind: RequestKind.Read } && !await reads.ForwardAsync(request))
                 request = await door.AdmitAsync(context, request);
             if (request is { Kind: RequestKind.Write })
@@ -66,6 +72,14 @@ internal sealed partial class ClientHandler(
             StateUnwritable(logger, e);
             await ClientProblems.StateUnwritable().WriteAsync(context.Response);
         }
+    }
+
+    private async Task<bool> TryServeWithVotingAsync(ClientRequest request, VotingSettings voting)
+    {
+        if (request.Kind == RequestKind.Read)
+            return await voter.TryRespondAsync(request, voting);
+        await judge.TrackAsync(() => writes.ForwardAsync(request));
+        return true;
     }
 
     [LoggerMessage(5010, LogLevel.Error, "The gateway cannot write its own state")]

@@ -19,6 +19,7 @@ using VersionManager.GatewayService.Routes;
 using VersionManager.GatewayService.Tls;
 using VersionManager.GatewayService.Translation;
 using VersionManager.GatewayService.Upstream;
+using VersionManager.GatewayService.Voting;
 using VersionManager.GatewayService.Writes;
 
 namespace VersionManager.GatewayService;
@@ -52,6 +53,7 @@ internal static class GatewayHost
             .AddPassThrough()
             .AddServerSettings()
             .AddWrites()
+            .AddVoting()
             .AddSingleton(options.Mirror)
             .AddSingleton<Mirror>()
             .AddSingleton<ClientHandler>();

@@ -5,6 +5,7 @@ using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Voting;
 
 namespace VersionManager.GatewayService.Control;
 
@@ -14,6 +15,7 @@ internal sealed class ControlEndpoint(
     LiveRoutes routes,
     VersionMemory memory,
     HoldQueue queue,
+    VoteTally votes,
     ComparisonEndpoint comparison,
     DivergenceLog divergences,
     IdempotencyStore keys
@@ -71,7 +73,10 @@ internal sealed class ControlEndpoint(
                         };
                     }),
             ]
-        );
+        )
+        {
+            Votes = votes.Read(),
+        };
     }
 
     /// <summary>Makes reads prefer a version again, since a migration has copied what it missed.</summary>

@@ -66,6 +66,9 @@ internal sealed class RouteSnapshot
     /// <summary>The size limit of the write journal; null while it is off.</summary>
     public long? JournalBytes => _source.JournalBytes;
 
+    /// <summary>Null unless reads are served by majority.</summary>
+    public VotingSettings? Voting => _source.Voting;
+
     /// <summary>Every running version, newest first.</summary>
     public IReadOnlyList<Route> All { get; }
 

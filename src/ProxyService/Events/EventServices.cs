@@ -11,5 +11,6 @@ internal static class EventServices
             .AddSingleton<RequestAudit>()
             .AddHostedService<EventWriter>()
             .AddHostedService<NodeEvents>()
+            .AddHostedService<DissentEvents>()
             .AddHostedService<RolloutEvents>();
 }

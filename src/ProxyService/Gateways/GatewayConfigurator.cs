@@ -50,7 +50,7 @@ internal sealed class GatewayConfigurator(
         long started = clock.GetTimestamp();
         while (processes.IsBeingReplaced(application) && clock.GetElapsedTime(started) < ReplacementTimeout)
             await Task.Delay(Interval, clock, cancellation);
-        if (change is not { Journal: null, JournalBytes: null })
+        if (change is not { Journal: null, JournalBytes: null, Voting: null, VotingIgnore: null })
             await gateways.WaitUntilCurrentAsync(application, cancellation);
     }
 
@@ -99,6 +99,7 @@ internal sealed class GatewayConfigurator(
         )
         {
             JournalBytes = gateway.JournalBytes,
+            Voting = gateway.Voting,
         };
     }
 }

@@ -73,6 +73,12 @@ internal sealed class PublishedRoutes : IDisposable
         Refresh();
     }
 
+    /// <summary>The applications whose gateways vote.</summary>
+    public IEnumerable<string> Voting => All.Where(routes => routes.Value.Voting is not null).Select(routes => routes.Key);
+
+    /// <summary>Waits until some gateway votes.</summary>
+    public Task WaitForVotingAsync(CancellationToken cancellation) => _feed.WaitAsync(_ => Voting.Any(), cancellation);
+
     /// <summary>Publishes the settings that gateways get with their routes.</summary>
     public void SettingsChanged()
     {
@@ -146,6 +152,7 @@ internal sealed class PublishedRoutes : IDisposable
                 {
                     Shadow = ShadowOf(application),
                     JournalBytes = _settings.GatewayOf(application).JournalBytes,
+                    Voting = _settings.GatewayOf(application).Voting,
                 };
                 if (next.GetValueOrDefault(application) is not { } old || !AreEquivalent(old, routes))
                     next = next.SetItem(application, routes with { Sequence = ++_last });
@@ -259,7 +266,7 @@ internal sealed class PublishedRoutes : IDisposable
     private static bool AreEquivalent(GatewayRoutes old, GatewayRoutes next) =>
         old.Versions.SequenceEqual(next.Versions)
         && (old.Canary, old.Provisional, old.Shadow) == (next.Canary, next.Provisional, next.Shadow)
-        && old.JournalBytes == next.JournalBytes
+        && (old.JournalBytes, old.Voting) == (next.JournalBytes, next.Voting)
         && (old.Returning ?? []).SequenceEqual(next.Returning ?? [])
         && (old.IsExclusive, old.IsSingle, old.IsPaused, old.FenceMilliseconds)
             == (next.IsExclusive, next.IsSingle, next.IsPaused, next.FenceMilliseconds);

@@ -5,7 +5,13 @@ using VersionManager.ProxyService.Health;
 namespace VersionManager.ProxyService.Metrics;
 
 /// <summary>All metrics, as the control API and the metrics listener serve them.</summary>
-internal sealed class MetricsPage(NodeMetrics node, RolloutMetrics rollouts, HealthReport report, HealthTable table)
+internal sealed class MetricsPage(
+    NodeMetrics node,
+    RolloutMetrics rollouts,
+    VotingMetrics voting,
+    HealthReport report,
+    HealthTable table
+)
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
@@ -19,6 +25,7 @@ internal sealed class MetricsPage(NodeMetrics node, RolloutMetrics rollouts, Hea
         var text = new PrometheusText();
         rollouts.Write(text);
         HealthMetrics.Write(text, versions);
+        await voting.WriteAsync(text, cancellation);
 
         using var page = new MemoryStream();
         page.Write(Encoding.UTF8.GetBytes(node.Write() + text));

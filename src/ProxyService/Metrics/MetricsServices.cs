@@ -11,6 +11,7 @@ internal static class MetricsServices
             .AddSingleton<MigrationMetrics>()
             .AddSingleton<TrafficMetrics>()
             .AddSingleton<RolloutMetrics>()
+            .AddSingleton<VotingMetrics>()
             .AddSingleton<MetricsPage>()
             .AddSingleton<NodeMetrics>();
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 
@@ -16,6 +17,10 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? JournalBytes { get; init; }
 
+    /// <summary>Null unless reads are served by majority.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public VotingSettings? Voting { get; init; }
+
     /// <summary>These settings after a change.</summary>
     /// <exception cref="RefusalException">The change is invalid.</exception>
     public GatewaySettings With(SetGatewayRequest change)
@@ -25,7 +30,26 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
             throw Invalid($"There are more than {MaxTrustedProxies} trusted proxies. Combine them into networks.");
         if (proxies.Select(ProxyNetwork.Check).FirstOrDefault(fault => fault is not null) is { } first)
             throw Invalid(first);
-        return new GatewaySettings(Application, proxies, HttpsAfter(change)) { JournalBytes = JournalAfter(change) };
+        return new GatewaySettings(Application, proxies, HttpsAfter(change))
+        {
+            JournalBytes = JournalAfter(change),
+            Voting = VotingAfter(change),
+        };
+    }
+
+    private VotingSettings? VotingAfter(SetGatewayRequest change)
+    {
+        if (!(change.Voting ?? Voting is not null))
+            return change.VotingIgnore is null ? null : throw Invalid("Ignore rules need voting. Add -Voting.");
+        try
+        {
+            IgnoreRule.ParseAll(change.VotingIgnore);
+        }
+        catch (FormatException e)
+        {
+            throw Invalid(e.Message);
+        }
+        return new VotingSettings(change.VotingIgnore ?? Voting?.Ignore ?? []);
     }
 
     private long? JournalAfter(SetGatewayRequest change)

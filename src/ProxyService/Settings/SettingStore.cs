@@ -114,7 +114,9 @@ internal sealed class SettingStore : IGuestSettings
             Save(
                 _current.State with
                 {
-                    Gateways = gateway is { Https: null, TrustedProxies: [], JournalBytes: null } ? others : [.. others, gateway],
+                    Gateways = gateway is { Https: null, TrustedProxies: [], JournalBytes: null, Voting: null }
+                        ? others
+                        : [.. others, gateway],
                 }
             );
         }

@@ -3,7 +3,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Sets up HTTPS, trusted proxies and the write journal for an application's gateway on nodes.</summary>
+/// <summary>Sets up HTTPS, trusted proxies, voting and the write journal for an application's gateway on nodes.</summary>
 /// <remarks>
 /// Only the given settings change. They apply to all versions, and can be set before the first one is published. The certificate
 /// and key are files on each node, which are reloaded whenever they change.
@@ -58,6 +58,15 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
     [ValidateRange(SetGatewayRequest.MinJournalBytes, SetGatewayRequest.MaxJournalBytes)]
     public long? JournalSize { get; set; }
 
+    /// <summary>Serves reads by the majority of three or more versions; -Voting:$false stops that.</summary>
+    [Parameter]
+    public SwitchParameter Voting { get; set; }
+
+    /// <summary>All ignore rules for fields that may differ in a vote; @() for none.</summary>
+    [Parameter]
+    [ValidateNotNull]
+    public string[]? VotingIgnore { get; set; }
+
     private protected override string Activity => "Changing gateways";
 
     private protected override void ProcessNode(NodeReference node)
@@ -72,7 +81,7 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
     {
         string? fault = Changes().Any()
             ? TrustedProxy?.Select(ProxyNetwork.Check).FirstOrDefault(message => message is not null)
-            : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal or -DisableHttps.";
+            : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal, -Voting or -DisableHttps.";
         if (fault is not null)
             ThrowTerminatingError(
                 new ErrorRecord(
@@ -86,6 +95,8 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
         {
             Journal = Given(nameof(Journal), Journal),
             JournalBytes = JournalSize,
+            Voting = Given(nameof(Voting), Voting),
+            VotingIgnore = VotingIgnore,
         };
     }
 
@@ -106,6 +117,10 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
             yield return $"trust {string.Join(", ", TrustedProxy.DefaultIfEmpty("no proxy"))}";
         if (Given(nameof(Journal), Journal) is { } journal)
             yield return journal ? "journal writes" : "stop journalling writes";
+        if (Given(nameof(Voting), Voting) is { } voting)
+            yield return voting ? "serve reads by majority" : "stop voting";
+        if (VotingIgnore is not null)
+            yield return $"ignore {string.Join(", ", VotingIgnore.DefaultIfEmpty("nothing"))} in votes";
         if (JournalSize is not null)
             yield return $"limit the journal to {JournalSize >> 20} MB";
     }

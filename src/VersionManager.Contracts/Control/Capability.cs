@@ -91,6 +91,9 @@ public static class Capability
     /// <summary>Traces a probe through the relay, and serves <c>/v1/traces</c>.</summary>
     public const string Traces = "traces";
 
+    /// <summary>Lets gateways serve reads by majority.</summary>
+    public const string Voting = "voting";
+
     /// <summary>Rolls a version back without making it permanently obsolete.</summary>
     public const string Withdraw = "withdraw";
 
@@ -129,6 +132,7 @@ public static class Capability
         SignedRecords,
         SingleStrategy,
         Traces,
+        Voting,
         Withdraw,
         WriteJournal,
     ];

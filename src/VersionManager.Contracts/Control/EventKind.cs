@@ -54,6 +54,9 @@ public static class EventKind
     /// <summary>Journalled writes were passed to a repair hook.</summary>
     public const string Repair = nameof(Repair);
 
+    /// <summary>A version was outvoted, or the versions had no majority.</summary>
+    public const string Dissent = nameof(Dissent);
+
     /// <summary>A version was retired, withdrawn or published again.</summary>
     public const string Tombstone = nameof(Tombstone);
 

@@ -39,6 +39,9 @@ public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Ve
     /// <summary>The size limit of the write journal; null while it is off.</summary>
     public long? JournalBytes { get; init; }
 
+    /// <summary>Null unless reads are served by majority.</summary>
+    public VotingSettings? Voting { get; init; }
+
     /// <summary>Whether requests must wait, because no version of an exclusive application accepts clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }

@@ -14,6 +14,9 @@ public sealed record GatewaySettingsInfo(
     string? Problem
 )
 {
+    /// <summary>Null unless reads are served by majority.</summary>
+    public VotingSettings? Voting { get; init; }
+
     /// <summary>The size limit of the write journal; null while it is off.</summary>
     public long? JournalBytes { get; init; }
 }
@@ -49,6 +52,12 @@ public sealed record SetGatewayRequest(
 
     /// <summary>The largest <see cref="JournalBytes"/>.</summary>
     public const long MaxJournalBytes = 1 << 30;
+
+    /// <summary>Turns voting on or off.</summary>
+    public bool? Voting { get; init; }
+
+    /// <summary>The whole list of ignore rules for voting.</summary>
+    public IReadOnlyList<string>? VotingIgnore { get; init; }
 
     /// <summary>Turns the write journal on or off.</summary>
     public bool? Journal { get; init; }

@@ -7,7 +7,11 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Sequence">The sequence of the routes that the gateway uses; see <see cref="GatewayRoutes"/>.</param>
 /// <param name="Held">Requests that wait for a version.</param>
 /// <param name="Versions">Every version that the gateway has used, newest first.</param>
-public sealed record GatewayUsage(string Application, long Sequence, int Held, IReadOnlyList<GatewayVersionUsage> Versions);
+public sealed record GatewayUsage(string Application, long Sequence, int Held, IReadOnlyList<GatewayVersionUsage> Versions)
+{
+    /// <summary>Its votes; null if it has held none.</summary>
+    public VotingUsage? Votes { get; init; }
+}
 
 /// <summary>The usage of one version through a gateway.</summary>
 /// <param name="Version">The version.</param>

@@ -23,6 +23,8 @@ internal sealed partial class NodeClient
         await RequireGatewaySettingsAsync(cancellation).ConfigureAwait(false);
         if (request.Journal is not null || request.JournalBytes is not null)
             await RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
+        if (request.Voting is not null || request.VotingIgnore is not null)
+            await RequireAsync(Capability.Voting, "voting", cancellation).ConfigureAwait(false);
         await PostAsync(
                 $"/v1/gateway-settings/{Escape(application)}",
                 request,

@@ -36,6 +36,12 @@ public sealed record AppGateway(
     /// <summary>The size limit of the write journal, in bytes; null while it is off.</summary>
     public long? JournalSize { get; init; }
 
+    /// <summary>Whether the gateway serves reads by majority.</summary>
+    public bool Voting { get; init; }
+
+    /// <summary>The ignore rules of voting.</summary>
+    public IReadOnlyList<string> VotingIgnore { get; init; } = [];
+
     /// <summary>One for each application that has a gateway, settings or both.</summary>
     internal static IEnumerable<AppGateway> Of(
         string node,
@@ -72,5 +78,7 @@ public sealed record AppGateway(
         )
         {
             JournalSize = settings?.JournalBytes,
+            Voting = settings?.Voting is not null,
+            VotingIgnore = settings?.Voting?.Ignore ?? [],
         };
 }

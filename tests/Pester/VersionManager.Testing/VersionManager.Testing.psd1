@@ -39,7 +39,7 @@
         'Set-FakeAnswer'
         'Set-FakeComparison'
         'Set-FakeCutover'
-        'Set-FakeHistory'
+        'Set-FakeHistory', 'Set-FakeJournal'
         'Set-FakeRollout'
         'Set-TestResolver'
         'Start-FakeNode'
