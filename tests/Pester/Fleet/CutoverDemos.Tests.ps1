@@ -24,12 +24,12 @@ BeforeAll {
 }
 
 Describe 'A cutover demo' {
-    It 'takes <_> forward, back and forward again without a violation' -Tag Demo -ForEach 'redis', 'postgresql' {
-        Assert-CutoverDemo $_
+    It 'takes PostgreSQL forward, back and forward again without a violation' -Tag Demo {
+        Assert-CutoverDemo postgresql
     }
 
-    It 'does the same for three members of etcd' -Tag Recipes {
-        Assert-CutoverDemo etcd
+    It 'does the same for <_>' -Tag Recipes -ForEach 'redis', 'etcd' {
+        Assert-CutoverDemo $_
     }
 
     It 'fails with lost writes if the releases have no strategy' -Tag Recipes {
