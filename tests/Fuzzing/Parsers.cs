@@ -1,5 +1,6 @@
 using System.Text;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Contracts.Shadows;
@@ -32,6 +33,7 @@ public static class Parsers
             ["elf"] = ReadElf,
             ["http-message"] = ReadHttpMessage,
             ["ignore-pattern"] = ReadIgnorePattern,
+            ["ignore-rule"] = ReadIgnoreRule,
             ["image"] = ReadImage,
             ["inventory"] = ReadInventory,
             ["known-hosts"] = ReadKnownHosts,
@@ -52,6 +54,23 @@ public static class Parsers
             Fleet.Tracing.HttpMessageText.Normalize(Encoding.Latin1.GetString(input)).Length <= input.Length,
             "Normalizing a message only removes from it."
         );
+
+    private static void ReadIgnoreRule(byte[] input)
+    {
+        string text = Encoding.UTF8.GetString(input);
+        IgnoreRule rule;
+        try
+        {
+            rule = IgnoreRule.Parse(text);
+        }
+        catch (FormatException)
+        {
+            return;
+        }
+        _ = (rule.AppliesTo("GET", text), rule.Covers(text), rule.Covers("$.items[*]['a.b']"));
+        if (rule.ToString().Length <= text.Length && IgnoreRule.Parse(rule.ToString()).ToString() != rule.ToString())
+            throw new InvalidOperationException($"{rule} is read as another rule.");
+    }
 
     private static void ReadOutboundRule(byte[] input)
     {
