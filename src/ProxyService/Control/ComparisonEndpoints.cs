@@ -4,7 +4,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Control;
 

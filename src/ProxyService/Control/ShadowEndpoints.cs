@@ -2,8 +2,8 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Shadows;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Shadows;
-using VersionManager.ProxyService.Shadows.Records;
 
 namespace VersionManager.ProxyService.Control;
 

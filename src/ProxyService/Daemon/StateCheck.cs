@@ -13,7 +13,7 @@ using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;

@@ -5,7 +5,7 @@ using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 

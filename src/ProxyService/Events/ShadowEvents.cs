@@ -1,5 +1,5 @@
 using VersionManager.Contracts.Control;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Events;
 

@@ -2,7 +2,7 @@ using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Versions;
 

@@ -6,7 +6,7 @@ using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;

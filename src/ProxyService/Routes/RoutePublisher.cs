@@ -9,7 +9,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 

@@ -2,7 +2,7 @@ using VersionManager.DataPath;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Routes;

@@ -5,7 +5,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;

@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Kernel.Files;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.State;
 
 namespace VersionManager.ProxyService.Shadows;

@@ -4,7 +4,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Upgrades;
 
 namespace VersionManager.ProxyService.Shadows;

@@ -1,7 +1,7 @@
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Shadows;
 

@@ -2,7 +2,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.ProxyService.Operations;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Shadows;
 

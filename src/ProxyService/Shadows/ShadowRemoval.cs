@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 

@@ -4,7 +4,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.ProxyService.Operations;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.Storage;
 

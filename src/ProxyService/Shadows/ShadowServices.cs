@@ -1,5 +1,5 @@
 using System.Net;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Shadows;
 

@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Hosting;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 
 namespace VersionManager.ProxyService.Shadows;
 

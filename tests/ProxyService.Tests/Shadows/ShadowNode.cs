@@ -3,7 +3,7 @@ using System.Net;
 using System.Text;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
-using VersionManager.ProxyService.Shadows.Records;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
 

@@ -5,10 +5,10 @@ using VersionManager.ProxyService.State;
 using VersionManager.Storage;
 using ByApplication = System.Collections.Immutable.ImmutableSortedDictionary<
     string,
-    VersionManager.ProxyService.Shadows.Records.ShadowRecord
+    VersionManager.ProxyService.ShadowRecords.ShadowRecord
 >;
 
-namespace VersionManager.ProxyService.Shadows.Records;
+namespace VersionManager.ProxyService.ShadowRecords;
 
 /// <summary>
 /// The shadow of each application, in memory and in <c>state/shadows.json</c>. Shadows are not in the version table, so no rule

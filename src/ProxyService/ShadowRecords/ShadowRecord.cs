@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Shadows;
 
-namespace VersionManager.ProxyService.Shadows.Records;
+namespace VersionManager.ProxyService.ShadowRecords;
 
 /// <summary>A shadow as the daemon stores it.</summary>
 /// <param name="Info">The shadow as the control API shows it.</param>
