@@ -7,7 +7,7 @@
       Test     builds, then runs all tests, or with -Tag Unit, Integration or Demo some; the last line counts the results
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
-               or with django, nodejs, grpc or nginx the upgrade of a web application
+               with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
       Recipes  builds, then runs the long tests with real programs (Pester tag Recipes), which Test leaves out
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
@@ -101,7 +101,8 @@ function Invoke-Recipes {
 
 function Invoke-Demo {
     param(
-        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx')]
+        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd',
+            'django', 'nodejs', 'grpc', 'nginx', 'shop')]
         [string] $Application = 'sourcerouter'
     )
     Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' })

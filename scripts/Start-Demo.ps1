@@ -18,6 +18,9 @@
 
     With django, nodejs, grpc and nginx, it upgrades a web application with the single strategy, rolls back, upgrades again and
     stops 1.0. It fails if a request fails, or if an acknowledged order is not stored exactly once.
+
+    With shop, a release computes the tax of 1 % of the orders wrongly. A comparison finds that and stops its rollout. Then the
+    same fault is rolled out without the comparison, and the wrong orders are repaired. Every response and order is checked.
 .EXAMPLE
     ./build.sh demo -Application postgresql -Megabytes 50
 .EXAMPLE
@@ -29,10 +32,10 @@
 #>
 [CmdletBinding()]
 param(
-    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx')]
+    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx', 'shop')]
     [string] $Application = 'sourcerouter',
 
-    # The default is 8 for cfs and irislog, 1 for redis and postgresql, 2 for web applications, and otherwise 3.
+    # The default is 8 for cfs and irislog, 1 for redis and postgresql, 2 for web applications and shop, and otherwise 3.
     # cfs, irislog and etcd need at least 3.
     [ValidateRange(1, 32)]
     [int] $Nodes,
@@ -91,6 +94,7 @@ $kind = switch ($Application) {
     default { $Application }
 }
 if ($kind -eq 'Web') { Import-Module (Join-Path $PSScriptRoot 'web/VersionManager.Web.psm1') }
+if ($kind -eq 'Shop') { Import-Module (Join-Path $PSScriptRoot 'shop/VersionManager.Shop.psm1') }
 if ($kind -eq 'Cutover') { Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1') }
 
 # An option that only some applications have is a parameter of their demos.

@@ -25,6 +25,7 @@ function New-Demo {
         nodejs       = @{ Title = 'Node.js'; Nodes = 2; Least = 1 }
         grpc         = @{ Title = 'gRPC'; Nodes = 2; Least = 1 }
         nginx        = @{ Title = 'nginx'; Nodes = 2; Least = 1 }
+        shop         = @{ Title = 'Shop'; Nodes = 2; Least = 1 }
     }[$Application]
     if ($Nodes -eq 0) { $Nodes = $kind.Nodes }
     if ($Nodes -lt $kind.Least) { throw "$($kind.Title) is shown on $($kind.Least) nodes or more. Say -Nodes $($kind.Least)." }

@@ -142,6 +142,28 @@ public sealed class NodeEventTests
             $$"""{"id":"{{Guid.NewGuid()}}","application":"web","version":"2.0","rollout":"{{Id}}","results":[{{result}}]}""";
     }
 
+    [Fact]
+    public async Task Comparison_OfAGate_IsValidatedAndRedacted()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.SendAsync("PUT", "/v1/settings/web/KEY", """{"value":"hunter2","isSecret":true}""");
+
+        Assert.Equal(ProblemCode.InvalidRequest, (await node.RefusalAsync("POST", "/v1/events", Body("null"))).Code);
+        await node.SendAsync("POST", "/v1/events", Body("""{"request":"GET /","active":"19","shadow":"hunter2"}"""));
+
+        var example = Assert.Single(await EventsAsync(node, EventKind.Gate)).Comparison!.Differences[0].Examples[0];
+        Assert.Equal("19", example.Active);
+        Assert.DoesNotContain("hunter2", example.Shadow, StringComparison.Ordinal);
+
+        static string Body(string example) =>
+            $$"""
+                {"id":"{{Guid.NewGuid()}}","application":"web","version":"2.0","rollout":"{{Id}}",
+                "results":[{"gate":"a","message":"b"}],
+                "comparison":{"reason":"b","nodes":[],"noise":[],
+                "differences":[{"route":"GET /","field":"$.tax","examples":[{{example}}]}] } }
+                """;
+    }
+
     private static async Task<AppEventInfo[]> EventsAsync(NodeHarness node, string kind) =>
         [
             .. (await node.GetAsync("/v1/events", ContractsJson.Default.IReadOnlyListAppEventInfo))
