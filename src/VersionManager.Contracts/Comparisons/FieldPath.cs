@@ -63,7 +63,7 @@ public sealed class FieldPath
                 (name, length) = (Item, Item.Length);
             else if (rest.StartsWith("['") && rest[2..].IndexOf("']") is >= 0 and int end)
                 (name, length) = (rest.Slice(2, end).ToString(), end + 4);
-            else if (rest.StartsWith('['))
+            else if (rest is ['[', ..])
                 return "brackets hold * for the items of an array, or a name in single quotes";
             else
             {
