@@ -61,6 +61,8 @@ public class TransportTests
                     "lock",
                     "handover.token",
                     "gateway.sock",
+                    "journal-000000000001.log",
+                    "journal-append.lock",
                     "keys.jsonl",
                     "divergences.jsonl",
                     "versions.json",

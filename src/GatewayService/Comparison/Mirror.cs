@@ -1,15 +1,17 @@
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Routes;
+using VersionManager.Hosting;
 
 namespace VersionManager.GatewayService.Comparison;
 
 /// <summary>Keeps a <see cref="MirrorSession"/> for the shadow in the daemon's routes.</summary>
-internal sealed partial class Mirror : IDisposable
+internal sealed partial class Mirror : IAsyncDisposable
 {
     private readonly LiveRoutes _routes;
     private readonly MirrorOptions _options;
     private readonly TimeProvider _time;
     private readonly ILogger<Mirror> _logger;
+    private readonly BackgroundTasks _tasks = new();
     private volatile MirrorSession? _session;
     private string? _lastId;
     private bool _hasSeenRoutes;
@@ -23,10 +25,11 @@ internal sealed partial class Mirror : IDisposable
     /// <summary>The current shadow's session; null without a shadow.</summary>
     public MirrorSession? Session => _session;
 
-    public void Dispose()
+    public ValueTask DisposeAsync()
     {
         _routes.Publishing -= Follow;
         Replace(null);
+        return _tasks.DisposeAsync();
     }
 
     private void Follow(GatewayRoutes routes)
@@ -53,7 +56,7 @@ internal sealed partial class Mirror : IDisposable
             InvalidShadow(_logger, e.Message);
             return null;
         }
-        var session = new MirrorSession(shadow, route, _routes, _options, _time, _logger);
+        var session = new MirrorSession(shadow, route, _routes, _tasks, _options, _time, _logger);
         if (!shadow.ReadsOnly && shadow.Stage != MirrorStage.Count)
         {
             if (!_hasSeenRoutes)

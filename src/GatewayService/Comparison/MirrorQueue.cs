@@ -20,7 +20,7 @@ internal sealed class MirrorQueue : IDisposable
 
     /// <param name="options">The limits.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="start">Sends a request and then calls <see cref="Complete"/>. It runs on the thread pool.</param>
+    /// <param name="start">Begins to send a request, which ends with <see cref="Complete"/>. It runs under the lock.</param>
     /// <param name="shed">Gets a request that will not be sent. It runs under the queue's lock.</param>
     public MirrorQueue(MirrorOptions options, TimeProvider time, Action<Exchange> start, Action<Exchange> shed)
     {
@@ -85,7 +85,7 @@ internal sealed class MirrorQueue : IDisposable
                 else if (MayStart(next, isLate: waited > _options.Backlog))
                 {
                     _running.Add(Take());
-                    ThreadPool.UnsafeQueueUserWorkItem(_start, next, preferLocal: false);
+                    _start(next);
                 }
                 else
                 {

@@ -6,6 +6,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
+using VersionManager.Hosting;
 
 namespace VersionManager.GatewayService.Comparison;
 
@@ -30,6 +31,7 @@ internal sealed partial class MirrorSession : IDisposable
         ShadowRoute shadow,
         Route route,
         LiveRoutes routes,
+        BackgroundTasks tasks,
         MirrorOptions options,
         TimeProvider time,
         ILogger logger
@@ -40,11 +42,19 @@ internal sealed partial class MirrorSession : IDisposable
         Sync = new ShadowSync(logger);
         var ids = new IdMap();
         _sender = new MirrorSender(route, routes, ids, options, time);
-        _judge = new ResponseJudge(_sender, ids, Writes, _readsOnly, options, time, ReportFailure);
+        _judge = new ResponseJudge(
+            _sender,
+            ids,
+            Writes,
+            _readsOnly,
+            options,
+            time,
+            work => tasks.Run(_ => work(), ReportFailure)
+        );
         _queue = new MirrorQueue(
             options,
             time,
-            start: exchange => _ = RunAsync(exchange),
+            start: exchange => tasks.Run(stopping => RunAsync(exchange, stopping), ReportFailure),
             shed: exchange =>
                 Discard(exchange, $"A write waited for the shadow for more than {options.MaxWriteWait.TotalSeconds} s.")
         );
@@ -191,7 +201,7 @@ internal sealed partial class MirrorSession : IDisposable
             ? active
             : null;
 
-    private async Task RunAsync(Exchange exchange)
+    private async Task RunAsync(Exchange exchange, CancellationToken stopping)
     {
         try
         {
@@ -199,7 +209,7 @@ internal sealed partial class MirrorSession : IDisposable
             // A shadow may begin to listen only when it is activated.
             while (reply.IsUnsent && Stage == MirrorStage.Write && Time.GetElapsedTime(exchange.Ended) < Options.MaxWriteWait)
             {
-                await Task.Delay(RetryPause, Time);
+                await Task.Delay(RetryPause, Time, stopping);
                 reply = await _sender.SendToShadowAsync(exchange);
             }
             if (exchange.IsWrite && WhyLost(exchange, reply) is { } reason)

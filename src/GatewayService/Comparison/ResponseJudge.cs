@@ -22,7 +22,7 @@ internal sealed class ResponseJudge : IDisposable
     private readonly DateTimeOffset _started;
     private readonly NoiseTable _noise;
     private readonly ReadRepeater _repeater;
-    private readonly Action<Exception> _reportFailure;
+    private readonly Action<Func<Task>> _runInBackground;
     private volatile ComparisonLedger _ledger;
     private int _investigations;
 
@@ -33,10 +33,10 @@ internal sealed class ResponseJudge : IDisposable
         bool sharesData,
         MirrorOptions options,
         TimeProvider time,
-        Action<Exception> reportFailure
+        Action<Func<Task>> runInBackground
     )
     {
-        (_ids, _sharesData, _time, _reportFailure, _started) = (ids, sharesData, time, reportFailure, time.GetUtcNow());
+        (_ids, _sharesData, _time, _runInBackground, _started) = (ids, sharesData, time, runInBackground, time.GetUtcNow());
         _noise = new NoiseTable(time);
         _ledger = new ComparisonLedger([], _noise, _started);
         _repeater = new ReadRepeater(sender, writes, options, time);
@@ -136,7 +136,7 @@ internal sealed class ResponseJudge : IDisposable
         bool isDoubtful = (_sharesData || trial.Exchange.RacedWrite) && !fields.All(field => _noise.IsNoise(trial.Route, field));
         string[] due = [.. fields.Where(field => _noise.IsDue(trial.Route, field))];
         if ((isDoubtful || due.Length > 0) && trial.Exchange.IsRepeatable && TryBeginInvestigation())
-            _ = InvestigateAsync(trial, differences, isDoubtful, due);
+            _runInBackground(() => InvestigateAsync(trial, differences, isDoubtful, due));
         else if (isDoubtful)
             trial.Ledger.SkipInconclusive();
         else
@@ -187,12 +187,10 @@ internal sealed class ResponseJudge : IDisposable
             else
                 Record(trial, differences);
         }
-#pragma warning disable CA1031 // Nobody awaits this task.
-        catch (Exception e)
-#pragma warning restore CA1031
+        catch
         {
-            _reportFailure(e);
             trial.Ledger.SkipInconclusive();
+            throw;
         }
         finally
         {

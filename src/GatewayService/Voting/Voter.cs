@@ -5,6 +5,7 @@ using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
+using VersionManager.Hosting;
 
 namespace VersionManager.GatewayService.Voting;
 
@@ -15,7 +16,7 @@ internal sealed partial class Voter(
     VoteTally tally,
     TimeProvider time,
     ILogger<Voter> logger
-)
+) : IAsyncDisposable
 {
     private const string VotesHeader = "VM-Votes";
     private const int MinVoters = 3;
@@ -24,6 +25,7 @@ internal sealed partial class Voter(
     private const int MaxOpenVotes = 256;
     private const int MaxUnfinishedChecks = 32;
 
+    private readonly BackgroundTasks _checks = new();
     private volatile Tuple<VotingSettings, IReadOnlyList<IgnoreRule>>? _rules;
     private int _open;
     private int _checking;
@@ -54,6 +56,8 @@ internal sealed partial class Voter(
         }
     }
 
+    public ValueTask DisposeAsync() => _checks.DisposeAsync();
+
     // A canary's own clients are there to see its responses.
     private static Route[] VotersOf(RouteSnapshot routes) =>
         routes.FansOut && !routes.ReadOrder.Contains(routes.Canary) ? [.. routes.ReadOrder.Where(route => !route.Behind)] : [];
@@ -78,13 +82,8 @@ internal sealed partial class Voter(
                 {
                     Ballot winner = same.MaxBy(agreeing => agreeing.Route.Version)!;
                     tally.CountMajority();
-                    _ = CheckAsync(
-                        question,
-                        winner,
-                        asked.Where(task => !(task.IsCompleted && same.Contains(task.Result))).ToArray(),
-                        mark,
-                        stop
-                    );
+                    Task<Ballot>[] others = [.. asked.Where(task => !(task.IsCompleted && same.Contains(task.Result)))];
+                    InBackground(() => CheckAsync(question, winner, others, mark, stop));
                     return (winner, same.Length);
                 }
                 if (2 * cast.Count(other => other.IsUnbuffered) >= voters.Length)
@@ -105,7 +104,7 @@ internal sealed partial class Voter(
         )
         {
             tally.CountSplit();
-            _ = GuardAsync(judge.JudgeAsync(question, preferred, rival, mark, hasMajority: false));
+            InBackground(() => judge.JudgeAsync(question, preferred, rival, mark, hasMajority: false));
         }
         else
         {
@@ -126,24 +125,25 @@ internal sealed partial class Voter(
     {
         if (Interlocked.Increment(ref _checking) > MaxUnfinishedChecks)
             await stop.CancelAsync();
-        await GuardAsync(Task.WhenAll(others.Select(JudgeAsync)));
-        Interlocked.Decrement(ref _checking);
+        try
+        {
+            await Task.WhenAll(others.Select(JudgeAsync));
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _checking);
+        }
 
         async Task JudgeAsync(Task<Ballot> asked)
         {
-            // The client's response goes first.
-            await Task.Yield();
             if (await asked is { Abstains: false } ballot)
                 await judge.JudgeAsync(question, winner, ballot, mark, hasMajority: true);
         }
     }
 
-    private async Task GuardAsync(Task check)
-    {
-        await check.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (check.Exception is { } failure)
-            CheckFailed(logger, failure);
-    }
+    // A version that hangs must not delay the gateway's exit.
+    private void InBackground(Func<Task> check) =>
+        _checks.Run(stopping => check().WaitAsync(stopping), failure => CheckFailed(logger, failure));
 
     private static async Task SendAsync(Ballot ballot, string votes, HttpContext context)
     {
