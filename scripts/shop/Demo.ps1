@@ -47,7 +47,7 @@ function Compare-ShopRelease {
     $comparison = $Demo.VmNodes | Compare-AppVersion shop -ReportPath $ReportPath
     $comparison.Differences | Out-String -Width 100 -Stream | Write-ShopNote -Demo $Demo
     Write-Done -Demo $Demo "$($comparison.Verdict): $($comparison.Reason)"
-    $Demo.VmNodes | Remove-AppShadow shop
+    $Demo.VmNodes | Remove-AppShadow shop -Force
     $comparison
 }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -19,6 +20,9 @@ public sealed class CannedApi : IAsyncDisposable
     private readonly ConcurrentQueue<(string Line, byte[] Body)> _requests = new();
     private TaskCompletionSource _held = new();
     private FakeRollout _rollout = new();
+
+    // The client makes it up, so responses name it as @SHADOW_ID@.
+    private string? _shadowId;
 
     private CannedApi(WebApplication application) => _application = application;
 
@@ -113,6 +117,8 @@ public sealed class CannedApi : IAsyncDisposable
         await http.Request.Body.CopyToAsync(body);
         _requests.Enqueue(($"{http.Request.Method} {http.Request.Path}{http.Request.QueryString}", body.ToArray()));
         string key = $"{http.Request.Method} {http.Request.Path}";
+        if (key.EndsWith("/commit", StringComparison.Ordinal))
+            _shadowId = (string?)JsonNode.Parse(body.ToArray())?["shadow"]?["id"];
         CannedAnswer answer =
             http.Request.Path.StartsWithSegments("/v1/rollouts") && !_answers.ContainsKey(key)
                 ? await _rollout.AnswerAsync(http, body.ToArray())
@@ -129,10 +135,11 @@ public sealed class CannedApi : IAsyncDisposable
         if (answer.Body is null)
             return;
         http.Response.ContentType = answer.Status < 400 ? "application/json" : "application/problem+json";
+        string text = answer.Body.Replace("@SHADOW_ID@", _shadowId, StringComparison.Ordinal);
         // Without a length Kestrel sends chunks, with one it does not, so that the client meets both.
-        if (answer.Body.Length % 2 == 0)
-            http.Response.ContentLength = System.Text.Encoding.UTF8.GetByteCount(answer.Body);
-        await http.Response.WriteAsync(answer.Body);
+        if (text.Length % 2 == 0)
+            http.Response.ContentLength = System.Text.Encoding.UTF8.GetByteCount(text);
+        await http.Response.WriteAsync(text);
     }
 
     private CannedAnswer Choose(string key)

@@ -113,7 +113,8 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
         [
             .. new[] { member.Failure, member.RemovalFailure }.OfType<Exception>().Select(WithoutNode).Distinct(),
         ];
-        return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version)
+        string? reason = reasons.Length == 0 ? null : Contracts.TerminalText.Escape(string.Join(' ', reasons));
+        return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version, reason)
         {
             From = shadow?.From,
             Phase = shadow?.Phase,
@@ -125,7 +126,6 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
             DiskBytes = shadow?.DiskBytes ?? 0,
             AvailableBytes = shadow?.AvailableBytes ?? 0,
             Note = shadow?.Note is { } note ? Contracts.TerminalText.EscapeLine(note) : null,
-            Reason = reasons.Length == 0 ? null : Contracts.TerminalText.Escape(string.Join(' ', reasons)),
         };
 
         string WithoutNode(Exception error) =>

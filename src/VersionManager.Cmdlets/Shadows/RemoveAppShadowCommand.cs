@@ -10,11 +10,14 @@ namespace VersionManager.Cmdlets;
 /// <code>Get-AppShadow shop | Remove-AppShadow</code>
 /// <para>Removes the shadow from every connected node.</para>
 /// </example>
-[Cmdlet(VerbsCommon.Remove, "AppShadow", SupportsShouldProcess = true)]
-[OutputType(typeof(void))]
+[Cmdlet(VerbsCommon.Remove, "AppShadow", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
 {
     /// <summary>Gives up a cleanup hook that keeps failing. What it should have removed stays in the active version.</summary>
+    [Parameter]
+    public SwitchParameter AbandonCleanup { get; set; }
+
+    /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 
@@ -25,7 +28,7 @@ public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
     private protected override void ProcessNode(NodeReference node)
     {
         string application = Application;
-        if (!ShouldProcess(node.Name, $"Stop the shadow of {application} and delete its state"))
+        if (!Confirmed(node.Name, $"Stop the shadow of {application} and delete its state", Force))
             return;
         Enqueue(
             node,
@@ -33,7 +36,10 @@ public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
             {
                 await target.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
                 if (await target.Client.FindShadowAsync(application, cancellation).ConfigureAwait(false) is { } shadow)
-                    await ShadowRun.Member(node).RemoveAsync(application, shadow.Id, Force, cancellation).ConfigureAwait(false);
+                    await ShadowRun
+                        .Member(node)
+                        .RemoveAsync(application, shadow.Id, AbandonCleanup, cancellation)
+                        .ConfigureAwait(false);
                 else
                     output.WriteWarning($"{target.Name}: '{application}' has no shadow there.");
             }

@@ -18,7 +18,12 @@ public sealed partial class TestAppReleaseCommand
     public SwitchParameter Rehearse { get; set; }
 
     /// <summary>The nodes to rehearse on. For a clustered release, name all members.</summary>
-    [Parameter(Mandatory = true, ParameterSetName = RehearsalSet, ValueFromPipeline = true)]
+    [Parameter(
+        Mandatory = true,
+        ParameterSetName = RehearsalSet,
+        ValueFromPipeline = true,
+        ValueFromPipelineByPropertyName = true
+    )]
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]
     [SupportsWildcards]

@@ -17,7 +17,7 @@ namespace VersionManager.Cmdlets;
 /// <para>Publishes the release only if it passes.</para>
 /// </example>
 /// <example>
-/// <code>Test-AppRelease ./db-18 -Rehearse -Node n1</code>
+/// <code>Test-AppRelease ./build/2.0 -Rehearse -Node n1</code>
 /// <para>Migrates a copy of the real data, and reports the duration, the disk space and the pause to expect.</para>
 /// </example>
 [Cmdlet(VerbsDiagnostic.Test, "AppRelease", SupportsShouldProcess = true, DefaultParameterSetName = OfflineSet)]

@@ -29,6 +29,7 @@ public enum ShadowState
 /// <param name="State">Its state.</param>
 /// <param name="Phase">The phase that it is in, waits for, or failed in.</param>
 /// <param name="Started">When it was requested.</param>
+/// <param name="Reason">Why it failed; null if it has not.</param>
 public record ShadowInfo(
     string Application,
     Version Version,
@@ -36,7 +37,8 @@ public record ShadowInfo(
     string Id,
     ShadowState State,
     ShadowPhase Phase,
-    DateTimeOffset Started
+    DateTimeOffset Started,
+    string? Reason = null
 )
 {
     /// <summary>Whether it belongs to a running command, and is removed when that ends.</summary>
@@ -77,9 +79,6 @@ public record ShadowInfo(
 
     /// <summary>The kind of its failure; null if it has not failed.</summary>
     public ProblemCode? Failure { get; init; }
-
-    /// <summary>Why it failed.</summary>
-    public string? Reason { get; init; }
 
     /// <summary>Why its cleanup hook has not succeeded yet; null if nothing is left in the source.</summary>
     public string? CleanupFailure { get; init; }

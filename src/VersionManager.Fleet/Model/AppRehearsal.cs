@@ -6,7 +6,8 @@ namespace VersionManager.Fleet;
 /// <param name="Node">The node's name.</param>
 /// <param name="Application">The application's name.</param>
 /// <param name="Version">The version that was rehearsed.</param>
-public sealed record AppRehearsal(string Node, string Application, Version Version)
+/// <param name="Reason">Why the rehearsal failed; null if it passed.</param>
+public sealed record AppRehearsal(string Node, string Application, Version Version, string? Reason)
 {
     /// <summary>Whether the migration, its verification and all checks succeeded, and the shadow was removed.</summary>
     public bool Passed => Reason is null;
@@ -32,7 +33,4 @@ public sealed record AppRehearsal(string Node, string Application, Version Versi
 
     /// <summary>The last line of output of the release's check hook.</summary>
     public string? Note { get; init; }
-
-    /// <summary>Why the rehearsal failed; null if it passed.</summary>
-    public string? Reason { get; init; }
 }

@@ -92,7 +92,7 @@ internal sealed class ShadowMember(string name, Func<CancellationToken, Task<VmN
                     NodeErrorKind.ShadowNotRemoved,
                     name,
                     $"{name}: the shadow of {application} has not cleaned up, and the node keeps trying. {failure} "
-                        + "Remove-AppShadow -Force gives the cleanup up."
+                        + "Remove-AppShadow -AbandonCleanup gives the cleanup up."
                 );
             await Task.Delay(ShadowGroup.PollInterval, cancellation).ConfigureAwait(false);
         }

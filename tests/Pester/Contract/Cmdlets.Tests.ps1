@@ -5,8 +5,9 @@ BeforeDiscovery {
     Import-TestedModule
     $all = Get-Command -Module VersionManager
     $commands = $all | ForEach-Object { @{ Name = $_.Name; Command = $_ } }
-    # Cmdlets with these verbs only read or wait; Connect changes only this session.
-    $changing = $commands | Where-Object { $_.Command.Verb -notin 'Get', 'Show', 'Test', 'Wait', 'Connect' }
+    # Cmdlets with these verbs only read or wait; Connect changes only this session. A rehearsal runs hooks on nodes.
+    $changing = $commands |
+        Where-Object { $_.Command.Verb -notin 'Get', 'Show', 'Test', 'Wait', 'Connect' -or $_.Name -eq 'Test-AppRelease' }
     # Cancelling a migration loses nothing, and scripts rely on it not prompting.
     $stopping = $commands | Where-Object { $_.Command.Verb -in 'Stop', 'Remove', 'Uninstall', 'Unregister', 'Undo' } |
         Where-Object Name -NE Stop-StateMigration

@@ -30,6 +30,18 @@ BeforeDiscovery {
             Name = 'Undo-AppUpgrade'; With = $version + @{ Force = $true }; Held = 'POST /v1/versions/web/rollback'
             Advice = 'Get-AppVersion'
         }
+        @{
+            Name = 'Remove-AppShadow'; With = @{ Application = 'web'; Force = $true }; Held = 'DELETE /v1/shadows/web'
+            Advice = 'Get-AppShadow'
+        }
+        @{
+            Name = 'Test-AppRelease'; With = @{ Path = 'release'; Rehearse = $true }; Held = 'POST /v1/releases'
+            Advice = 'Get-AppShadow'
+        }
+        @{
+            Name = 'Repair-AppWrite'; With = $version + @{ Confirm = $false }; Held = 'POST /v1/writes/web/2.0/repairs'
+            Advice = 'Repair-AppWrite again'
+        }
         @{ Name = 'Uninstall-VmNode'; With = @{ Force = $true }; Held = 'GET /v1/guests'; Advice = 'Uninstall-VmNode' }
         @{ Name = 'Install-VmNode'; With = @{ DaemonPath = 'installed' }; Held = 'GET /v1/health'; Advice = 'Install-VmNode' }
     )
@@ -53,6 +65,8 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         Reset-FakeNode $node
         Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{}, @{ version = '2.0' })
         if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $node }
+        if ($Name -in 'Remove-AppShadow', 'Test-AppRelease') { Set-FakeShadow $node web @{ id = 'a' } }
+        if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $node web }
         Set-FakeAnswer $node $Held (New-HeldAnswer)
         $with = $With + @{ Node = $node.name }
         foreach ($key in 'Path', 'DaemonPath' | Where-Object { $with.ContainsKey($_) }) { $with[$key] = $paths[$with[$key]] }

@@ -63,6 +63,8 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
         }
         $null = Connect-VmNode $names -ErrorAction Stop
         if ($Name -like '*-AppWrite') { Set-FakeJournal $nodes shop }
+        if ($Code -match '-AppShadow') { Set-FakeShadow $nodes shop }
+        if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Code -match '-PerHop') { Set-FakeCutover $nodes -Application shop }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }

@@ -29,7 +29,9 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
     AfterEach { if ($Name -match 'Invoke-AppUpgrade|AppRollout') { Set-World $nodes } }
 
     It 'says the plan for every node and does nothing' {
-        if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade') { $null = New-AppRelease $folder sourcerouter 2.0 run -Force }
+        if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease') {
+            $null = New-AppRelease $folder sourcerouter 2.0 run -Force
+        }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused sourcerouter }
         if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $nodes sourcerouter }
@@ -40,6 +42,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         foreach ($parameter in $needed.Name) {
             $arguments[$parameter] = $values[$parameter] ?? $(throw "Nothing is known for -$parameter.")
         }
+        if ($Name -eq 'Test-AppRelease') { $arguments += @{ Rehearse = $true; Node = $nodes.name } }
         if ($Name -eq 'Set-AppGateway') { $arguments.TrustedProxy = '10.0.0.5' }
         if ($Command.Parameters.ContainsKey('Force')) { $arguments.Force = $true }
         $files = Get-ChildItem $folder -Recurse -File | Get-FileHash

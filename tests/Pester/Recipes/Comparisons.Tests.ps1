@@ -46,7 +46,7 @@ Describe 'A shop under load' -Tag Recipes {
         Close-Demo -Demo $demo
     }
 
-    AfterEach { Get-AppShadow shop -Node $node | Remove-AppShadow }
+    AfterEach { Get-AppShadow shop -Node $node | Remove-AppShadow -Force }
 
     It 'fails no request when its shadow <Fault>' -ForEach @(
         @{ Fault = 'hangs'; Version = '2.0' }

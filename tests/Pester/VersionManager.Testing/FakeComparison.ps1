@@ -24,3 +24,22 @@ function Set-FakeComparison {
     $trace = @{ addresses = @(); versions = '1.0', '2.0' | ForEach-Object { @{ version = $_; messages = @(); gaps = @() } } }
     foreach ($method in 'PUT', 'GET') { Set-FakeAnswer $Node "$method /v1/traces/shop/*" (ConvertTo-Json $trace -Depth 3) }
 }
+
+# Lets fake nodes start and remove a shadow of version 2.0.
+function Set-FakeShadow {
+    param(
+        [Parameter(Mandatory, Position = 0)] [object[]] $Node,
+        [Parameter(Mandatory, Position = 1)] [string] $Application,
+        # Replaces properties of the shadow.
+        [hashtable] $Shadow = @{}
+    )
+    $info = New-FakeNodeInfo | ConvertFrom-Json
+    $info.capabilities += 'shadows'
+    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    $running = @{ application = $Application; version = '2.0'; from = '1.0'; id = '@SHADOW_ID@' }
+    $running += @{ state = 'Running'; phase = 'Ready' }
+    foreach ($name in $Shadow.Keys) { $running[$name] = $Shadow[$name] }
+    Set-FakeAnswer $Node 'POST /v1/releases' (ConvertTo-Json @{ application = $Application; version = '2.0'; missing = @() })
+    Set-FakeAnswer $Node 'GET /v1/shadows' (ConvertTo-Json @($running))
+    Set-FakeAnswer $Node "DELETE /v1/shadows/$Application" $null -Then @{ 'GET /v1/shadows' = '[]' }
+}

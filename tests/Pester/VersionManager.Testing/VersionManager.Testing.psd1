@@ -37,7 +37,7 @@
         'Reset-TestResolver'
         'Restore-TestNode'
         'Set-FakeAnswer'
-        'Set-FakeComparison'
+        'Set-FakeComparison', 'Set-FakeShadow'
         'Set-FakeCutover'
         'Set-FakeHistory', 'Set-FakeJournal'
         'Set-FakeRollout'
