@@ -21,8 +21,10 @@ internal sealed record CapturedWrite(
     public IEnumerable<Version> Versions => Outcomes.Select(outcome => outcome.Version);
 
     /// <summary>The record to store, without credentials.</summary>
-    public JournalRecord ToRecord() =>
-        new(Time, [.. Versions])
+    public JournalRecord ToRecord()
+    {
+        var echoed = new EchoedCredentials(this);
+        return new(Time, [.. Versions])
         {
             Write = new JournalWrite(
                 Guid.NewGuid().ToString("N"),
@@ -30,10 +32,11 @@ internal sealed record CapturedWrite(
                 JournalRedaction.Url(Target),
                 Outcomes,
                 RespondedBy,
-                StoredMessage.Of(Request),
-                StoredMessage.Of(Response)
+                echoed.MaskIn(StoredMessage.Of(Request)),
+                echoed.MaskIn(StoredMessage.Of(Response))
             ),
         };
+    }
 }
 
 /// <summary>A request or response; its body is null if it was not seen.</summary>

@@ -9,7 +9,7 @@ namespace VersionManager.GatewayService.Journaling;
 /// <summary>Removes credentials, and leaves the rest unchanged. A repair needs fields such as a user id or an address.</summary>
 internal static partial class JournalRedaction
 {
-    private const string Mask = "***";
+    public const string Mask = "***";
     private const string Words =
         "passw|passphrase|passcode|pwd|secret|token|credential|authorization|cookie|session|jwt|signature|bearer|cvv|cvc"
         + "|(?:api|access|private|auth|license)[-_ ]?key|card[-_ ]?n(?:umber|o)";
@@ -88,7 +88,7 @@ internal static partial class JournalRedaction
 
     private static string Value(string value) => HoldsSecret(value) ? Mask : value;
 
-    private static bool IsSecretName(string name) =>
+    public static bool IsSecretName(string name) =>
         SecretWord().IsMatch(name) || NamePart().Matches(name).Any(part => ShortNames.Contains(part.Value));
 
     private static bool HoldsSecret(string value) =>

@@ -28,6 +28,29 @@ public sealed class RedactionTests
         Assert.Equal(expected, Store(type, Encoding.UTF8.GetBytes(body), isComplete: true).Body);
 
     [Fact]
+    public void Response_ThatEchoesTheRequestsCredentials_LosesThemAndKeepsItsIds()
+    {
+        var request = new CapturedMessage(
+            [new("Authorization", "Bearer first-value"), new("Cookie", "cart=order-1234; sid=second-value")],
+            new CapturedBody("""{"password":"third value"}"""u8.ToArray(), IsComplete: true)
+        );
+        byte[] body = """{"id":"order-1234","debug":"first-value second-value third value fourth-value"}"""u8.ToArray();
+        var response = new CapturedMessage([], new CapturedBody(body, IsComplete: true));
+
+        JournalRecord record = new CapturedWrite(
+            default,
+            "POST",
+            "/a?token=fourth-value",
+            [],
+            null,
+            request,
+            response
+        ).ToRecord();
+
+        Assert.Equal("""{"id":"order-1234","debug":"*** *** *** ***"}""", record.Write!.Response.Body);
+    }
+
+    [Fact]
     public void Body_CutAnywhere_KeepsNoPartOfACredential()
     {
         byte[] body = """{"é":1,"secret":"ZZZZ","credentials":{"a":["ZZ"]},"b":"Bearer ZZ"}"""u8.ToArray();
