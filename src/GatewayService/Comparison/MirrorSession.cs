@@ -19,6 +19,7 @@ internal sealed partial class MirrorSession : IDisposable
     private readonly bool _readsOnly;
     private readonly LiveRoutes _routes;
     private readonly ILogger _logger;
+    private readonly IdMap _ids = new();
     private readonly MirrorQueue _queue;
     private readonly MirrorSender _sender;
     private readonly ResponseJudge _judge;
@@ -40,11 +41,10 @@ internal sealed partial class MirrorSession : IDisposable
         (Id, _stage, _readsOnly) = (shadow.Id, shadow.Stage, shadow.ReadsOnly);
         (_shadow, _routes, Options, Time, _logger) = (route, routes, options, time, logger);
         Sync = new ShadowSync(logger);
-        var ids = new IdMap();
-        _sender = new MirrorSender(route, routes, ids, options, time);
+        _sender = new MirrorSender(route, routes, _ids, options, time);
         _judge = new ResponseJudge(
             _sender,
-            ids,
+            _ids,
             Writes,
             _readsOnly,
             options,
@@ -91,7 +91,11 @@ internal sealed partial class MirrorSession : IDisposable
     {
         await _judge.WaitForRepeatsAsync(cancellationToken);
         int pending = _queue.Count + _judge.Pending;
-        return Sync.AddTo(_judge.Ledger.Read(Id, _shadow.Version)) with { Pending = pending };
+        return Sync.AddTo(_judge.Ledger.Read(Id, _shadow.Version)) with
+        {
+            Pending = pending,
+            IdsWouldDiverge = _ids.HasStored && _routes.Current.FansOut,
+        };
     }
 
     /// <summary>Takes memory for an exchange, until it is discarded or has been mirrored.</summary>

@@ -38,6 +38,9 @@ public sealed record ComparisonInfo(
     /// <summary>The number of writes during the copy of the state, which that copy may or may not have.</summary>
     public long WritesDuringCopy { get; init; }
 
+    /// <summary>Whether each version generates its own ids for a write, although the application has no strategy.</summary>
+    public bool IdsWouldDiverge { get; init; }
+
     /// <summary>The latencies of the compared requests in the active version.</summary>
     public Health.LatencyHistogram? ActiveLatency { get; init; }
 

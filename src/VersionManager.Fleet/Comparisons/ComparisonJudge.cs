@@ -92,6 +92,9 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
             yield return $"The shadow's copy of the state may lack {writes} writes that arrived while it was made.";
         if (_counts.Sum(info => info.Inconclusive) is > 0 and long doubtful)
             yield return $"{doubtful} other requests differed, possibly because of a concurrent write, and did not count.";
+        if (_counts.Any(info => info.IdsWouldDiverge))
+            yield return "Each version generates its own ids for a write. Without a strategy, the ids that clients get from one "
+                + "version will be unknown to the other, also after a rollback: see docs/strategies.md.";
         if (nodes.Any(node => node.ReadsOnly))
             yield return "Only reads were mirrored.";
     }

@@ -17,6 +17,10 @@ internal sealed class IdMap(int capacity = 8 << 20)
     // Reads often return ids that nobody uses again, which must not displace those of stored data.
     private readonly Generations _seen = new(capacity / 16);
     private volatile bool _isUsed;
+    private volatile bool _hasStored;
+
+    /// <summary>Whether the two versions have returned different ids for a write.</summary>
+    public bool HasStored => _hasStored;
 
     /// <summary>Whether an id that a write returned has been forgotten.</summary>
     public bool HasForgotten => _stored.HasForgotten;
@@ -51,6 +55,8 @@ internal sealed class IdMap(int capacity = 8 << 20)
                 // A read may renew an entity tag or a cookie that a write has set.
                 (fromWrite || _stored.Find(left) is not null ? _stored : _seen).Add(left, right);
                 _isUsed = true;
+                if (fromWrite && left != right)
+                    _hasStored = true;
             }
         }
     }
