@@ -84,7 +84,13 @@ internal sealed class LabNode : IAsyncDisposable
     public async Task RunShadowAsync(ReleaseManifest manifest, string file, byte[] content)
     {
         using HttpClient client = Client();
-        await PublishAsync(client, manifest, file, content, new ShadowRequest(Guid.NewGuid().ToString("N")));
+        await PublishAsync(
+            client,
+            manifest,
+            file,
+            content,
+            new ShadowRequest(RandomNumberGenerator.GetHexString(16, lowercase: true))
+        );
         while (true)
         {
             ShadowInfo shadow = (await client.GetFromJsonAsync("v1/shadows", ContractsJson.Default.IReadOnlyListShadowInfo))![0];

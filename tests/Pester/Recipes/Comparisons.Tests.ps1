@@ -28,7 +28,8 @@ Describe 'A shop under load' -Tag Recipes {
         $node = $demo.VmNodes[0]
 
         function New-MisbehavingRelease([version] $Version, [string] $Fault) {
-            $changes = Copy-Item "$PSScriptRoot/shadow" "$TestDrive/$Version" -Recurse -PassThru | Select-Object -First 1
+            $changes = "$TestDrive/$Version"
+            Copy-Item "$PSScriptRoot/shadow" $changes -Recurse
             Set-Content "$changes/fault" $Fault
             New-ShopRelease -Demo $demo -Version $Version -Changes $changes
         }

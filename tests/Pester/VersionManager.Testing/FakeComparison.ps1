@@ -31,7 +31,7 @@ function Set-FakeShadow {
         [Parameter(Mandatory, Position = 0)] [object[]] $Node,
         [Parameter(Mandatory, Position = 1)] [string] $Application,
         # Replaces properties of the shadow.
-        [hashtable] $Shadow = @{}
+        [Parameter(Position = 2)] [hashtable] $Shadow = @{}
     )
     $info = New-FakeNodeInfo | ConvertFrom-Json
     $info.capabilities += 'shadows'
