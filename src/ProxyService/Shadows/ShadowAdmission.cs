@@ -136,13 +136,11 @@ internal sealed record ShadowAdmission(
             foreach (OutboundRule rule in rules)
             {
                 if (rule.Port.Port is WellKnown.OverlayPort or (>= WellKnown.FirstVersionPort and <= WellKnown.LastVersionPort))
-                    throw Invalid($"allowOutbound: {rule} has a port that daemons use to reach real versions.");
+                    throw Invalid($"The shadow cannot be allowed {rule}: it has a port that daemons use to reach real versions.");
                 if (own.Contains(rule.Port))
-                    throw Invalid(
-                        $"allowOutbound: {rule} has a port of the application itself, which leads to its real versions."
-                    );
+                    throw Invalid($"The shadow cannot be allowed {rule}: it has a port of the application itself.");
                 if (rule.Network is null && !manifest.HostPorts.Contains(rule.Port.ToString()))
-                    throw Invalid($"allowOutbound: {rule} is not among the release's hostPorts.");
+                    throw Invalid($"The shadow cannot be allowed {rule}: it is not among the release's hostPorts.");
             }
             return [.. rules.Select(rule => rule.ToString())];
         }
@@ -157,7 +155,7 @@ internal sealed record ShadowAdmission(
         if ((request.Memory ?? manifest.Memory) is not { } text)
             return DefaultMemory();
         return ReleaseRules.Memory(text, manifest.Isolation, out long bytes) is { } fault
-            ? throw Invalid($"memory: {fault}")
+            ? throw Invalid($"The shadow's memory: {fault}")
             : bytes;
     }
 

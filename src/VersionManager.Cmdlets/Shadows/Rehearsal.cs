@@ -130,8 +130,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
 
         string WithoutNode(Exception error) =>
             error.Message.StartsWith($"{member.Name}: ", StringComparison.Ordinal)
-            && error.Message[(member.Name.Length + 2)..] is [var first, .. var rest]
-                ? char.ToUpperInvariant(first) + rest
+                ? error.Message[(member.Name.Length + 2)..]
                 : error.Message;
     }
 }

@@ -125,7 +125,7 @@ public sealed partial class TestAppReleaseCommand
         WriteObject(results, enumerateCollection: true);
         foreach (AppRehearsal failed in results.Where(result => !result.Passed))
         {
-            string message = $"{failed.Node}: the rehearsal of {name} failed. {failed.Reason}";
+            string message = $"{failed.Node}: the rehearsal of {name} failed: {failed.Reason}";
             Report(ErrorRecords.Of(new NodeException(NodeErrorKind.RehearsalFailed, failed.Node, message), failed.Node));
         }
     }
