@@ -5,11 +5,18 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Shadows;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/comparisons</c>: what an application's gateway has found by mirroring requests to its shadow.</summary>
-internal sealed class ComparisonEndpoints(ShadowTable shadows, ReleaseStore store, NodeGateways gateways, SettingStore settings)
+internal sealed class ComparisonEndpoints(
+    ShadowTable shadows,
+    ShadowRunner runner,
+    ReleaseStore store,
+    NodeGateways gateways,
+    SettingStore settings
+)
 {
     public void Map(IEndpointRouteBuilder routes)
     {
@@ -76,7 +83,9 @@ internal sealed class ComparisonEndpoints(ShadowTable shadows, ReleaseStore stor
 
     private RefusalException Unavailable(string application)
     {
-        // The shadow may have failed while the gateway was asked.
+        // The gateway loses a crashed shadow's route before the next periodic check sees the crash.
+        if (shadows.Find(application) is { } shadow)
+            runner.FailIfCrashed(shadow);
         RequireMirrored(application);
         return new RefusalException(
             ProblemCode.NotFound,

@@ -106,6 +106,16 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
                     : record
         );
 
+    /// <summary>Fails a ready shadow whose guest has ended.</summary>
+    public void FailIfCrashed(ShadowRecord shadow)
+    {
+        if (
+            shadow.Info.State == ShadowState.Running
+            && parts.Guests.Of(shadow) is var guest and not { State: GuestState.Running }
+        )
+            Fail(shadow, new(ProblemCode.GuestFailed, $"The shadow of {shadow.Key} crashed: {guest?.Reason ?? "it is gone."}"));
+    }
+
     /// <summary>Begins to remove a shadow completely.</summary>
     /// <param name="shadow">The shadow.</param>
     /// <param name="keepRelease">Whether its release stays even if it came for the shadow.</param>

@@ -53,14 +53,8 @@ internal sealed class ShadowWatch(ShadowRunner runner, ShadowParts parts) : Supe
             runner.Remove(shadow);
         else if (runner.HasExpired(shadow))
             runner.Fail(shadow, new(ProblemCode.ShadowInterrupted, "The command that prepared the cluster's shadows is gone."));
-        else if (
-            shadow.Info.State == ShadowState.Running
-            && parts.Guests.Of(shadow) is var guest and not { State: GuestState.Running }
-        )
-            runner.Fail(
-                shadow,
-                new(ProblemCode.GuestFailed, $"The shadow of {shadow.Key} crashed: {guest?.Reason ?? "it is gone."}")
-            );
+        else
+            runner.FailIfCrashed(shadow);
     }
 
     // Walking a large folder takes long, so it neither delays the disk check nor takes more than a tenth of the time.
