@@ -43,6 +43,8 @@ internal sealed class MirrorTargets(LabHost host, string daemonPath) : IAsyncDis
     /// <summary>Returns the gateway, the gateway with a shadow, nginx, and nginx with a mirror.</summary>
     public async Task<WebTarget[]> StartAsync()
     {
+        // nginx opens a connection for each mirrored request, and would run out of ports in TIME_WAIT.
+        await Subprocess.RunAsync([.. host.Enter, "sh", "-c", "echo 1024 >/proc/sys/net/ipv4/tcp_max_tw_buckets"]);
         GuestInfo first = await _node.RunAsync(Release(Plain, 1, PlainPort), "nginx.conf", s_application),
             second = await _node.RunAsync(Release(Shadowed, 1, ShadowedPort), "nginx.conf", s_application);
         await _node.RunShadowAsync(
