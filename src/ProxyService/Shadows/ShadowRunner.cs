@@ -145,7 +145,7 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     public void KeepRelease(ReleaseKey key) =>
         parts.Table.Update(key.Application, record => record?.Key == key ? record with { OwnsRelease = false } : record);
 
-    /// <summary>Ends a shadow that still works on the source, because a real cutover's hooks would collide with its own.</summary>
+    /// <summary>Ends a shadow that still works on the source, because its hooks would collide with a cutover's.</summary>
     public Task YieldToCutoverAsync(string application, CancellationToken cancellation)
     {
         if (parts.Table.Find(application) is not { } shadow || !(shadow.IsPreparing || shadow.NeedsCleanup))
