@@ -33,7 +33,8 @@ Describe 'A rehearsal' -Tag Unit {
     ) {
         Set-FakeShadow $node db $Shadow
 
-        $result = Test-AppRelease $folder -Rehearse -Node $node.name -Check { throw 'no orders' } -ErrorVariable errors 2>$null
+        $result = Test-AppRelease $folder -Rehearse -Node $node.name -Check { throw 'no orders' } `
+            -ErrorVariable errors -ErrorAction SilentlyContinue
 
         $result.Reason | Should -BeLike $Reason
         $errors.FullyQualifiedErrorId -like 'RehearsalFailed,*' | Should -HaveCount 1

@@ -84,11 +84,11 @@ public sealed class RolloutNodeTests
         await node.RunAsync(WebRelease.Of("1.0"));
         await node.PublishAsync(WebRelease.Of("2.0"), start: false);
         await PutAsync(node, Record(node, MemberStage.Promoted));
-        await node.UntilAsync(() => node.Get<VersionTable>().View.IsDefault(Two.Key));
-        Assert.Equal(Two.Key.Version, node.Get<PublishedRoutes>().Of("web").Provisional);
+        await node.UntilAsync(() => node.Get<PublishedRoutes>().Of("web").Provisional == Two.Key.Version);
+        Assert.True(node.Get<VersionTable>().View.IsDefault(Two.Key));
 
         await PutAsync(node, Record(node, MemberStage.Promoted) with { State = RolloutState.Completed });
-        Assert.Null(node.Get<PublishedRoutes>().Of("web").Provisional);
+        await node.UntilAsync(() => node.Get<PublishedRoutes>().Of("web").Provisional is null);
     }
 
     [Fact]
