@@ -28,7 +28,7 @@ AfterAll {
     Wait-Until { (Get-AppVersion vault -Node $nodes).State } -Is { "$_" -eq 'Running Running' } -Because 'the guests start anew'
 }
 
-Describe 'Nodes in another network than their clients' -Tag Integration {
+Describe 'Nodes in another network than their clients' -Tag Recipes {
     It 'have the addresses of that network, and their guests too' {
         $moved | Sort-Object Node | ForEach-Object IPAddress | Should -Be '10.9.0.1', '10.9.0.2'
         Wait-Until { (Get-AppVersion vault -Node $nodes).State } -Is { "$_" -eq 'Running Running' } -Because 'guests start anew'

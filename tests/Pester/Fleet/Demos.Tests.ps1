@@ -27,21 +27,28 @@ BeforeAll {
     }
 }
 
-Describe 'Start-Demo.ps1' -Tag Demo {
-    It 'moves three nodes with <Isolation> guests over <Transport>' -ForEach @(
-        @{ Isolation = 'namespace'; Transport = 'tcp' }
+Describe 'Start-Demo.ps1' {
+    BeforeAll {
+        function Assert-Demo([string] $Isolation, [string] $Transport) {
+            $summary = Invoke-Demo -With '-Isolation', $Isolation, '-Transport', $Transport
+            Assert-NoRequestFailed $summary.Requests
+            $summary.Upgrades.Count | Should -Be 3
+            @($summary.Upgrades | Where-Object { $null -eq $_.Source }).Count | Should -Be 1
+            foreach ($upgrade in $summary.Upgrades) {
+                foreach ($step in 'Copy', 'Sync', 'Boot', 'Install', 'Start', 'Register') {
+                    $upgrade.$step | Should -BeGreaterOrEqual 0 -Because "$step has a time"
+                }
+            }
+        }
+    }
+
+    It 'moves three nodes with namespace guests over tcp' -Tag Demo { Assert-Demo namespace tcp }
+
+    It 'moves three nodes with <Isolation> guests over <Transport>' -Tag Recipes -ForEach @(
         @{ Isolation = 'namespace'; Transport = 'udp' }
         if ($umlRuns) { @{ Isolation = 'uml'; Transport = 'tcp' } }
     ) {
-        $summary = Invoke-Demo -With '-Isolation', $Isolation, '-Transport', $Transport
-        Assert-NoRequestFailed $summary.Requests
-        $summary.Upgrades.Count | Should -Be 3
-        @($summary.Upgrades | Where-Object { $null -eq $_.Source }).Count | Should -Be 1
-        foreach ($upgrade in $summary.Upgrades) {
-            foreach ($step in 'Copy', 'Sync', 'Boot', 'Install', 'Start', 'Register') {
-                $upgrade.$step | Should -BeGreaterOrEqual 0 -Because "$step has a time"
-            }
-        }
+        Assert-Demo $Isolation $Transport
     }
 }
 

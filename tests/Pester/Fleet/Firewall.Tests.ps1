@@ -44,7 +44,7 @@ for (my `$n = 0; ; `$n++) {
     }
 }
 
-Describe 'A node whose firewall is flushed' -Tag Integration {
+Describe 'A node whose firewall is flushed' -Tag Recipes {
     It 'puts its rules back, and serves again at once' {
         Publish-TestVersion -Path (New-TestRelease asker 1.0 -Files @{ 'run.sh' = $script } -With @{
                 Start = 'run.sh'; Port = 'tcp/7130'; State = '/var/lib/asker'

@@ -19,7 +19,7 @@ AfterAll {
     & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name $testbed
 }
 
-Describe 'Guests with IPv6' -Tag Integration {
+Describe 'Guests with IPv6' -Tag Recipes {
     It 'are told apart by version, though all speak from the hosts'' addresses' {
         $nodes.IPv6Address | Should -Be 'fd77::1', 'fd77::2', 'fd77::3'
         $start = @(

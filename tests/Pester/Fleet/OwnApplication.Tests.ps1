@@ -36,7 +36,7 @@ AfterAll {
     & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name $testbed
 }
 
-Describe 'docs/your-own-application.md' -Tag Integration {
+Describe 'docs/your-own-application.md' -Tag Recipes {
     It 'upgrades, rolls back and upgrades again without losing a write' {
         $guide.Blocks | Should -Be 7
         1..3 | ForEach-Object { Invoke-NextBlock } | Should -Contain OK

@@ -37,7 +37,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'are two clusters of etcd, each with its own data' -Tag Integration {
+    It 'are two clusters of etcd, each with its own data' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program etcd $version }
         foreach ($version in $versions) { Invoke-Program etcd $version "etcdctl put of $version" $fleet.Nodes[0] }
 
@@ -47,7 +47,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'are two clusters of NATS, whose members know each other by their hosts'' addresses' -Tag Integration {
+    It 'are two clusters of NATS, whose members know each other by their hosts'' addresses' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program nats $version }
 
         foreach ($version in $versions) {
@@ -61,7 +61,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'gossip in two groups of serf' -Tag Integration {
+    It 'gossip in two groups of serf' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program serf $version }
 
         foreach ($version in $versions) {
@@ -74,7 +74,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'are two clusters of Ganglia, whose monitors find each other by multicast' -Tag Integration {
+    It 'are two clusters of Ganglia, whose monitors find each other by multicast' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program ganglia $version }
 
         foreach ($version in $versions) {
@@ -111,7 +111,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'are two replicated redis, whose sentinels have met' -Tag Integration {
+    It 'are two replicated redis, whose sentinels have met' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program sentinel $version }
 
         foreach ($version in $versions) {
@@ -148,7 +148,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'are two name servers at port 53, each with its own names' -Tag Integration {
+    It 'are two name servers at port 53, each with its own names' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program dnsmasq $version }
 
         foreach ($version in $versions) {
@@ -159,7 +159,7 @@ Describe 'Two versions of a program of Debian' {
         }
     }
 
-    It 'serve their own files by TFTP, which answers from other ports' -Tag Integration {
+    It 'serve their own files by TFTP, which answers from other ports' -Tag Recipes {
         foreach ($version in $versions) { Publish-Program tftp $version @{ 'files/release' = "This is $version. " * 1000 } }
 
         foreach ($version in $versions) {

@@ -13,7 +13,7 @@ BeforeAll {
     }
 }
 
-Describe 'Rollouts on two nodes' -Tag Demo {
+Describe 'Rollouts on two nodes' -Tag Recipes {
     It 'roll back after a failed gate and then complete, with no failed request' {
         (Invoke-Trial 'gate,good' -Nodes 2).Failed | Should -Be 0, 0
     }

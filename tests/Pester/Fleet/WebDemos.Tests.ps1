@@ -20,7 +20,7 @@ BeforeAll {
     }
 }
 
-Describe 'The Django demo' -Tag Demo {
+Describe 'The Django demo' -Tag Recipes {
     It 'upgrades and rolls back one node with no failed request and no duplicate row' {
         $summary = Invoke-Demo django '-Nodes', 1
         $summary.Violations | Should -BeNullOrEmpty
