@@ -122,7 +122,7 @@ needs() {
         test) web_needs django ;;
         recipes)
             web_needs 'django nodejs grpc nginx'
-            printf '%s\n' "$long_test_needs"
+            printf '%s\n' "$test_needs" "$vpn_needs" "$long_test_needs"
             ;;
     esac
 }
