@@ -78,6 +78,8 @@ internal sealed class WriteForwarder(
             if (write.Capture is not null || journal.IsOn)
                 Record(write);
         }
+        if (write.Results.Count > 1)
+            await UnusedResponses.DrainAsync(write, time);
     }
 
     private void Record(Write write)

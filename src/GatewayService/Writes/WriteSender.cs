@@ -45,6 +45,8 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
             };
             if (Grpc.IsCall(write.Request.Context.Request))
                 return await CompleteCallAsync(result, response, limited.Token);
+            if (message.Version == HttpVersion.Version20 && message.Content is BufferedContent content)
+                await CompleteUploadAsync(content, response, limited.Token);
             return translated is null
                 ? result
                 : result with
@@ -93,6 +95,24 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
             request.HasBody ? new BufferedContent(request.Body, progress) : null
         );
         return message;
+    }
+
+    /// <summary>A server that sends its status first must still get the whole body, even if its response is not used.</summary>
+    private static async Task CompleteUploadAsync(
+        BufferedContent content,
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            await content.WaitForUploadAsync(cancellationToken);
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Buffers the response to a gRPC call, because its outcome is in the trailers.</summary>

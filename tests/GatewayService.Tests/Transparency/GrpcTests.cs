@@ -117,6 +117,59 @@ public sealed class GrpcTests
         Assert.Empty(await gateway.Client.GetStringAsync("a"));
     }
 
+    [Fact]
+    public async Task Write_Http2ServersRespondBeforeReading_ReachesEveryVersionWhole()
+    {
+        // Larger than the flow control window, so the upload outlasts the response headers.
+        string body = new('x', 4 << 20);
+        await using FakeVersion older = await StartEarlyResponderAsync();
+        await using FakeVersion newer = await StartEarlyResponderAsync();
+        await using TestGateway gateway = await TestGateway.StartAsync();
+        await gateway.UseAsync(
+            "none",
+            Strategies.RouteTo(older.Gateway.Upstream, major: 1, protocol: "h2c"),
+            Strategies.RouteTo(newer.Gateway.Upstream, major: 2, protocol: "h2c")
+        );
+
+        using HttpResponseMessage response = await gateway.PutAsync("a", body);
+
+        Assert.Equal(HttpStatusCode.OK, response.StatusCode);
+        Assert.All([older, newer], version => Assert.Equal(body.Length, version.Store["/a"].Length));
+    }
+
+    [Fact]
+    public async Task Write_Http2ServerRejectsWithoutReading_PassesItsResponseOn()
+    {
+        await using var version = new FakeVersion("1.0") { Protocols = HttpProtocols.Http2 };
+        version.Before = context =>
+        {
+            context.Response.StatusCode = StatusCodes.Status403Forbidden;
+            return Task.FromResult(true);
+        };
+        await version.StartAsync();
+        await using TestGateway gateway = await TestGateway.StartAsync();
+        await gateway.UseAsync("none", Strategies.RouteTo(version.Gateway.Upstream, protocol: "h2c"));
+
+        using HttpResponseMessage response = await gateway.PutAsync("a", new string('x', 4 << 20));
+
+        Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
+    }
+
+    private static async Task<FakeVersion> StartEarlyResponderAsync()
+    {
+        var version = new FakeVersion("1.0") { Protocols = HttpProtocols.Http2 };
+        version.Before = async context =>
+        {
+            await context.Response.Body.FlushAsync();
+            using var body = new MemoryStream();
+            await context.Request.Body.CopyToAsync(body);
+            version.Store[context.Request.Path.Value!] = body.ToArray();
+            return true;
+        };
+        await version.StartAsync();
+        return version;
+    }
+
     private static async Task<FakeVersion> StartEchoAsync(string status)
     {
         var echo = new FakeVersion("1.0") { Protocols = HttpProtocols.Http2 };
