@@ -1,7 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.Primitives;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Comparison.Findings;
 using VersionManager.GatewayService.Comparison.Responses;
+using VersionManager.GatewayService.Credentials;
 
 namespace VersionManager.GatewayService.Comparison;
 
@@ -116,16 +118,22 @@ internal sealed class ResponseJudge : IDisposable
             MayCreate = exchange.IsWrite && exchange.Method == "POST",
             Ignores = ledger.IgnoredIn(exchange.Method, exchange.Path, template),
         };
-        var filter = new Lazy<CredentialFilter>(() =>
-            new(
-                exchange.Method,
-                exchange.Target,
-                scope.RequestBody.Span,
-                [.. exchange.Headers, .. exchange.Response.Headers, .. reply.Response?.Headers ?? []],
-                _ids
-            )
-        );
+        var filter = new Lazy<CredentialFilter>(() => new(exchange.Method, exchange.Target, CredentialsOf(exchange, reply)));
         return new Trial(exchange, reply, $"{exchange.Method} {template}", ledger, scope, filter);
+    }
+
+    private KnownCredentials CredentialsOf(Exchange exchange, MirrorReply reply)
+    {
+        // The shadow got its own credentials in place of the client's.
+        IEnumerable<KeyValuePair<string, StringValues>> translated = exchange.Headers.Select(header =>
+            KeyValuePair.Create(header.Key, new StringValues([.. header.Value.Select(value => _ids.TranslateCookies(value!))]))
+        );
+        return new KnownCredentials(
+            exchange.Target,
+            exchange.Body.GetValueOrDefault().Span,
+            [.. exchange.Headers, .. translated, .. exchange.Response.Headers, .. reply.Response?.Headers ?? []],
+            Doubt.Mask
+        );
     }
 
     private void JudgeRead(Trial trial, FieldDifference[] differences)

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Primitives;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Writes;
+using VersionManager.GatewayService.Credentials;
 
 namespace VersionManager.GatewayService.Journaling;
 
@@ -23,20 +24,32 @@ internal sealed record CapturedWrite(
     /// <summary>The record to store, without credentials.</summary>
     public JournalRecord ToRecord()
     {
-        var echoed = new EchoedCredentials(this);
+        var known = new KnownCredentials(
+            Target,
+            StoredMessage.Decompress(Request)?.Start,
+            Request.Headers.Concat(Response.Headers),
+            Doubt.Keep
+        );
         return new(Time, [.. Versions])
         {
             Write = new JournalWrite(
                 Guid.NewGuid().ToString("N"),
                 Method,
-                JournalRedaction.Url(Target),
+                known.Redact(CredentialText.RedactUrl(Target)),
                 Outcomes,
                 RespondedBy,
-                echoed.MaskIn(StoredMessage.Of(Request)),
-                echoed.MaskIn(StoredMessage.Of(Response))
+                Redact(StoredMessage.Of(Request), known),
+                Redact(StoredMessage.Of(Response), known)
             ),
         };
     }
+
+    private static JournalMessage Redact(JournalMessage message, KnownCredentials known) =>
+        message with
+        {
+            Headers = message.Headers.ToDictionary(header => header.Key, header => known.Redact(header.Value)),
+            Body = message.Body is { } body ? known.Redact(body) : null,
+        };
 }
 
 /// <summary>A request or response; its body is null if it was not seen.</summary>

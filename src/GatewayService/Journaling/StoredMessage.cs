@@ -24,7 +24,7 @@ internal static class StoredMessage
             )
                 headers[name.ToLowerInvariant()] = value;
         }
-        CapturedBody? body = message.Body is { } raw ? Decompress(raw, Find(message, "Content-Encoding")) : null;
+        CapturedBody? body = Decompress(message);
         string? text = body is null ? null : Redact(body, Find(message, "Content-Type"));
         return new JournalMessage(
             headers,
@@ -64,10 +64,12 @@ internal static class StoredMessage
             : JournalRedaction.Text(text);
     }
 
-    private static CapturedBody? Decompress(CapturedBody body, string encoding)
+    /// <summary>The body without its content encoding; null if it was not seen or cannot be decoded.</summary>
+    public static CapturedBody? Decompress(CapturedMessage message)
     {
-        if (encoding is "" or "identity" || body.Start.Length == 0)
-            return body;
+        string encoding = Find(message, "Content-Encoding");
+        if (message.Body is not { Start.Length: > 0 } body || encoding is "" or "identity")
+            return message.Body;
         using var source = new MemoryStream(body.Start);
         using Stream? plain = encoding switch
         {
