@@ -18,6 +18,7 @@ internal sealed class ResponseJudge : IDisposable
 
     // One comparison at a time bounds their memory, and leaves the other threads to clients.
     private readonly SemaphoreSlim _comparing = new(1);
+    private readonly Lock _probing = new();
     private readonly IdMap _ids;
     private readonly bool _sharesData;
     private readonly TimeProvider _time;
@@ -142,8 +143,7 @@ internal sealed class ResponseJudge : IDisposable
         _noise.Observe(trial.Route, fields);
         // Other nodes write to a shared database too.
         bool isDoubtful = (_sharesData || trial.Exchange.RacedWrite) && !fields.All(field => _noise.IsNoise(trial.Route, field));
-        string[] due = [.. fields.Where(field => _noise.IsDue(trial.Route, field))];
-        if ((isDoubtful || due.Length > 0) && trial.Exchange.IsRepeatable && TryBeginInvestigation())
+        if (TryBeginInvestigation(trial, fields, isDoubtful) is { } due)
             _runInBackground(() => InvestigateAsync(trial, differences, isDoubtful, due));
         else if (isDoubtful)
             trial.Ledger.SkipInconclusive();
@@ -151,20 +151,31 @@ internal sealed class ResponseJudge : IDisposable
             Record(trial, differences);
     }
 
-    private bool TryBeginInvestigation()
+    /// <returns>The fields to test for noise; null if the read is not repeated.</returns>
+    private string[]? TryBeginInvestigation(Trial trial, string[] fields, bool isDoubtful)
     {
-        if (Interlocked.Increment(ref _investigations) <= MaxInvestigations && _repeater.HasBudget)
-            return true;
-        Interlocked.Decrement(ref _investigations);
-        return false;
+        // One step, so that the next read does not test the same field again.
+        lock (_probing)
+        {
+            string[] due = [.. fields.Where(field => _noise.IsDue(trial.Route, field))];
+            if (
+                !(isDoubtful || due.Length > 0)
+                || !trial.Exchange.IsRepeatable
+                || Pending >= MaxInvestigations
+                || !_repeater.HasBudget
+            )
+                return null;
+            Interlocked.Increment(ref _investigations);
+            foreach (string field in due)
+                _noise.Probing(trial.Route, field);
+            return due;
+        }
     }
 
     private async Task InvestigateAsync(Trial trial, FieldDifference[] differences, bool isDoubtful, string[] due)
     {
         try
         {
-            foreach (string field in due)
-                _noise.Probing(trial.Route, field);
             Exchange exchange = trial.Exchange;
             HashSet<string> uncertain = [];
             if (isDoubtful)
