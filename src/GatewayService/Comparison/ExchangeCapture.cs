@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.Primitives;
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Comparison.Responses;
@@ -117,6 +118,9 @@ internal sealed class ExchangeCapture : IDisposable
     // Replacing the body's stream would cost a small request a second packet to the application.
     private bool TryCopyArrivedBody(HttpRequest request)
     {
+        // The gateway lifts the minimum rate of these requests, and Kestrel allows that only before the first read.
+        if (_exchange.IsGrpc || _session.StreamsRequests)
+            _context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
         ReadResult read;
         try
         {

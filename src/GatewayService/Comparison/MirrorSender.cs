@@ -99,9 +99,16 @@ internal sealed class MirrorSender : IDisposable
                 if (route.Rules.Classify(translated.Method, IdMap.PathOf(translated.Target)) != RequestKind.Read)
                     return new MirrorReply(null, default, "would get this read as a write from its translator");
             }
-            using HttpRequestMessage message = ToMessage(translated, route, exchange);
+            bool isUploaded = translated.Body.Length == 0;
+            using HttpRequestMessage message = ToMessage(translated, route, exchange, () => Volatile.Write(ref isUploaded, true));
             using HttpResponseMessage response = await _upstream.Invoker.SendAsync(message, limited.Token);
             MirrorReply reply = await ReadAsync(response, _time.GetElapsedTime(started), limited.Token);
+            if (exchange.IsWrite && message is { Version.Major: 2, Content: BufferedContent content })
+            {
+                await CompleteUploadAsync(content, response, limited.Token);
+                if (!Volatile.Read(ref isUploaded))
+                    limited.Token.ThrowIfCancellationRequested();
+            }
             return chain.Count == 0 ? reply : await TranslateBackAsync(translated, response, reply, limited.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or HttpRequestException or IOException)
@@ -113,6 +120,28 @@ internal sealed class MirrorSender : IDisposable
                 : "closed the connection without a response";
             return new MirrorReply(null, _time.GetElapsedTime(started), failure) { IsUnsent = UpstreamClient.IsUnsent(e) };
         }
+    }
+
+    /// <summary>
+    /// An HTTP/2 server can respond before it reads the request. Disposing of an unfinished response would reset the stream, and
+    /// the server would drop the rest of the write.
+    /// </summary>
+    private static async Task CompleteUploadAsync(
+        BufferedContent content,
+        HttpResponseMessage response,
+        CancellationToken cancellationToken
+    )
+    {
+        try
+        {
+            Stream rest = await response.Content.ReadAsStreamAsync(cancellationToken);
+            await rest.CopyToAsync(Stream.Null, cancellationToken);
+        }
+        catch (Exception e) when (e is OperationCanceledException or HttpRequestException or IOException)
+        {
+            // The reply already says that the body is oversized or incomplete.
+        }
+        await content.WaitForUploadAsync(cancellationToken);
     }
 
     private TranslatedRequest Copy(Exchange exchange, bool toShadow)
@@ -205,13 +234,13 @@ internal sealed class MirrorSender : IDisposable
         }
     }
 
-    private static HttpRequestMessage ToMessage(TranslatedRequest request, Route route, Exchange exchange)
+    // The body is in memory, so it is sent in one piece.
+    private static HttpRequestMessage ToMessage(TranslatedRequest request, Route route, Exchange exchange, Action uploaded)
     {
         var message = new HttpRequestMessage(HttpMethod.Parse(request.Method), RequestCopy.Address(route.Prefix, request.Target))
         {
             Version = route.UsesHttp2 || exchange.IsGrpc ? HttpVersion.Version20 : HttpVersion.Version11,
-            Content =
-                exchange.Body is null && request.Body.Length == 0 ? null : new BufferedContent(request.Body, static () => { }),
+            Content = exchange.Body is null && request.Body.Length == 0 ? null : new BufferedContent(request.Body, uploaded),
         };
         foreach ((string name, string[] values) in request.Headers)
         {

@@ -76,6 +76,9 @@ internal sealed partial class MirrorSession : IDisposable
 
     public WriteActivity Writes { get; } = new();
 
+    /// <summary>Whether the gateway passes request bodies through, instead of buffering them.</summary>
+    public bool StreamsRequests => _routes.Current.IsSingle;
+
     /// <summary>Serves a client with <paramref name="handle"/>, and copies the exchange if it is to be mirrored.</summary>
     public async Task ServeAsync(HttpContext context, Func<HttpContext, Task> handle)
     {
