@@ -63,6 +63,15 @@ public class ResponseComparisonTests
         Assert.Equal(expected, Fields(Response("", left), Response("", right)));
 
     [Fact]
+    public void Of_IgnoredStatus_StillComparesTheRest()
+    {
+        ResponseSnapshot other = Response("{'tax':2}") with { Status = 201 };
+
+        Assert.Equal("status", Fields(Response("{'tax':1}"), other));
+        Assert.Equal("$.tax", Fields(Response("{'tax':1}"), other, Scope with { Ignores = field => field == "status" }));
+    }
+
+    [Fact]
     public void Of_KnownIds_MustCorrespond()
     {
         var ids = new IdMap();

@@ -52,7 +52,7 @@ internal sealed class ResponseComparison
     {
         var comparison = new ResponseComparison(scope);
         // With another status, all other differences are consequences.
-        if (left.Status != right.Status)
+        if (left.Status != right.Status && scope.Ignores?.Invoke("status") != true)
         {
             comparison.Add("status", $"{left.Status}", $"{right.Status}");
             return comparison;
