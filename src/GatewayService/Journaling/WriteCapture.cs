@@ -67,7 +67,10 @@ internal sealed class WriteCapture(HttpContext context, WriteJournal journal, Ti
         if (_server is not null)
             context.Features.Set(_server);
         VersionWrite[] kept = [.. outcomes.Where(write => write.Outcome is WriteOutcome.Committed or WriteOutcome.Unknown)];
-        journal.Finish(this, kept.Length == 0 ? null : Describe(kept, buffered, isResponseBroken));
+        CapturedWrite? write = kept.Length == 0 ? null : Describe(kept, buffered, isResponseBroken);
+        // The journal's queue may hold this capture for long, and does not count the taps' memory.
+        _request = _response = null;
+        journal.Finish(this, write);
     }
 
     private CapturedWrite Describe(VersionWrite[] outcomes, BufferedBody? buffered, bool isResponseBroken)

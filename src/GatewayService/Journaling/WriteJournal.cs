@@ -8,6 +8,7 @@ namespace VersionManager.GatewayService.Journaling;
 internal sealed class WriteJournal : IHostedLifecycleService
 {
     private const long MaxQueuedBytes = 16 << 20;
+    private const long EmptyEntryBytes = 1 << 10;
     private const long MaxBatchBytes = 128 << 10;
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
@@ -71,7 +72,8 @@ internal sealed class WriteJournal : IHostedLifecycleService
                     _dropped[version] = _dropped.GetValueOrDefault(version)?.Join(gap) ?? gap;
                 write = null;
             }
-            _queuedBytes += write?.Size ?? 0;
+            // A rejected write keeps its position too, until the writer gets there.
+            _queuedBytes += capture.IsQueued ? write?.Size ?? EmptyEntryBytes : 0;
             capture.Result.SetResult(write);
             if (!IsOn || _session.Count != _open.Length || !capture.Versions.All(_session.Contains))
                 UpdateSession();
@@ -191,7 +193,7 @@ internal sealed class WriteJournal : IHostedLifecycleService
         {
             capture.IsQueued = capture.Result.Task.IsCompleted;
             CapturedWrite? write = capture.IsQueued ? capture.Result.Task.Result : null;
-            _queuedBytes -= write?.Size ?? 0;
+            _queuedBytes -= capture.IsQueued ? write?.Size ?? EmptyEntryBytes : 0;
             return write;
         }
     }
