@@ -9,9 +9,11 @@ namespace VersionManager.GatewayService.Voting;
 internal sealed class BallotCollector(LiveRoutes routes, UpstreamClient upstream, TimeProvider time)
 {
     private const int ChunkBytes = 4096;
-    private static readonly TimeSpan BodyTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>Ends within the version's timeout and one second. It does not fail.</summary>
+    /// <summary>A body that takes longer is a stream.</summary>
+    public TimeSpan BodyTimeout { get; set; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Ends within the version's timeout and <see cref="BodyTimeout"/>. It does not fail.</summary>
     public async Task<Ballot> AskAsync(Question question, Route route, CancellationToken cancellationToken)
     {
         if (!routes.TryEnter(route))

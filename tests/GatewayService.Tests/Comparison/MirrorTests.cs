@@ -61,8 +61,12 @@ public class MirrorTests
             await Task.Delay(Timeout.Infinite, context.RequestAborted);
             return true;
         };
+        using var closed = new ClosedPort();
         if (fault == "crash")
-            await app.Shadow.KillAsync();
+        {
+            var crashed = new ShadowRoute("crashed", closed.Replace(app.Shadow.Route), MirrorStage.Compare, false);
+            await app.Gateway.Daemon.AppliedAsync(app.Gateway.Daemon.Publish(app.Routes() with { Shadow = crashed }));
+        }
 
         for (int i = 0; i < 3; i++)
         {

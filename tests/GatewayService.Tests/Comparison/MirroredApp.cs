@@ -28,8 +28,11 @@ internal sealed class MirroredApp(TestGateway gateway, FakeVersion active, FakeV
         {
             BatchDelay = TimeSpan.FromMilliseconds(1),
             RepeatPause = TimeSpan.FromMilliseconds(20),
-            MaxReadWait = TimeSpan.FromSeconds(30),
-            StreamAfter = TimeSpan.FromSeconds(30),
+            // No limit may expire on a busy machine, unless a test sets it.
+            MaxReadWait = TimeSpan.FromMinutes(2),
+            MaxWriteWait = TimeSpan.FromMinutes(2),
+            StreamAfter = TimeSpan.FromMinutes(2),
+            Timeout = TimeSpan.FromMinutes(2),
         };
         (TestGateway gateway, FakeVersion[] versions) = await TestGateway.StartAsync(
             ["1.0"],

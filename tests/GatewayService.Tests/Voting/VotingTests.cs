@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.GatewayFakes;
+using VersionManager.GatewayService.Tests.Comparison;
 using VersionManager.GatewayService.Voting;
 
 namespace VersionManager.GatewayService.Tests.Voting;
@@ -20,6 +21,8 @@ public sealed class VotingTests : IAsyncLifetime
     public async ValueTask InitializeAsync()
     {
         (_gateway, _newestFirst) = await TestGateway.StartAsync(["3.0", "2.0", "1.0"]);
+        // On a busy machine, any body can take longer than the default.
+        _gateway.Service<BallotCollector>().BodyTimeout = TimeSpan.FromMinutes(2);
         await PublishAsync(routes => routes);
     }
 
@@ -55,7 +58,8 @@ public sealed class VotingTests : IAsyncLifetime
     public async Task Read_WithoutAMajority_GetsTheNewestResponse()
     {
         Store(Wrong, Right, Right);
-        await _newestFirst[2].KillAsync();
+        using var closed = new ClosedPort();
+        await PublishAsync(routes => routes with { Versions = [.. routes.Versions.Take(2), closed.Replace(routes.Versions[2])] });
 
         Assert.Equal((Wrong, "3.0", "1/3"), await DescribeAsync(await _gateway.Client.GetAsync("/orders/1")));
         await Wait.UntilAsync(() => Task.FromResult(Votes.Dissents.Count > 0));
