@@ -36,11 +36,14 @@ public static class Parsers
             ["ignore-rule"] = ReadIgnoreRule,
             ["image"] = ReadImage,
             ["inventory"] = ReadInventory,
+            ["journal-damage"] = Journals.ReadDamaged,
+            ["journal-lines"] = Journals.ReadLines,
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,
             ["offload-message"] = ReadOffloadMessage,
             ["outbound-rule"] = ReadOutboundRule,
             ["pause-limit"] = ReadPauseLimit,
+            ["redaction"] = Redactions.Redact,
             ["release"] = ReadRelease,
             ["rollout-record"] = ReadRolloutRecord,
             ["ssh-config"] = ReadSshConfig,
@@ -294,7 +297,7 @@ public static class Parsers
             KnownHostEntry.Parse(line, "line")?.Matches("[node1]:22");
     }
 
-    private static void Check(bool holds, string what)
+    internal static void Check(bool holds, string what)
     {
         if (!holds)
             throw new InvalidOperationException($"This does not hold: {what}");
