@@ -1,4 +1,3 @@
-using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -8,6 +7,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Shadows;
 
@@ -74,32 +74,35 @@ internal sealed class ShadowHooks(
 
     private Dictionary<string, string> Variables(ShadowRecord shadow, ReleaseKey guest, ReleaseManifest manifest, string phase)
     {
-        var variables = new Dictionary<string, string> { ["VM_SHADOW"] = "1" };
-        bool isRole = phase is "activate" or "deactivate";
-        if (isRole || shadow.UsesCutover)
-            (variables["VM_PHASE"], variables["VM_MEMBERS"]) = (phase, string.Join(' ', shadow.Members));
-        if (isRole)
-            return variables;
+        if (phase is "activate" or "deactivate")
+            return new(CutoverVariables.OfRole(phase, shadow.Members)) { ["VM_SHADOW"] = "1" };
+        // The source keeps its clients, as after an abort. A hook that does not know shadows must not treat it as stale.
+        Dictionary<string, string> variables = shadow.UsesCutover
+            ? CutoverVariables.Of(AsCutover(shadow, manifest), phase, phase == "cleanup" ? "aborted" : null)
+            : new() { ["VM_MIGRATE_FROM"] = shadow.Info.From.ToString(), ["VM_MIGRATE_TO"] = shadow.Info.Version.ToString() };
+        variables["VM_SHADOW"] = "1";
+        if (shadow is { UsesCutover: true, IsPreparing: true, Info.Phase: ShadowPhase.Cleanup })
+            variables["VM_SHADOW_READY"] = "1";
         if (guest == shadow.Guest)
         {
             foreach ((string name, string value) in guests.PredecessorVariables(guest, shadow.Info.From))
-                variables[name] = value;
+                variables.TryAdd(name, value);
         }
-        variables["VM_MIGRATE_FROM"] = shadow.Info.From.ToString();
-        variables["VM_MIGRATE_TO"] = shadow.Info.Version.ToString();
-        if (!shadow.UsesCutover)
-            return variables;
-        long maxPause = manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds;
-        variables["VM_EXCLUDED"] = "";
-        variables["VM_COORDINATOR"] = shadow.Members[0];
-        variables["VM_CUTOVER_ID"] = shadow.Info.Id;
-        variables["VM_DIRECTION"] = "forward";
-        variables["VM_MAX_PAUSE_MS"] = maxPause.ToString(CultureInfo.InvariantCulture);
-        // The source keeps its clients, as after an abort. A hook that does not know shadows must not treat it as stale.
-        if (phase == "cleanup")
-            variables["VM_OUTCOME"] = "aborted";
-        if (shadow is { IsPreparing: true, Info.Phase: ShadowPhase.Cleanup })
-            variables["VM_SHADOW_READY"] = "1";
         return variables;
     }
+
+    private static Cutover AsCutover(ShadowRecord shadow, ReleaseManifest manifest) =>
+        new(
+            shadow.Info.Id,
+            shadow.Info.From,
+            shadow.Info.Version,
+            Coordinator: shadow.Members[0],
+            shadow.Members,
+            Excluded: [],
+            Generation: null,
+            CopiesData: true,
+            IsAutomatic: false,
+            manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds,
+            shadow.Info.Started
+        );
 }

@@ -1,5 +1,3 @@
-using System.Collections.Immutable;
-using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -72,10 +70,7 @@ internal sealed class CutoverHooks(
         IReadOnlyList<string> members = traffic.IsClustered
             ? Cluster.Sort([self.Value, .. traffic.Cluster.Members])
             : [self.Value];
-        GuestCommand command = GuestCommand.Run(arguments, Timeout) with
-        {
-            Environment = new Dictionary<string, string> { ["VM_PHASE"] = hook, ["VM_MEMBERS"] = string.Join(' ', members) },
-        };
+        GuestCommand command = GuestCommand.Run(arguments, Timeout) with { Environment = CutoverVariables.OfRole(hook, members) };
         return RunNamedAsync(key, hook, RoleCommand, command, cancellation);
     }
 
@@ -95,24 +90,12 @@ internal sealed class CutoverHooks(
             || (manifest.Migration?.OncePerFleet?.Contains(hook) == true && cutover.Coordinator != self.Value)
         )
             return null;
-        var variables = new Dictionary<string, string>(
-            cutover.Older is { } older && older < key.Version
-                ? guests.PredecessorVariables(key, older)
-                : ImmutableDictionary<string, string>.Empty
-        )
+        Dictionary<string, string> variables = CutoverVariables.Of(cutover, phase, outcome);
+        if (cutover.Older is { } older && older < key.Version)
         {
-            ["VM_PHASE"] = phase,
-            ["VM_MEMBERS"] = string.Join(' ', cutover.Members),
-            ["VM_EXCLUDED"] = string.Join(' ', cutover.Excluded),
-            ["VM_COORDINATOR"] = cutover.Coordinator,
-            ["VM_CUTOVER_ID"] = cutover.Id,
-            ["VM_DIRECTION"] = cutover.IsReverse ? "reverse" : "forward",
-            ["VM_MIGRATE_FROM"] = cutover.From?.ToString() ?? "",
-            ["VM_MIGRATE_TO"] = cutover.To.ToString(),
-            ["VM_MAX_PAUSE_MS"] = cutover.MaxPauseMilliseconds.ToString(CultureInfo.InvariantCulture),
-        };
-        if (outcome is not null)
-            variables["VM_OUTCOME"] = outcome;
+            foreach ((string name, string value) in guests.PredecessorVariables(key, older))
+                variables.TryAdd(name, value);
+        }
         TimeSpan timeout = phase switch
         {
             "precopy" or "rejoin" => manifest.Migration?.TimeoutSeconds is { } seconds

@@ -1,0 +1,29 @@
+using System.Globalization;
+
+namespace VersionManager.ProxyService.Traffic;
+
+/// <summary>The environment variables that describe a cutover to its hooks (docs/cutover-hooks.md).</summary>
+internal static class CutoverVariables
+{
+    /// <summary>The variables of the activate and deactivate hooks.</summary>
+    public static Dictionary<string, string> OfRole(string phase, IEnumerable<string> members) =>
+        new() { ["VM_PHASE"] = phase, ["VM_MEMBERS"] = string.Join(' ', members) };
+
+    /// <summary>The variables of the other hooks. The outcome is null until the cutover has ended.</summary>
+    public static Dictionary<string, string> Of(Cutover cutover, string phase, string? outcome)
+    {
+        var variables = new Dictionary<string, string>(OfRole(phase, cutover.Members))
+        {
+            ["VM_EXCLUDED"] = string.Join(' ', cutover.Excluded),
+            ["VM_COORDINATOR"] = cutover.Coordinator,
+            ["VM_CUTOVER_ID"] = cutover.Id,
+            ["VM_DIRECTION"] = cutover.IsReverse ? "reverse" : "forward",
+            ["VM_MIGRATE_FROM"] = cutover.From?.ToString() ?? "",
+            ["VM_MIGRATE_TO"] = cutover.To.ToString(),
+            ["VM_MAX_PAUSE_MS"] = cutover.MaxPauseMilliseconds.ToString(CultureInfo.InvariantCulture),
+        };
+        if (outcome is not null)
+            variables["VM_OUTCOME"] = outcome;
+        return variables;
+    }
+}
