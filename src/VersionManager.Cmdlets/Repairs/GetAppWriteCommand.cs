@@ -65,6 +65,13 @@ public sealed class GetAppWriteCommand : NodeQueryCmdlet
         WritePage page = await node.Client.GetWritesAsync(key, After, left, cancellation).ConfigureAwait(false);
         HashSet<GapKind> reported = [];
         await ReportGapsAsync().ConfigureAwait(false);
+        // No output would look like a version that needs no repair.
+        if (After == 0 && page.Items.Count + reported.Count == 0)
+        {
+            IReadOnlyList<AppVersionInfo> known = await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false);
+            if (!known.Any(item => item.Application == key.Application && item.Version == key.Version))
+                output.WriteWarning($"{node.Name} does not know {key}.{UnknownVersionHint.Suggest(key.Application, known)}");
+        }
         if (Gap)
             return;
         bool hasPages = page.Next is not null;

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -74,7 +75,22 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
         string application = Application;
         SetGatewayRequest request = ValidatedRequest();
         if (Confirmed(node.Name, $"Change the gateway of {application}: {string.Join("; ", Changes())}"))
-            Enqueue(node, (target, _, cancellation) => target.Client.SetGatewayAsync(application, request, cancellation));
+            Enqueue(node, (target, output, cancellation) => SetAsync(target, application, request, output, cancellation));
+    }
+
+    private static async Task SetAsync(
+        VmNode node,
+        string application,
+        SetGatewayRequest request,
+        PipelineOutput output,
+        CancellationToken cancellation
+    )
+    {
+        IReadOnlyList<AppVersionInfo> known = await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false);
+        await node.Client.SetGatewayAsync(application, request, cancellation).ConfigureAwait(false);
+        // Settings may precede the first version, so only a name that resembles another one is suspect.
+        if (UnknownVersionHint.Suggest(application, known) is { Length: > 0 } suggestion)
+            output.WriteWarning($"{node.Name} has stored the settings, but does not know '{application}' yet.{suggestion}");
     }
 
     private SetGatewayRequest ValidatedRequest()

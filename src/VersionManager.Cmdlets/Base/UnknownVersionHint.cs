@@ -3,7 +3,7 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Explains a wait for something that no node knows. It may be misspelt, or simply not published yet.</summary>
+/// <summary>Explains a name that no node knows. It may be misspelt, or simply not published yet.</summary>
 internal static class UnknownVersionHint
 {
     /// <summary>The warning; null if the application and the version are known.</summary>
@@ -23,8 +23,17 @@ internal static class UnknownVersionHint
         string[] names = [.. known.Select(item => item.Application).Distinct().Order(StringComparer.Ordinal)];
         if (names.Length == 0)
             return unknown;
-        return NearestName.Find(application, names) is { } nearest
-            ? $"{unknown} Did you mean '{nearest}'?"
+        return Suggest(application, known) is { Length: > 0 } suggestion
+            ? unknown + suggestion
             : $"{unknown} Known applications: {string.Join(", ", names)}.";
+    }
+
+    /// <summary>A space and a question that names a similar application; empty if there is none, or the name is known.</summary>
+    public static string Suggest(string application, IReadOnlyList<AppVersionInfo> known)
+    {
+        string[] names = [.. known.Select(item => item.Application).Distinct().Order(StringComparer.Ordinal)];
+        return names.Length > 0 && !names.Contains(application) && NearestName.Find(application, names) is { } nearest
+            ? $" Did you mean '{nearest}'?"
+            : "";
     }
 }
