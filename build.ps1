@@ -57,8 +57,16 @@ function Invoke-Build {
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
-    $lanes = [object[][]]@(, @(Get-NodeProgram)) + @($Sample + 'sourcerouter' | ForEach-Object { , @(Get-SampleProgram $_) })
-    Publish-Lane $lanes
+    Invoke-Step 'Building the libraries' {
+        dotnet build scripts/build/Libraries.slnx --configuration Release --nologo --verbosity quiet
+    }
+    # The native compiler leaves cores idle, so the node programs are published together. They must then leave their shared
+    # libraries alone. Their analyzers run when the tests are built.
+    $alone = @{ Property = '--no-dependencies', '-p:BuildProjectReferences=false', '-p:RunAnalyzers=false' }
+    Publish-Lane @(
+        Get-NodeProgram | ForEach-Object { , @($_ + $alone) }
+        $Sample + 'sourcerouter' | ForEach-Object { , @(Get-SampleProgram $_) }
+    )
     Publish-FleetModule
 }
 
