@@ -53,7 +53,7 @@ internal sealed record ShadowAdmission(
         )
         {
             IsTemporary = request.IsTemporary,
-            ReadsOnly = manifest.Strategy == ReleaseStrategy.Single && allowed.Length > 0 && !request.AllowWrites,
+            ReadsOnly = request.ReadsOnly(manifest),
             AllowOutbound = allowed.Length > 0 ? allowed : null,
             MemoryLimit = MemoryOf(request, manifest),
             CpuLimit = CpusOf(request, manifest),
@@ -122,7 +122,6 @@ internal sealed record ShadowAdmission(
             from port in Releases.Find(key)?.Manifest.Gateway?.Ports ?? []
             select ManagedPort.Parse(port),
             .. Ports.All.Where(port => port.Application == manifest.Application).Select(port => port.Managed),
-            .. manifest.Ports.Concat(manifest.Gateway?.Ports ?? []).Select(ManagedPort.Parse),
         ];
 
     private string[] ParseOutbound(IReadOnlyList<string> texts, ReleaseManifest manifest)
@@ -135,12 +134,8 @@ internal sealed record ShadowAdmission(
             HashSet<ManagedPort> own = PortsOf(manifest);
             foreach (OutboundRule rule in rules)
             {
-                if (rule.Port.Port is WellKnown.OverlayPort or (>= WellKnown.FirstVersionPort and <= WellKnown.LastVersionPort))
-                    throw Invalid($"The shadow cannot be allowed {rule}: it has a port that daemons use to reach real versions.");
-                if (own.Contains(rule.Port))
-                    throw Invalid($"The shadow cannot be allowed {rule}: it has a port of the application itself.");
-                if (rule.Network is null && !manifest.HostPorts.Contains(rule.Port.ToString()))
-                    throw Invalid($"The shadow cannot be allowed {rule}: it is not among the release's hostPorts.");
+                if (ShadowRequest.FindOutboundFault(rule, manifest, own) is { } fault)
+                    throw Invalid($"The shadow cannot be allowed {rule}: {fault}");
             }
             return [.. rules.Select(rule => rule.ToString())];
         }

@@ -7,7 +7,7 @@ using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
-public sealed partial class InvokeAppUpgradeCommand
+public sealed partial class InvokeAppUpgradeCommand : IShadowParameters
 {
     private static readonly ComparisonOptions CompareDefaults = new();
 
@@ -60,6 +60,7 @@ public sealed partial class InvokeAppUpgradeCommand
 
     /// <summary>The shadow's memory limit, as for Publish-AppVersion.</summary>
     [Parameter]
+    [MemoryTransformation]
     [ValidateNotNullOrEmpty]
     public string? ShadowMemory { get; set; }
 
@@ -85,13 +86,7 @@ public sealed partial class InvokeAppUpgradeCommand
             Refuse("-Compare or -Rehearse", nameof(AllowOutbound), nameof(AllowWrites), nameof(ShadowMemory), nameof(ShadowCpus));
             return null;
         }
-        var request = new ShadowRequest("")
-        {
-            AllowOutbound = AllowOutbound,
-            AllowWrites = AllowWrites,
-            Memory = ShadowMemory,
-            Cpus = ShadowCpus,
-        };
+        ShadowRequest request = IShadowParameters.ToRequest(this);
         var comparison = new ComparisonOptions(CompareSample, CompareSec, CompareTimeoutSec, CompareTolerance, CompareIgnore);
         return new ShadowPlan(request, Compare ? comparison : null) { IsCluster = release.Clustered };
 

@@ -18,6 +18,10 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
 
     public TimeSpan CheckTimeout { get; init; }
 
+    private bool IsVerified =>
+        Checks.Count > 0
+        || (_manifest.Hooks.Migrate is not null && !new ShadowPreflight(_manifest, options).LeavesCopyUnverified);
+
     public async Task<AppRehearsal[]> RunAsync(IEnumerable<NodeReference> nodes, CancellationToken cancellation)
     {
         ShadowGroup group = ShadowRun.Group(release, nodes, options with { IsTemporary = true }, throttle, output);
@@ -93,16 +97,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
                 $"{member.Name}: the estimated pause of {Figures.Milliseconds(shadow.PauseMilliseconds)} exceeds the release's "
                     + $"limit of {Figures.Milliseconds(limit)}, at which a cutover aborts. -MaxPause sets another limit."
             );
-        if (shadow.ReadsOnly && _manifest.Hooks.Migrate is not null)
-            output.WriteWarning(
-                $"{member.Name}: the migrate hook did not run, because -AllowOutbound may lead to the active version's database. "
-                    + "If the shadow has a database of its own, add -AllowWrites."
-            );
-        else if (
-            _manifest.Hooks is { Migrate: not null, Verify: null }
-            && _manifest.Strategy != ReleaseStrategy.Cutover
-            && Checks.Count == 0
-        )
+        if (!IsVerified && _manifest.Hooks.Migrate is not null)
             output.WriteWarning($"{member.Name}: nothing has verified the copy. Give the release a verify hook, or use -Check.");
     }
 
@@ -116,6 +111,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, in
         string? reason = reasons.Length == 0 ? null : Contracts.TerminalText.Escape(string.Join(' ', reasons));
         return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version, reason)
         {
+            Verified = reason is null && IsVerified,
             From = shadow?.From,
             Phase = shadow?.Phase,
             Duration = TimeSpan.FromMilliseconds(Math.Round(shadow?.MigrationMilliseconds ?? 0)),

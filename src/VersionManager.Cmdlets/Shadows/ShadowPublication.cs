@@ -25,10 +25,7 @@ internal sealed class ShadowPublication(ShadowRequest options, int throttle, Pip
         }
         KnownFleet.Learn(release.Manifest.Application, release.Manifest.Version);
         if (group.Members.Any(member => member is { IsReady: true, Info.ReadsOnly: true }))
-            output.WriteWarning(
-                "The shadow gets only reads and is not migrated, because -AllowOutbound may lead to the active version's "
-                    + "database. If it has a database of its own, add -AllowWrites."
-            );
+            output.WriteWarning(ShadowPreflight.ReadsOnlyWarning);
         foreach (ShadowMember member in group.Members)
         {
             output.Done(member.Name);

@@ -1,4 +1,6 @@
+using System.Management.Automation;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Shadows;
 
@@ -32,6 +34,15 @@ internal static class ShadowRun
             Warn = output.WriteWarning,
         };
     }
+
+    /// <summary>The error for a shadow's preflight problems; null if there are none.</summary>
+    public static ErrorRecord? Refusal(ReleaseFolder release, IEnumerable<string> problems) =>
+        string.Join(' ', problems) is { Length: > 0 } text
+            ? ErrorRecords.Of(
+                new NodeException(NodeErrorKind.PreflightFailed, release.Manifest.Application, $"Nothing was changed. {text}"),
+                release.Path
+            )
+            : null;
 
     public static ShadowMember Member(NodeReference node) => new(node.Name, node.ConnectAsync);
 

@@ -156,8 +156,9 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public Isolation Isolation { get; set; }
 
-    /// <summary>The guest's memory limit, such as <c>256M</c>.</summary>
+    /// <summary>The guest's memory limit, such as <c>256M</c> or <c>256MB</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
+    [MemoryTransformation]
     [ValidateNotNullOrEmpty]
     public string? Memory { get; set; }
 

@@ -1,10 +1,11 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
 
-public sealed partial class PublishAppVersionCommand
+public sealed partial class PublishAppVersionCommand : IShadowParameters
 {
     private const string RealSet = "Version",
         ShadowSet = "Shadow";
@@ -25,9 +26,10 @@ public sealed partial class PublishAppVersionCommand
     [Parameter(ParameterSetName = ShadowSet)]
     public SwitchParameter AllowWrites { get; set; }
 
-    /// <summary>The shadow's memory limit, such as 512M. The default is the release's, or half of the node's available
+    /// <summary>The shadow's memory limit, such as 512MB. The default is the release's, or half of the node's available
     /// memory.</summary>
     [Parameter(ParameterSetName = ShadowSet)]
+    [MemoryTransformation]
     [ValidateNotNullOrEmpty]
     public string? ShadowMemory { get; set; }
 
@@ -39,13 +41,14 @@ public sealed partial class PublishAppVersionCommand
 
     private void PublishShadows()
     {
-        var options = new ShadowRequest("")
+        ShadowRequest options = IShadowParameters.ToRequest(this);
+        foreach (ReleaseFolder release in _asked.Select(asked => asked.Release).Distinct().ToArray())
         {
-            AllowOutbound = AllowOutbound,
-            AllowWrites = AllowWrites,
-            Memory = ShadowMemory,
-            Cpus = ShadowCpus,
-        };
+            if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).Problems()) is not { } refusal)
+                continue;
+            _asked.RemoveAll(asked => asked.Release == release);
+            Report(refusal);
+        }
         _asked.RemoveAll(asked =>
             !ShouldProcess(
                 asked.Node.Name,

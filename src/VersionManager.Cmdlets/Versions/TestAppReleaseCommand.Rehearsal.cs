@@ -2,10 +2,11 @@ using System.Management.Automation;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
 
-public sealed partial class TestAppReleaseCommand
+public sealed partial class TestAppReleaseCommand : IShadowParameters
 {
     private const string OfflineSet = "Offline",
         RehearsalSet = "Rehearsal";
@@ -54,6 +55,7 @@ public sealed partial class TestAppReleaseCommand
 
     /// <summary>The shadow's memory limit, as for Publish-AppVersion.</summary>
     [Parameter(ParameterSetName = RehearsalSet)]
+    [MemoryTransformation]
     [ValidateNotNullOrEmpty]
     public string? ShadowMemory { get; set; }
 
@@ -90,6 +92,15 @@ public sealed partial class TestAppReleaseCommand
     private void RehearseOn(IReadOnlyList<NodeReference> nodes, ReleaseFolder release)
     {
         string name = $"{release.Manifest.Application} {release.Manifest.Version}";
+        ShadowRequest options = IShadowParameters.ToRequest(this);
+        if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).RehearsalProblems()) is { } refusal)
+        {
+            // Even -Quiet needs the error: the parameters are at fault, not the release.
+            Report(refusal);
+            if (Quiet)
+                WriteObject(false);
+            return;
+        }
         if (
             !ShouldProcess(
                 string.Join(", ", nodes),
@@ -97,13 +108,6 @@ public sealed partial class TestAppReleaseCommand
             )
         )
             return;
-        var options = new ShadowRequest("")
-        {
-            AllowOutbound = AllowOutbound,
-            AllowWrites = AllowWrites,
-            Memory = ShadowMemory,
-            Cpus = ShadowCpus,
-        };
         AppRehearsal[] results = [];
         Progress.Begin($"Rehearsing the upgrade to {name}", nodes.Count);
         Run(async output =>

@@ -29,6 +29,25 @@ public sealed record ShadowRequest(string Id)
     /// <summary>The CPU limit in cores; null for the default.</summary>
     public double? Cpus { get; init; }
 
+    /// <summary>Whether the shadow may share the active version's database, so that it gets no writes and no migration.</summary>
+    public bool ReadsOnly(ReleaseManifest manifest) =>
+        manifest.Strategy == ReleaseStrategy.Single && AllowOutbound is { Count: > 0 } && !AllowWrites;
+
+    /// <summary>Why a release's shadow cannot be allowed a destination; null if it can.</summary>
+    /// <param name="rule">The destination.</param>
+    /// <param name="manifest">The release.</param>
+    /// <param name="otherPorts">The ports of the application's other versions.</param>
+    public static string? FindOutboundFault(OutboundRule rule, ReleaseManifest manifest, IEnumerable<ManagedPort> otherPorts)
+    {
+        if (rule.Port.Port is WellKnown.OverlayPort or (>= WellKnown.FirstVersionPort and <= WellKnown.LastVersionPort))
+            return "it has a port that daemons use to reach real versions.";
+        if (manifest.Ports.Concat(manifest.Gateway?.Ports ?? []).Select(ManagedPort.Parse).Concat(otherPorts).Contains(rule.Port))
+            return "it has a port of the application itself.";
+        return rule.Network is null && !manifest.HostPorts.Contains(rule.Port.ToString())
+            ? "it is not among the release's hostPorts."
+            : null;
+    }
+
     /// <summary>Why a release cannot have the CPU limit; null if it can.</summary>
     public ReleaseFault? FindCpuFault(ReleaseManifest manifest) =>
         ProcessFields.Find(manifest with { Cpus = Cpus }).FirstOrDefault();

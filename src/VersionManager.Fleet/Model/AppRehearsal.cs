@@ -12,6 +12,9 @@ public sealed record AppRehearsal(string Node, string Application, Version Versi
     /// <summary>Whether the migration, its verification and all checks succeeded, and the shadow was removed.</summary>
     public bool Passed => Reason is null;
 
+    /// <summary>Whether it passed, and a verify hook, a recipe or a check has examined the copy.</summary>
+    public bool Verified { get; init; }
+
     /// <summary>The version whose state was copied; null if the shadow did not start.</summary>
     public Version? From { get; init; }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Recipes;
 
@@ -7,6 +8,10 @@ internal static class RecipeCopy
 {
     /// <summary>The file that marks a copy of a recipe, and lists its files.</summary>
     public const string ChecksumsName = ".vm-recipe";
+
+    /// <summary>Whether a release has a copy of a recipe.</summary>
+    public static bool IsIn(ReleaseManifest release) =>
+        release.Files.Any(file => file.Path == $"{Recipe.FolderName}/{ChecksumsName}");
 
     /// <summary>Copies the recipe and builds the release. If that fails, the previous copy is restored.</summary>
     /// <param name="recipe">The recipe.</param>

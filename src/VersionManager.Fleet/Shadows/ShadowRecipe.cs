@@ -13,9 +13,9 @@ internal static class ShadowRecipe
     public static bool IsOutdated(ReleaseFolder release)
     {
         const string folder = $"{Recipe.FolderName}/";
-        string[] names = [.. release.Manifest.Files.Select(file => file.Path)];
-        return names.Contains(folder + RecipeCopy.ChecksumsName)
-            && !names
+        return RecipeCopy.IsIn(release.Manifest)
+            && !release
+                .Manifest.Files.Select(file => file.Path)
                 .Where(name => name.StartsWith(folder, StringComparison.Ordinal))
                 .Select(name => Path.Combine(release.Path, name))
                 .Any(path => File.Exists(path) && File.ReadAllText(path).Contains("VM_SHADOW", StringComparison.Ordinal));

@@ -7,6 +7,12 @@ BeforeAll {
     $folder = (New-Item -ItemType Directory "$TestDrive/release").FullName
     $null = New-FakeDaemonFile "$folder/run"
     $null = New-AppRelease $folder db 2.0 run -ErrorAction Stop
+
+    function New-MigratingRelease([hashtable] $With) {
+        $path = (New-Item -ItemType Directory "$TestDrive/$(New-Guid)").FullName
+        $null = New-FakeDaemonFile "$path/run"
+        (New-AppRelease $path db 2.0 run -Port tcp/7300 -State /data -MigrateHook run @With -ErrorAction Stop).Path
+    }
 }
 
 AfterAll { Stop-FakeNode $node }
@@ -41,8 +47,56 @@ Describe 'A rehearsal' -Tag Unit {
         @(Get-FakeRequest $node -Like 'DELETE /v1/shadows/db*') | Should -HaveCount 1
     }
 
+    It 'has Verified <Verified> with <Name>' -ForEach @(
+        @{ Name = 'only a migrate hook'; Release = @{ Strategy = 'Cutover' }; Options = @{}; Verified = $false }
+        @{ Name = 'a verify hook'; Release = @{ Strategy = 'Cutover'; VerifyHook = 'run' }; Options = @{}; Verified = $true }
+        @{ Name = 'a check'; Release = @{}; Options = @{ Check = { $true } }; Verified = $true }
+    ) {
+        Set-FakeShadow $node db
+
+        $result = Test-AppRelease (New-MigratingRelease $Release) -Rehearse -Node $node.name @Options `
+            -ErrorAction Stop -WarningVariable warnings -WarningAction SilentlyContinue
+
+        $result.Passed, $result.Verified | Should -Be $true, $Verified
+        @($warnings -like '*nothing has verified the copy*') | Should -HaveCount ($Verified ? 0 : 1)
+    }
+
+    It 'is refused if a shared database would leave the migration out' {
+        $release = New-MigratingRelease @{ Strategy = 'Single' }
+
+        $passed = Test-AppRelease $release -Rehearse -Node $node.name -AllowOutbound 10.0.0.5:5432 -Quiet `
+            -ErrorVariable errors -ErrorAction SilentlyContinue
+
+        $passed | Should -BeExactly $false
+        $errors.FullyQualifiedErrorId | Should -BeLike 'PreflightFailed,*'
+        "$errors" | Should -BeLike '*cannot be rehearsed*-AllowWrites*'
+        Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
+    }
+
     It 'is not started for a path from the pipeline' {
         $folder | Test-AppRelease -Quiet | Should -BeTrue
         Get-FakeRequest $node -Changing | Should -BeNullOrEmpty
+    }
+}
+
+Describe 'The options of a shadow' -Tag Unit {
+    BeforeEach { Reset-FakeNode $node }
+
+    It 'refuse <Options.Values> even with -WhatIf' -ForEach @(
+        @{ Options = @{ AllowOutbound = '10.0.0.0/8:7077' }; Message = '*daemons use*' }
+        @{ Options = @{ AllowOutbound = 'tcp/25' }; Message = '*hostPorts*' }
+        @{ Options = @{ ShadowMemory = '512' }; Message = '*not an amount of memory*' }
+    ) {
+        { Publish-AppVersion $folder -Node $node.name -Shadow @Options -WhatIf -ErrorAction Stop } |
+            Should -Throw $Message -ErrorId 'PreflightFailed,*'
+    }
+
+    It 'take <Memory> as a memory limit' -ForEach @(@{ Memory = 512MB }, @{ Memory = '512MB' }, @{ Memory = '512M' }) {
+        Set-FakeShadow $node db
+
+        $published = Publish-AppVersion $folder -Node $node.name -Shadow -ShadowMemory $Memory -ErrorAction Stop
+
+        (Get-FakeRequest $node -Like 'POST *commit*').body | Should -Match '"memory":\s*"512M"'
+        $published | Out-String | Should -Match 'MB +Shadow'
     }
 }

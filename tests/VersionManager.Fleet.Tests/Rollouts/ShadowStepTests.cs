@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
 
@@ -52,6 +53,23 @@ public sealed class ShadowStepTests
             "release with the HTTP gateway.*ShadowMemory.*hostPorts.*daemon of n2.*no HTTP gateway on n1.*Another version",
             string.Join(' ', problems)
         );
+    }
+
+    [Fact]
+    public void Rehearsal_ThatCannotProveTheMigration_IsRefusedOrWarnedOf()
+    {
+        ReleaseManifest release = Fleets.Web with
+        {
+            Strategy = ReleaseStrategy.Single,
+            Hooks = new() { Migrate = ["migrate"] },
+        };
+        var shared = new ShadowPlan(new("") { AllowOutbound = ["10.0.0.5:5432"] }, null);
+
+        Assert.Matches(
+            "cannot be rehearsed",
+            new ShadowChecks(release, Fleets.Of(2), new() { Shadow = shared }).Problems().First()
+        );
+        Assert.Matches("Nothing verifies", Assert.Single(new ShadowChecks(release, Fleets.Of(2), Rehearsed).Warnings()));
     }
 
     [Theory]

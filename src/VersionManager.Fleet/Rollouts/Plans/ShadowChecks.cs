@@ -1,7 +1,6 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Fleet.Rollouts;
 
@@ -24,27 +23,20 @@ internal sealed class ShadowChecks(ReleaseManifest release, FleetSnapshot fleet,
         }
         if (Where(node => node.Shadow?.Version == release.Version) is { } replaced)
             yield return $"The shadow of {release.Version} on {replaced} is replaced by one with a new copy of the state.";
-        if (release.Strategy == ReleaseStrategy.Single && shadow.Request is { AllowOutbound.Count: > 0, AllowWrites: false })
-            yield return "The shadow gets only reads and is not migrated, because -AllowOutbound may lead to the active "
-                + "version's database. If it has a database of its own, add -AllowWrites.";
+        if (shadow.Request.ReadsOnly(release))
+            yield return ShadowPreflight.ReadsOnlyWarning;
+        else if (shadow.Comparison is null && new ShadowPreflight(release, shadow.Request).LeavesCopyUnverified)
+            yield return "Nothing verifies the copy that -Rehearse makes. Give the release a verify hook.";
     }
 
     private IEnumerable<string> OfRelease(ShadowPlan shadow)
     {
-        if (shadow.Comparison is not null && release.Gateway is not { Program: null })
-            yield return "-Compare needs a release with the HTTP gateway. -Rehearse works with any protocol.";
-        if (shadow.Request.Memory is { } memory && ReleaseRules.Memory(memory, release.Isolation, out _) is { } fault)
-            yield return $"Invalid -ShadowMemory: {fault}";
-        if (shadow.Request.FindCpuFault(release) is { } cpus)
-            yield return $"Invalid -ShadowCpus: {cpus}";
-        IEnumerable<ManagedPort> own = release.Ports.Concat(release.Gateway?.Ports ?? []).Select(ManagedPort.Parse);
-        foreach (OutboundRule rule in (shadow.Request.AllowOutbound ?? []).Select(OutboundRule.Parse))
-        {
-            if (own.Contains(rule.Port))
-                yield return $"-AllowOutbound {rule} has a port of the application itself, which leads to its real versions.";
-            else if (rule.Network is null && !release.HostPorts.Contains(rule.Port.ToString()))
-                yield return $"-AllowOutbound {rule} is not among the release's hostPorts.";
-        }
+        var preflight = new ShadowPreflight(release, shadow.Request);
+        if (shadow.Comparison is null)
+            return preflight.RehearsalProblems();
+        return release.Gateway is { Program: null }
+            ? preflight.Problems()
+            : ["-Compare needs a release with the HTTP gateway. -Rehearse works with any protocol.", .. preflight.Problems()];
     }
 
     private IEnumerable<string> OfNodes(ShadowPlan shadow)
