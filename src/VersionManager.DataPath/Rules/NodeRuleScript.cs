@@ -158,6 +158,7 @@ internal static class NodeRuleScript
                 iifname "{{options.GuestLinkPrefix}}*" meta l4proto udp ct state new ip daddr @nodes ip saddr . meta l4proto . th sport @managed goto take_tracked
               }
               chain take_tracked {
+                {{OffloadRuleScript.Diverted}}
                 meta l4proto udp tproxy to 127.0.0.1:{{options.InterceptPort}} meta mark set {{PacketMarks.Divert}} accept
                 {{UnversionedPackets.Drop}}
               }

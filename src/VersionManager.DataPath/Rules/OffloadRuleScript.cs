@@ -223,13 +223,20 @@ internal static class OffloadRuleScript
             }
             """;
 
+    /// <summary>For a tracked datagram that is diverted. Its entry gets no translation, so the flow stays with the daemon until
+    /// that entry has expired.</summary>
+    public const string Diverted =
+        $"{DatagramFlow} @{DatagramsOut} delete @{DatagramsOut} {{ {DatagramFlow} }} "
+        + $"update @{DatagramsAstray} {{ {DatagramFlow} }}";
+
     /// <summary>Translates destinations: a guest's flow to a peer, and a peer's flow to a version. Only what opens a stream
     /// does.</summary>
     public static string Translate(NodeRuleOptions options) =>
         $$"""
             chain to_peer {
               tcp flags & (syn | ack) == syn dnat ip to ip daddr : ip saddr . ip daddr . meta l4proto . th dport map @outward
-              meta l4proto udp dnat ip to ip daddr : ip saddr . ip daddr . meta l4proto . th dport map @outward
+              # The daemon must see the real destination of what is diverted to it.
+              meta l4proto udp meta mark != {{PacketMarks.Divert}} dnat ip to ip daddr : ip saddr . ip daddr . meta l4proto . th dport map @outward
             }
             chain from_peer {
               # To the overlay's port number, which the host's own firewall has to allow anyway.

@@ -4,6 +4,8 @@ using System.Text;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Tracing;
+using VersionManager.DataPath.Rules;
+using VersionManager.Kernel.Netlink;
 
 namespace VersionManager.ProxyService.Tests.Routing.Offload;
 
@@ -86,31 +88,49 @@ public sealed class TraceTests(OffloadedNetwork network) : IAsyncLifetime
         Assert.Equal($"1.0 {network.A.Address}:{From} again", await udp.AskAsync("again"));
     }
 
-    [Fact]
-    public async Task Trace_OfUdpBetweenManagedPorts_RecordsOnlyMarkedDatagrams()
+    [Theory]
+    [InlineData(7018, false)]
+    [InlineData(7019, true)]
+    public async Task Trace_OfUdpBetweenManagedPorts_RecordsOnlyMarkedDatagrams(int port, bool isForgotten)
     {
-        const int Port = 7015;
-        using Socket a = network.A["1.0"].Udp(Port),
-            b = network.B["1.0"].Udp(Port);
+        using Socket a = network.A["1.0"].Udp(port),
+            b = network.B["1.0"].Udp(port);
         await ExchangeAsync("before", "before");
+        if (isForgotten)
+            ForgetInbound(network.B, port);
         await BeginAsync();
         await ExchangeAsync(Marker, "gossip");
         await ExchangeAsync("gossip", $"re {Marker}");
 
         Assert.Equal(
-            [(false, Port, Port, Marker), (true, Port, Port, $"re {Marker}")],
+            [(false, port, port, Marker), (true, port, port, $"re {Marker}")],
             (await ReadAsync(network.B)).Messages.Select(Summary)
         );
+        await DisposeAsync();
+        await ExchangeAsync("after", "after");
 
         async Task ExchangeAsync(string there, string back)
         {
-            IPEndPoint atA = new(network.A.Address, Port),
-                atB = new(network.B.Address, Port);
+            IPEndPoint atA = new(network.A.Address, port),
+                atB = new(network.B.Address, port);
             await a.SendAsync(atB, there);
             Assert.Equal((there, atA), await b.ReceiveAsync());
             await b.SendAsync(atA, back);
             Assert.Equal((back, atB), await a.ReceiveAsync());
         }
+    }
+
+    // As when an offload session begins. The replies stay listed as the guest's own flow.
+    private static void ForgetInbound(RoutedNode node, int port)
+    {
+        TrackedFlow[] flows = node.Namespace.Inside(() =>
+        {
+            TrackedFlow[] found = [.. TrackedFlows.Read().Where(flow => flow.SourcePort == port && flow.AnswererPort == port)];
+            Array.ForEach(found, Conntrack.Forget);
+            return found;
+        });
+        foreach (TrackedFlow flow in flows)
+            node.Namespace.Nft(RuleChange.NotInbound(flow).Script);
     }
 
     private static (bool, int, int, string) Summary(TraceMessage message) =>
