@@ -76,7 +76,7 @@ public sealed class MigrationResumeTests
     }
 
     [Fact]
-    public async Task Node_RestartedWhileVerifying_MigratesFromTheBeginningOnceItsGuestsRun()
+    public async Task Node_RestartedWhileVerifying_MigratesFromTheBeginningOnceItsGuestRuns()
     {
         NodeHarness node = await NodeHarness.StartAsync();
         await node.RunAsync(One);
@@ -95,7 +95,8 @@ public sealed class MigrationResumeTests
         await next.MigrationAsync(MigrationState.Succeeded);
         await next.UpgradeAsync(Two.Key, UpgradeState.Succeeded);
         Assert.Equal(["bin/server migrate", "bin/server verify"], next.Guests.Commands.Started);
-        Assert.Equal(2, next.Guests.All.Count);
+        // The older version restarts on its own, perhaps later.
+        await Wait.UntilAsync(() => next.Guests.All.Count == 2);
     }
 
     [Fact]
