@@ -2,7 +2,7 @@ using System.Management.Automation;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Converts a PowerShell size, such as <c>512MB</c>, to the manifest's <c>512M</c>. Other values are unchanged.</summary>
+/// <summary>Converts a size such as <c>512MB</c> to the manifest's <c>512M</c>. Other values are unchanged.</summary>
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class MemoryTransformationAttribute : ArgumentTransformationAttribute
 {
