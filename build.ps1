@@ -8,7 +8,7 @@
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
                with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
-      Recipes  builds, then runs the long tests with real programs (Pester tag Recipes), which Test leaves out
+      Recipes  builds, then runs the long tests with real programs (Pester tag Recipes), or with -Name some files of them
       Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
@@ -99,12 +99,17 @@ function Invoke-Test {
 
 function Invoke-Recipes {
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
-    param()
+    param(
+        # The test files to run, without .Tests.ps1: wildcards, separated by commas.
+        [string[]] $Name = '*'
+    )
+    $suites = @(Get-RecipeSuite -Name ($Name -split ','))
     Invoke-Build -Sample cfs, irislog
     Invoke-Step 'Restoring Pester' { dotnet build tests/Pester --configuration Release --nologo --verbosity quiet }
+    Invoke-Step 'Building the fake nodes' { dotnet build tests/FakeNode --configuration Release --nologo --verbosity quiet }
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
-    Remove-Item (Join-Path $out 'test-results/Pester.Recipes.*')
-    Write-TestSummary @(Invoke-Suite (New-PesterSuite Recipes))
+    Remove-Item -LiteralPath $suites.Results -ErrorAction Ignore
+    Write-TestSummary @(Invoke-Suite $suites -ThrottleLimit 2)
 }
 
 function Invoke-Demo {

@@ -18,19 +18,35 @@ function New-XunitSuite {
 }
 
 function New-PesterSuite {
-    param([string] $Tag)
-    New-Suite -Name "Pester.$Tag" -Program (Join-Path $PSHOME pwsh) -Arguments @(
-        '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-ResultPath')
+    param([string] $Tag, [string] $Path = 'tests/Pester', [string] $Name = "Pester.$Tag")
+    New-Suite -Name $Name -Program (Join-Path $PSHOME pwsh) -Arguments @(
+        '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-Path', $Path
+        '-ResultPath')
 }
 
-# Runs suites in this order, three at a time, which keeps two cores busy.
+# One suite for each file with the tag Recipes: together they would exceed a suite's time limit.
+function Get-RecipeSuite {
+    param([string[]] $Name)
+    $files = Get-ChildItem tests/Pester -Recurse -Filter '*.Tests.ps1' |
+        Where-Object { Select-String -LiteralPath $_ -Pattern '-Tag [\w, ]*Recipes' -CaseSensitive -Quiet }
+    $selected = foreach ($pattern in $Name) {
+        $found = $files | Where-Object Name -Like "$pattern.Tests.ps1"
+        if (-not $found) { throw "No file of long tests matches '$pattern'. There are: $($files.Name -replace '\.Tests\.ps1')" }
+        $found
+    }
+    foreach ($file in $selected | Select-Object -Unique) {
+        New-PesterSuite -Tag Recipes -Path $file.FullName -Name "$($file.Directory.Name).$($file.Name -replace '\.Tests\.ps1')"
+    }
+}
+
+# Runs suites in this order. Three at a time keep two cores busy.
 function Invoke-Suite {
-    param([object[]] $Suites)
+    param([object[]] $Suites, [int] $ThrottleLimit = 3)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
     $running = [Collections.Generic.List[object]]::new()
     try {
         while ($waiting.Count + $running.Count -gt 0) {
-            foreach ($suite in $waiting.ToArray() | Select-Object -First (3 - $running.Count)) {
+            foreach ($suite in $waiting.ToArray() | Select-Object -First ($ThrottleLimit - $running.Count)) {
                 $null = $waiting.Remove($suite)
                 $running.Add((Start-Suite $suite))
             }
@@ -55,7 +71,7 @@ function Invoke-Suite {
 function Start-Suite {
     param($Suite)
     $start = [Diagnostics.ProcessStartInfo]::new('sh')
-    # No suite takes half of that.
+    # The limit ends a suite that hangs.
     $line = 'log=$1; shift; exec timeout --kill-after=60 30m "$@" >"$log" 2>&1 </dev/null'
     '-c', $line, 'suite', $Suite.Log, $Suite.Program + $Suite.Arguments + $Suite.Results |
         ForEach-Object { $start.ArgumentList.Add($_) }
