@@ -92,7 +92,7 @@ function Invoke-Test {
         }
     )
     # The long ones first, so that no suite runs alone at the end.
-    $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Demo', 'Pester.Unit'
+    $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Unit', 'Pester.Demo'
     $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
     Write-TestSummary $results
 }

@@ -75,6 +75,9 @@ function Start-Suite {
     $line = 'log=$1; shift; exec timeout --kill-after=60 30m "$@" >"$log" 2>&1 </dev/null'
     '-c', $line, 'suite', $Suite.Log, $Suite.Program + $Suite.Arguments + $Suite.Results |
         ForEach-Object { $start.ArgumentList.Add($_) }
+    # Short-lived .NET processes spend a quarter of their CPU time on recompiling. Only the suites that compute gain from it.
+    if ($Suite.Name -in 'ProxyService.Tests', 'GatewayService.Tests') { $start.Environment['DOTNET_TC_CallCounting'] = '0' }
+    elseif ($Suite.Name -notlike '*.Tests') { $start.Environment['DOTNET_TC_CallCountThreshold'] = '1000' }
     $Suite.Clock = [Diagnostics.Stopwatch]::StartNew()
     $Suite.Process = [Diagnostics.Process]::Start($start)
     $Suite
