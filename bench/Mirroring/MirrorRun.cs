@@ -66,7 +66,8 @@ internal sealed class MirrorRun(MirrorTargets proxies, LabHost client, int rate)
         Console.Error.WriteLine($"The gateway compared {result.Compared} requests, and skipped {result.Skipped}.");
         if (result is not { Compared: > 0, Skipped: 0, Differing: 0, OutOfSync: null })
             throw new InvalidOperationException(
-                $"Not all requests were mirrored and equal: {JsonSerializer.Serialize(result, ContractsJson.Default.ComparisonInfo)}"
+                "Not all requests were mirrored and equal: "
+                    + JsonSerializer.Serialize(result, ContractsJson.Default.ComparisonInfo)
             );
     }
 
