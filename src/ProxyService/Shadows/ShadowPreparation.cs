@@ -202,7 +202,7 @@ internal sealed class ShadowPreparation(
             ? new RefusalException(
                 failure.Code,
                 failure.Message,
-                "A shadow reaches no database or service without -AllowOutbound."
+                "(If it needs a database or another service, add -AllowOutbound.)"
             )
             : failure;
     }

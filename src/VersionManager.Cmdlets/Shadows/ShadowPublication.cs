@@ -24,8 +24,6 @@ internal sealed class ShadowPublication(ShadowRequest options, int throttle, Pip
                 .ConfigureAwait(false);
         }
         KnownFleet.Learn(release.Manifest.Application, release.Manifest.Version);
-        if (group.Members.Any(member => member is { IsReady: true, Info.ReadsOnly: true }))
-            output.WriteWarning(ShadowPreflight.ReadsOnlyWarning);
         foreach (ShadowMember member in group.Members)
         {
             output.Done(member.Name);

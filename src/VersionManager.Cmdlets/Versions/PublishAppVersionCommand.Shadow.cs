@@ -44,10 +44,15 @@ public sealed partial class PublishAppVersionCommand : IShadowParameters
         ShadowRequest options = IShadowParameters.ToRequest(this);
         foreach (ReleaseFolder release in _asked.Select(asked => asked.Release).Distinct().ToArray())
         {
-            if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).Problems()) is not { } refusal)
-                continue;
-            _asked.RemoveAll(asked => asked.Release == release);
-            Report(refusal);
+            if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).Problems()) is { } refusal)
+            {
+                _asked.RemoveAll(asked => asked.Release == release);
+                Report(refusal);
+            }
+            else if (options.ReadsOnly(release.Manifest))
+            {
+                WriteWarning(ShadowPreflight.ReadsOnlyWarning);
+            }
         }
         _asked.RemoveAll(asked =>
             !ShouldProcess(

@@ -27,6 +27,7 @@ Describe 'A rehearsal' -Tag Unit {
 
         $result.Passed, $result.Duration.TotalSeconds, $result.EstimatedPause.TotalMilliseconds, $result.DiskBytes |
             Should -Be $true, 1.5, 80, 4096
+        $result | Out-String -Width 80 | Should -Match 'True +1.5 s +80 ms +0.0 MB'
         @(Get-FakeRequest $node -Like 'DELETE /v1/shadows/db*') | Should -HaveCount 1
     }
 
@@ -89,6 +90,16 @@ Describe 'The options of a shadow' -Tag Unit {
     ) {
         { Publish-AppVersion $folder -Node $node.name -Shadow @Options -WhatIf -ErrorAction Stop } |
             Should -Throw $Message -ErrorId 'PreflightFailed,*'
+    }
+
+    It 'warn with -WhatIf that a shared database leaves the migration out' {
+        $release = New-MigratingRelease @{ Strategy = 'Single' }
+
+        $run = Invoke-InSession -ArgumentList $release, $node.name {
+            Publish-AppVersion $args[0] -Node $args[1] -Shadow -AllowOutbound 10.0.0.5:5432 -WhatIf 3>&1
+        }
+
+        "$($run.Output)" | Should -BeLike '*is not migrated*'
     }
 
     It 'take <Memory> as a memory limit' -ForEach @(@{ Memory = 512MB }, @{ Memory = '512MB' }, @{ Memory = '512M' }) {
