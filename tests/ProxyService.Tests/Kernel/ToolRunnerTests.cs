@@ -54,16 +54,17 @@ public sealed class CommandRunnerTests
     [Fact]
     public async Task RunAsync_ManyTools_LeaveNoPipeOpen()
     {
-        int before = OpenPipes();
-        for (int i = 0; i < 60; i++)
-            await _commands.RunAsync("true", [], cancellation: Cancellation);
-        // Other tests of this process have some, too.
-        Assert.InRange(OpenPipes(), 0, before + 40);
+        // Other tests of this process have pipes too, so each tool names its own.
+        string[] streams = ["/proc/self/fd/0", "/proc/self/fd/1", "/proc/self/fd/2"];
+        List<string> pipes = [];
+        for (int i = 0; i < 20; i++)
+        {
+            string output = await _commands.CheckAsync("readlink", streams, cancellation: Cancellation);
+            pipes.AddRange(output.Split('\n').Where(target => target.StartsWith("pipe:", StringComparison.Ordinal)));
+        }
 
-        static int OpenPipes() =>
-            new DirectoryInfo("/proc/self/fd")
-                .EnumerateFileSystemInfos()
-                .Count(descriptor => descriptor.LinkTarget?.StartsWith("pipe:", StringComparison.Ordinal) == true);
+        Assert.Equal(60, pipes.Count);
+        Assert.Empty(pipes.Intersect(new DirectoryInfo("/proc/self/fd").EnumerateFileSystemInfos().Select(fd => fd.LinkTarget)));
     }
 
     [Fact]
