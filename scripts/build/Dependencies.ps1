@@ -3,6 +3,9 @@
 # Native AOT links these into the node programs. They are no package references, so CycloneDX does not find them.
 $script:RuntimePacks = 'Microsoft.NETCore.App.Runtime.NativeAOT', 'Microsoft.AspNetCore.App.Runtime'
 
+# The reviewed licences of packages that have a licence file instead of an SPDX identifier.
+$script:FileLicenses = @{ 'SystemTextJson.JsonDiffPatch' = 'MIT' }
+
 # Writes a CycloneDX SBOM. The projects must have been built.
 function Write-Sbom {
     param([string] $Path, [string] $Version)
@@ -14,6 +17,9 @@ function Write-Sbom {
     $sbom = Get-Content -LiteralPath $Path -Raw | ConvertFrom-Json -AsHashtable
     # PowerShell itself provides this reference assembly.
     ($sbom.components | Where-Object name -EQ PowerShellStandard.Library).scope = 'excluded'
+    foreach ($component in $sbom.components | Where-Object name -In $script:FileLicenses.Keys) {
+        $component.licenses = @(@{ license = @{ id = $script:FileLicenses[$component.name] } })
+    }
     $runtime = ($sbom.components | Where-Object name -EQ Microsoft.DotNet.ILCompiler).version
     $packs = foreach ($built in Get-BuiltRuntime) { $script:RuntimePacks | ForEach-Object { "$_.$built" } }
     $sbom.components += foreach ($pack in $packs) {
