@@ -4,7 +4,8 @@ function Get-NginxRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     $image = "$Tree-image"
     $null = Invoke-Tool (Join-Path $PSScriptRoot 'build-image.sh') $image "$Version"
-    @{ Image = $image }
+    # The gateway's upstream port is closed to direct clients unless the release names it.
+    @{ Image = $image; Port = 'tcp/8000' }
 }
 
 function Get-NginxOrder {
