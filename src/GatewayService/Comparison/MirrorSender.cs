@@ -99,16 +99,11 @@ internal sealed class MirrorSender : IDisposable
                 if (route.Rules.Classify(translated.Method, IdMap.PathOf(translated.Target)) != RequestKind.Read)
                     return new MirrorReply(null, default, "would get this read as a write from its translator");
             }
-            bool isUploaded = translated.Body.Length == 0;
-            using HttpRequestMessage message = ToMessage(translated, route, exchange, () => Volatile.Write(ref isUploaded, true));
+            using HttpRequestMessage message = ToMessage(translated, route, exchange);
             using HttpResponseMessage response = await _upstream.Invoker.SendAsync(message, limited.Token);
             MirrorReply reply = await ReadAsync(response, _time.GetElapsedTime(started), limited.Token);
             if (exchange.IsWrite && message is { Version.Major: 2, Content: BufferedContent content })
-            {
                 await CompleteUploadAsync(content, response, limited.Token);
-                if (!Volatile.Read(ref isUploaded))
-                    limited.Token.ThrowIfCancellationRequested();
-            }
             return chain.Count == 0 ? reply : await TranslateBackAsync(translated, response, reply, limited.Token);
         }
         catch (Exception e) when (e is OperationCanceledException or HttpRequestException or IOException)
@@ -234,13 +229,13 @@ internal sealed class MirrorSender : IDisposable
         }
     }
 
-    // The body is in memory, so it is sent in one piece.
-    private static HttpRequestMessage ToMessage(TranslatedRequest request, Route route, Exchange exchange, Action uploaded)
+    private static HttpRequestMessage ToMessage(TranslatedRequest request, Route route, Exchange exchange)
     {
         var message = new HttpRequestMessage(HttpMethod.Parse(request.Method), RequestCopy.Address(route.Prefix, request.Target))
         {
             Version = route.UsesHttp2 || exchange.IsGrpc ? HttpVersion.Version20 : HttpVersion.Version11,
-            Content = exchange.Body is null && request.Body.Length == 0 ? null : new BufferedContent(request.Body, uploaded),
+            Content =
+                exchange.Body is null && request.Body.Length == 0 ? null : new BufferedContent(request.Body, static () => { }),
         };
         foreach ((string name, string[] values) in request.Headers)
         {

@@ -11,7 +11,8 @@ internal sealed class BufferedContent(BufferedBody body, Action progress) : Http
     public async Task WaitForUploadAsync(CancellationToken cancellationToken)
     {
         await _upload.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        if (!_upload.IsCompleted)
+        // The request's token also ends the upload itself, which must not pass for a server that needed no more.
+        if (!_upload.IsCompletedSuccessfully)
             cancellationToken.ThrowIfCancellationRequested();
     }
 
