@@ -12,12 +12,13 @@ progress() {
 }
 
 report_failure() {
-    local status=${1:-$?} statement
+    local status=${1:-$?} statement cause
     if ((status != 0)); then
         cat "$errors"
         # The start of a statement names its object. The rest may hold a secret.
         statement=$(sed -nE "/STATEMENT: /{s/.*STATEMENT: +//; s/ *[('].*//; p; q}" "$errors")
-        echo "${activity:+$activity: }$(sed -E 's/^psql:.*(ERROR|FATAL|error): +//; q' "$errors")${statement:+ (in: $statement)}"
+        cause=$(sed -E '/^psql:[^ ]* (WARNING|NOTICE): /d; s/^psql:.*(ERROR|FATAL|error): +//; q' "$errors")
+        echo "${activity:+$activity: }$cause${statement:+ (in: $statement)}"
     fi
     rm -f "$errors"
 }

@@ -2,6 +2,10 @@
 SET default_transaction_read_only = off;
 SET synchronous_commit = local;
 
+-- SHOW quotes the name of a text search configuration according to quote_all_identifiers.
+CREATE FUNCTION pg_temp.unquoted(name text, value text) RETURNS text LANGUAGE sql
+RETURN CASE WHEN name = 'default_text_search_config' THEN replace(value, '"', '') ELSE value END;
+
 -- Spells a value from a file as SHOW would.
 CREATE FUNCTION pg_temp.canonical(s pg_settings, value text) RETURNS text LANGUAGE plpgsql STRICT AS $$
 BEGIN
@@ -12,7 +16,7 @@ BEGIN
     END IF;
     -- SHOW prints the TCP settings of the session's own socket.
     IF s.context IN ('user', 'superuser') AND s.name !~ '^tcp_' THEN
-        value := set_config(s.name, value, true);
+        value := pg_temp.unquoted(s.name, set_config(s.name, value, true));
         RAISE 'undo';
     END IF;
     RETURN value;
@@ -25,15 +29,15 @@ SELECT current_setting('config_file') = '/tmp/postgresql/postgresql.conf' AS has
 -- "system" is ALTER SYSTEM, and "release" is what the release states. The recipe's own listen_addresses comes before that.
 CREATE TEMPORARY TABLE entries AS
 SELECT lower(name) AS name, setting, seqno, CASE
-    WHEN sourcefile ~ '/postgresql\.auto\.conf$' THEN 'system'
+    WHEN sourcefile ~ '/postgresql[.]auto[.]conf$' THEN 'system'
     WHEN :'has_recipe' AND starts_with(sourcefile, current_setting('data_directory') || '/') THEN 'initdb'
     WHEN name = 'listen_addresses' AND sourcefile = '/tmp/postgresql/postgresql.conf'
         AND seqno = min(seqno) OVER (PARTITION BY name, sourcefile) THEN 'recipe'
     ELSE 'release'
 END AS origin
-FROM pg_file_settings WHERE name IS NOT NULL AND setting IS NOT NULL AND sourcefile !~ '/inactive\.conf$';
+FROM pg_file_settings WHERE name IS NOT NULL AND setting IS NOT NULL AND sourcefile !~ '/inactive[.]conf$';
 
-CREATE TEMPORARY TABLE running AS SELECT s, name, current_setting(name) AS value FROM pg_settings s;
+CREATE TEMPORARY TABLE running AS SELECT s, name, pg_temp.unquoted(name, current_setting(name)) AS value FROM pg_settings s;
 
 WITH files AS (
     SELECT name, (array_agg(setting ORDER BY seqno DESC))[1] AS last, (array_agg(origin ORDER BY seqno DESC))[1] AS origin,
@@ -50,7 +54,7 @@ WITH files AS (
     FROM pg_temp.running r FULL JOIN files f ON f.name = lower(r.name), LATERAL (
         SELECT (s).source IS NOT DISTINCT FROM 'command line' AS is_fixed,
             r.name IS NULL OR (s).source IN ('client', 'session', 'global', 'database', 'user', 'database user')
-                OR (s).sourcefile ~ '/inactive\.conf$' OR value = '(disabled)' OR r.name ~ '^tcp_' AS is_hidden
+                OR (s).sourcefile ~ '/inactive[.]conf$' OR value = '(disabled)' OR r.name ~ '^tcp_' AS is_hidden
     ) flags, LATERAL (
         SELECT CASE
             WHEN r.name IS NULL THEN last
