@@ -1,9 +1,9 @@
 # After a switch and after a restart, forward and back, clients read what they read from a server that was never switched.
-# VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to a hundred share the switches; see Seeds.ps1.
+# VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to twenty share the switches; see Seeds.ps1.
 
 BeforeDiscovery {
     $first = [int]($env:VM_SEED ?? 1)
-    $batches = $first..($first + [int]($env:VM_SEED_COUNT ?? 10) - 1) | Group-Object { [math]::Floor(($_ - 1) / 100) } |
+    $batches = $first..($first + [int]($env:VM_SEED_COUNT ?? 10) - 1) | Group-Object { [math]::Floor(($_ - 1) / 20) } |
         ForEach-Object { @{ Seeds = [int[]]$_.Group } }
 }
 

@@ -1,5 +1,5 @@
 # Generates the SQL of the differential test. A seed fixes a schema, its owner's settings and its writes. Twenty consecutive
-# seeds share a database and its settings, and a hundred share the server's.
+# seeds share a database, its settings and the server's.
 
 # The literals mean the same under all settings. Many are equal without being identical.
 $seedTypes = [ordered]@{
@@ -109,7 +109,7 @@ function Get-SeedSql([int] $Seed) {
     Get-SettingSql $random "ROLE s$Seed"
 }
 
-# Returns the script that replaces a server's contents with those of up to a hundred seeds.
+# Returns the script that replaces a server's contents with those of up to twenty seeds.
 function Get-SetupSql([int[]] $Seeds) {
     '\getenv password PGPASSWORD'
     'ALTER SYSTEM RESET ALL; ALTER ROLE postgres RESET ALL; SELECT pg_reload_conf();'
@@ -124,9 +124,11 @@ function Get-SetupSql([int[]] $Seeds) {
         }
         else { Get-SettingSql ([Random]::new(1000000 + $database.Name.Substring(1))) "DATABASE $($database.Name)" }
     }
-    $random = [Random]::new(2000000 + [math]::Floor(($Seeds[0] - 1) / 100))
-    if ($Seeds[0] -gt 100) { Get-SettingSql $random 'ROLE postgres' }
+    $random = [Random]::new(2000000 + [math]::Floor(($Seeds[0] - 1) / 20))
+    if ($Seeds[0] -gt 20) { Get-SettingSql $random 'ROLE postgres' }
     Get-SettingSql $random SYSTEM ($seedSettings + $persistenceSettings)
+    # These change how the check's own queries are parsed and printed.
+    if ($Seeds[0] -le 20) { 'ALTER SYSTEM SET standard_conforming_strings = off; ALTER SYSTEM SET quote_all_identifiers = on;' }
     'SELECT pg_reload_conf();'
 }
 
