@@ -16,14 +16,17 @@
       Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
       Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
-      Bench    builds, then measures the data path and HTTP clients (bench/, which takes the other arguments)
-      Pauses   builds, then measures cutovers (scripts/Start-PauseBenchmark.ps1, which takes the other arguments)
-      Rollouts builds, then tests and times rollouts (scripts/Start-RolloutBenchmark.ps1, which takes the other arguments)
-      Scale    builds, then measures large releases (scripts/Start-ReleaseBenchmark.ps1, which takes the other arguments)
-      Spread   builds, then compares the 32-node demo with an earlier commit (scripts/Start-SpreadBenchmark.ps1)
-      Status   builds, then measures status commands on 500 fake nodes (scripts/Start-StatusBenchmark.ps1)
-      Paper    builds, then measures what the paper's evaluation did (scripts/Start-PaperEvaluation.ps1, which takes the other
-               arguments)
+      Bench    builds, then runs the benchmark with this name, which takes the other arguments:
+                 datapath  the data path, beside the kernel's NAT and HAProxy (bench/)
+                 web       HTTP clients (bench/)
+                 mirror    what a shadow costs clients (bench/)
+                 pauses    cutovers (scripts/Start-PauseBenchmark.ps1)
+                 rollouts  good and bad rollouts (scripts/Start-RolloutBenchmark.ps1)
+                 scale     large releases (scripts/Start-ReleaseBenchmark.ps1)
+                 spread    the 32-node demo, beside an earlier commit (scripts/Start-SpreadBenchmark.ps1)
+                 status    status commands on 500 fake nodes (scripts/Start-StatusBenchmark.ps1)
+                 paper     the paper's evaluation (scripts/Start-PaperEvaluation.ps1)
+               Without arguments, it runs datapath and web. The last six names also work as tasks.
       Package  builds, then makes the module's .nupkg, its SBOM and checksums in out/package: for x86-64 and arm64 nodes
                with glibc 2.28 or newer, which needs micromamba, or with -HostOnly for nodes like this host
       Install  builds, then installs the module for the current user
@@ -37,6 +40,8 @@
     ./build.ps1 Demo -Nodes 12 -Isolation uml
 .EXAMPLE
     ./build.ps1 Demo -Application cfs
+.EXAMPLE
+    ./build.ps1 Bench pauses -Part redis
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
@@ -179,54 +184,39 @@ function Invoke-Simulate {
     & (Join-Path $PSScriptRoot 'scripts/Start-Simulation.ps1') @args
 }
 
+# A benchmark is a Command of bench/, or a Script that needs the product and perhaps Samples and further Projects.
+$benchmarks = [ordered]@{
+    datapath = @{ Command = @() }
+    web      = @{ Command = @('web') }
+    mirror   = @{ Command = @('mirror') }
+    pauses   = @{ Script = 'Start-PauseBenchmark.ps1' }
+    rollouts = @{ Script = 'Start-RolloutBenchmark.ps1' }
+    scale    = @{ Script = 'Start-ReleaseBenchmark.ps1' }
+    spread   = @{ Script = 'Start-SpreadBenchmark.ps1' }
+    status   = @{ Script = 'Start-StatusBenchmark.ps1'; Projects = 'tests/FakeNode' }
+    paper    = @{ Script = 'Start-PaperEvaluation.ps1'; Projects = 'tests/Simulation', 'bench'; Samples = 'cfs', 'irislog' }
+}
+
+# It has no param block: PowerShell would bind the benchmark's options.
 function Invoke-Bench {
+    if (-not $args.Count) { return 'datapath', 'web' | ForEach-Object { Invoke-Bench $_ } }
+    if ($args[0] -like '-*') { return Invoke-Bench datapath @args }
+    $name, $options = "$($args[0])", @($args | Select-Object -Skip 1)
+    $benchmark = $benchmarks[$name] ?? $(throw "There is no benchmark '$name'. There are: $($benchmarks.Keys -join ', ').")
+    if ($benchmark['Script']) {
+        Invoke-Build -Sample ($benchmark['Samples'] ?? @())
+        foreach ($project in $benchmark['Projects']) {
+            Invoke-Step "Building $project" { dotnet build $project --configuration Release --nologo --verbosity quiet }
+        }
+        return & (Join-Path $PSScriptRoot 'scripts' $benchmark.Script) -Artifacts $out @options
+    }
     Publish-Lane (Get-NodeProgram), @(
         @{ Name = 'the benchmark'; Project = 'bench'; Destination = 'bench' }
         @{ Name = 'bare YARP'; Project = 'bench/BareYarp'; Destination = 'bench' }
     )
     $paths = '--daemon', (Join-Path $out 'vmproxy/vmproxy'), '--results', (Join-Path $PSScriptRoot 'bench/results')
-    $parts = $args.Count ? @(, $args) : @(@(), @('web'))
-    foreach ($arguments in $parts) {
-        & (Join-Path $out 'bench/vmbench') @arguments @paths
-        if ($LASTEXITCODE -ne 0) { throw "The benchmark ended with status $LASTEXITCODE." }
-    }
-}
-
-function Invoke-Pauses {
-    [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
-    param()
-    Invoke-Build
-    & (Join-Path $PSScriptRoot 'scripts/Start-PauseBenchmark.ps1') -Artifacts $out @args
-}
-
-function Invoke-Rollouts {
-    [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
-    param()
-    Invoke-Build
-    & (Join-Path $PSScriptRoot 'scripts/Start-RolloutBenchmark.ps1') -Artifacts $out @args
-}
-
-function Invoke-Scale {
-    Invoke-Build
-    & (Join-Path $PSScriptRoot 'scripts/Start-ReleaseBenchmark.ps1') -Artifacts $out @args
-}
-
-function Invoke-Spread {
-    Invoke-Build
-    & (Join-Path $PSScriptRoot 'scripts/Start-SpreadBenchmark.ps1') -Artifacts $out @args
-}
-
-function Invoke-Status {
-    Invoke-Build
-    Invoke-Step 'Building the fake nodes' { dotnet build tests/FakeNode --configuration Release --nologo --verbosity quiet }
-    & (Join-Path $PSScriptRoot 'scripts/Start-StatusBenchmark.ps1') -Artifacts $out @args
-}
-
-function Invoke-Paper {
-    Invoke-Build -Sample cfs, irislog
-    Invoke-Step 'Building the simulation' { dotnet build tests/Simulation --configuration Release --nologo --verbosity quiet }
-    Invoke-Step 'Building what draws charts' { dotnet build bench --configuration Release --nologo --verbosity quiet }
-    & (Join-Path $PSScriptRoot 'scripts/Start-PaperEvaluation.ps1') -Artifacts $out @args
+    & (Join-Path $out 'bench/vmbench') $benchmark.Command @options @paths
+    if ($LASTEXITCODE -ne 0) { throw "The benchmark ended with status $LASTEXITCODE." }
 }
 
 function Invoke-Package {
@@ -273,7 +263,7 @@ function Invoke-Clean {
 Push-Location $PSScriptRoot
 Start-CompilerServer
 try {
-    & "Invoke-$Task" @args
+    if ($benchmarks[$Task]) { Invoke-Bench $Task @args } else { & "Invoke-$Task" @args }
 }
 finally {
     Stop-CompilerServer

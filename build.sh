@@ -14,6 +14,14 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1 DOTNET_CLI_WORKLOAD_UPDATE_
 task=${1:-build}
 task=${task,,}
 arguments=${*,,}
+# A benchmark that is also a task has that task's needs. An unknown one has none, and build.ps1 rejects it.
+if [ "$task" = bench ] && [ $# -gt 1 ]; then
+    case ${2,,} in
+        pauses | rollouts | scale | spread | status | paper) task=${2,,} ;;
+        datapath | web | mirror | -*) ;;
+        *) task=unknown ;;
+    esac
+fi
 
 # Each line: the command or file to look for, and the package that has it.
 build_needs='command clang = clang

@@ -13,13 +13,13 @@
       ByHand      the same upgrade without VersionManager
       Simulation  fleets of up to 10,000 nodes
     All take about 30 minutes on two processors, and with -Quick 10. Nothing else should run meanwhile. Needs root, and what
-    './build.sh paper' builds.
+    './build.sh bench paper' builds.
 .EXAMPLE
-    ./build.sh paper
+    ./build.sh bench paper
 .EXAMPLE
-    ./build.sh paper -Part Queries,Files
+    ./build.sh bench paper -Part Queries,Files
 .EXAMPLE
-    ./build.sh paper -Quick -Results out/paper
+    ./build.sh bench paper -Quick -Results out/paper
 #>
 [CmdletBinding()]
 param(

@@ -5,9 +5,9 @@
     Prints a Markdown report, and writes it to pauses.md and every sample to pauses.json. If a part fails, the others still run
     and the exit status is 1. docs/cutover-benchmark.md describes the method. Needs root, and the output of 'build.ps1 Build'.
 .EXAMPLE
-    ./build.sh pauses
+    ./build.sh bench pauses
 .EXAMPLE
-    ./build.sh pauses -Part overhead,redis -Rounds 10
+    ./build.sh bench pauses -Part overhead,redis -Rounds 10
 #>
 [CmdletBinding()]
 param(
@@ -51,7 +51,7 @@ $samples = foreach ($name in $Part) {
     catch { $failures += "$_" }
 }
 if ($samples) {
-    $command = "./build.sh pauses -Part $($Part -join ',') -Rounds $Rounds -Megabytes $Megabytes -Connections $Connections"
+    $command = "./build.sh bench pauses -Part $($Part -join ',') -Rounds $Rounds -Megabytes $Megabytes -Connections $Connections"
     ConvertTo-Json @($samples) | Set-Content (Join-Path $Results 'pauses.json')
     Format-BenchmarkReport -Samples $samples -Command $command | Tee-Object (Join-Path $Results 'pauses.md')
 }

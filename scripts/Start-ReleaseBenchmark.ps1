@@ -5,9 +5,9 @@
     Prints a Markdown table. Each size gets a new PowerShell process and a new testbed of two nodes. docs/limits.md describes the
     method. Needs root, and the output of 'build.ps1 Build'.
 .EXAMPLE
-    ./build.sh scale
+    ./build.sh bench scale
 .EXAMPLE
-    ./build.sh scale -Files 1000,10000
+    ./build.sh bench scale -Files 1000,10000
 #>
 [CmdletBinding()]
 param(

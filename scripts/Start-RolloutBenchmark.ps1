@@ -5,9 +5,9 @@
     Stops with an error at the first rollout that misbehaves. Otherwise prints a Markdown report, and writes it to rollouts.md and
     every sample to rollouts.json. docs/rollout-benchmark.md describes the method. Needs root and the output of 'build.ps1 Build'.
 .EXAMPLE
-    ./build.sh rollouts
+    ./build.sh bench rollouts
 .EXAMPLE
-    ./build.sh rollouts -Part bad,gate -Nodes 3 -Rounds 1
+    ./build.sh bench rollouts -Part bad,gate -Nodes 3 -Rounds 1
 #>
 [CmdletBinding()]
 param(
@@ -53,5 +53,5 @@ try {
 finally {
     Close-Demo $demo
 }
-$command = "./build.sh rollouts -Part $($Part -join ',') -Nodes $Nodes -GoodRounds $GoodRounds -Rounds $Rounds"
+$command = "./build.sh bench rollouts -Part $($Part -join ',') -Nodes $Nodes -GoodRounds $GoodRounds -Rounds $Rounds"
 Format-RolloutReport -Samples $samples -Command $command | Tee-Object (Join-Path $Results 'rollouts.md')

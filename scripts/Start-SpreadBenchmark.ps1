@@ -5,7 +5,7 @@
     Both builds run the same sample and client. CPU time is that of the whole machine, so run nothing else meanwhile. The report
     is printed and written to spread.md. Needs root and the output of 'build.ps1 Build'.
 .EXAMPLE
-    ./build.sh spread
+    ./build.sh bench spread
 #>
 [CmdletBinding()]
 param(
@@ -60,7 +60,7 @@ finally {
 }
 $null = New-Item -ItemType Directory -Path $Results -Force
 @(
-    "``./build.sh spread -Nodes $Nodes -Rounds $Rounds`` on $([Environment]::ProcessorCount) cores. Times are in seconds."
+    "``./build.sh bench spread -Nodes $Nodes -Rounds $Rounds`` on $([Environment]::ProcessorCount) cores. Times are in seconds."
     ''
     '| build | spread | its CPU | stop of 1.0 | its CPU | slowest request | requests |'
     '| --- | ---: | ---: | ---: | ---: | ---: | ---: |'

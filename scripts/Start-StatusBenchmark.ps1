@@ -6,7 +6,7 @@
     Silent nodes accept requests and never respond. They are queried last, which is the worst case. The report is printed and
     written to status.md. Needs root, the output of 'build.ps1 Build', and a build of tests/FakeNode.
 .EXAMPLE
-    ./build.sh status
+    ./build.sh bench status
 #>
 [CmdletBinding()]
 param(
@@ -62,8 +62,9 @@ finally {
 }
 $null = New-Item -ItemType Directory -Path $Results -Force
 $load = (Get-Content /proc/loadavg).Split(' ')[1]
+$command = "./build.sh bench status -Nodes $Nodes -Silent $Silent"
 @(
-    "``./build.sh status -Nodes $Nodes -Silent $Silent`` on $([Environment]::ProcessorCount) cores, at a load average of $load."
+    "``$command`` on $([Environment]::ProcessorCount) cores, at a load average of $load."
     'Times are in seconds. Memory is the peak resident size of the whole PowerShell process.'
     ''
     '| build | Connect-VmNode | Get-VmNode (timeout 10) | Get-AppVersion (timeout 100) | MB | responses | timeouts |'

@@ -78,7 +78,7 @@ function Write-Done {
 function Get-DemoArtifact {
     param($Demo, [string] $Path)
     $full = Join-Path $Demo.Artifacts $Path
-    if (-not (Test-Path $full)) { throw "'$full' does not exist. './build.sh demo', 'faults' and 'paper' make what they need." }
+    if (-not (Test-Path $full)) { throw "'$full' does not exist. './build.sh demo', 'faults' and 'bench' make what they need." }
     $full
 }
 

@@ -28,6 +28,7 @@ Describe 'A built checkout' -Tag Unit {
 
     It 'writes no colour codes to a pipe from <Script>' -ForEach @(
         @{ Script = 'build.sh'; Arguments = @('nonsense'); Expected = 'nonsense' }
+        @{ Script = 'build.sh'; Arguments = 'bench', 'nonsense'; Expected = "(?s)no benchmark 'nonsense'.*pauses" }
         @{ Script = 'build.ps1'; Arguments = 'Test', '-Tag', 'nonsense'; Expected = 'nonsense' }
         @{ Script = 'scripts/Start-CfsDemo.ps1'; Arguments = '-Nodes', '1'; Expected = '3 nodes' }
     ) {
