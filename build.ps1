@@ -33,7 +33,8 @@
       Document builds the module, then writes docs/cmdlets from the comments in its source
       Format   formats the C# (CSharpier)
       Clean    removes the output of the other tasks
-    With -NoBuild, Safety and Package use the last build.
+    Build, Demo, Test, Safety, Faults and Coverage compile the native programs without optimization, unless -Optimized is given.
+    With -NoBuild, Safety, Coverage and Package use the last build. Package refuses one that is not optimized.
     ./build.sh installs the Debian packages that a task needs, restores PowerShell, and calls this with the same arguments.
     ./build.sh shell builds and opens an interactive PowerShell with the module loaded.
 .EXAMPLE
@@ -46,13 +47,20 @@
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
         'Compat', 'Safety', 'Recipes', 'Pauses', 'Rollouts', 'Scale', 'Spread', 'Status', 'Install', 'Clean')]
-    [string] $Task = 'Build'
+    [string] $Task = 'Build',
+
+    # Builds the programs as for a package, also for a task that would use a quick build.
+    [switch] $Optimized
 )
 
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'scripts/build/PlainOutput.ps1')
 $out = Join-Path $PSScriptRoot 'out'
+# How native programs are compiled: see Directory.Build.props. A task that is not listed here never gets a quick build.
+$script:flavor = if ($Optimized -or $Task -in 'Package', 'Install') { 'Shipped' }
+elseif ($Task -in 'Build', 'Demo', 'Test', 'Safety', 'Faults', 'Coverage') { 'Quick' }
+else { 'Optimized' }
 . (Join-Path $PSScriptRoot 'scripts/build/Steps.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Tests.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Package.ps1')
@@ -66,11 +74,10 @@ function Invoke-Build {
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
-    Invoke-Step 'Building the libraries' {
-        dotnet build scripts/build/Libraries.slnx --configuration Release --nologo --verbosity quiet
-    }
+    # The analyzers run when the tests are built.
+    Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
     # The native compiler leaves cores idle, so the node programs are published together. They must then leave their shared
-    # libraries alone. Their analyzers run when the tests are built.
+    # libraries alone.
     $alone = @{ Property = '--no-dependencies', '-p:BuildProjectReferences=false', '-p:RunAnalyzers=false' }
     Publish-Lane @(
         Get-NodeProgram | ForEach-Object { , @($_ + $alone) }
@@ -88,11 +95,12 @@ function Invoke-Test {
     )
     # From a command line, several tags come as one word.
     $Tag = $Tag -split ','
+    # First, so that the libraries are compiled once, with their analyzers.
+    Build-Project 'the tests' VersionManager.slnx
     Invoke-Build
-    Invoke-Step 'Building the tests' { dotnet build VersionManager.slnx --configuration Release --nologo --verbosity quiet }
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item (Join-Path $out 'test-results/*')
-    # Without this, the daemon's tests would compile it once more.
+    # Without this, the daemon's tests would start its slower, managed build.
     $env:VMPROXY_PATH = Join-Path $out 'vmproxy/vmproxy'
     $suites = @(
         $Tag | ForEach-Object { New-PesterSuite $_ }
@@ -175,12 +183,12 @@ function Invoke-Compat {
 }
 
 function Invoke-Fuzz {
-    Invoke-Step 'Building the parsers' { dotnet build tests/Fuzzing --configuration Release --nologo --verbosity quiet }
+    Build-Project 'the parsers' tests/Fuzzing
     & (Join-Path $PSScriptRoot 'scripts/Start-Fuzzing.ps1') @args
 }
 
 function Invoke-Simulate {
-    Invoke-Step 'Building the simulation' { dotnet build tests/Simulation --configuration Release --nologo --verbosity quiet }
+    Build-Project 'the simulation' tests/Simulation
     & (Join-Path $PSScriptRoot 'scripts/Start-Simulation.ps1') @args
 }
 
@@ -231,8 +239,9 @@ function Invoke-Package {
     if ($NoBuild) { Assert-Build } else { Invoke-Build }
     if ($isRelease) {
         foreach ($target in $script:ReleaseTargets) { Publish-ReleaseProgram -Target $target }
-        Copy-NodeProgram
     }
+    # A benchmark may have replaced the programs of a quick build, but not the module's copies.
+    Copy-NodeProgram
     New-ModulePackage -Destination (Join-Path $out 'package')
     Write-NodeProgramSummary
 }
@@ -243,7 +252,7 @@ function Invoke-Install {
 }
 
 function Invoke-Document {
-    Build-FleetModule
+    Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
     Write-CmdletHelp -Target (Join-Path $PSScriptRoot 'docs/cmdlets')
 }
 
@@ -262,10 +271,12 @@ function Invoke-Clean {
 
 Push-Location $PSScriptRoot
 Start-CompilerServer
+$progress = Start-ProgressReport
 try {
     if ($benchmarks[$Task]) { Invoke-Bench $Task @args } else { & "Invoke-$Task" @args }
 }
 finally {
+    $progress.Dispose()
     Stop-CompilerServer
     Pop-Location
 }

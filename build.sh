@@ -188,7 +188,7 @@ mapfile -t packages < <(missing_packages | sort --unique)
 require_dotnet
 find_powershell
 if [ "$task" = shell ]; then
-    "$pwsh" -NoLogo -NoProfile -File ./build.ps1 Build
+    "$pwsh" -NoLogo -NoProfile -File ./build.ps1 Build "${@:2}"
     exec "$pwsh" -NoLogo -NoExit -Command 'Import-Module ./out/module/VersionManager'
 fi
 exec "$pwsh" -NoLogo -NoProfile -File ./build.ps1 "$@"

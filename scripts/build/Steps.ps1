@@ -1,15 +1,26 @@
-# The steps of build.ps1's tasks. Dot-source it; it uses build.ps1's $out.
+# The steps of build.ps1's tasks. Dot-source it; it uses build.ps1's $out and $flavor.
 
-# Runs a step and reports it on standard error: a program may read standard output. A tool's output is shown only if it fails.
+. (Join-Path $PSScriptRoot 'Progress.ps1')
+
+# Runs a step and reports it. A tool's output is shown only if it fails.
 function Invoke-Step {
     param([string] $Name, [scriptblock] $Command)
-    $clock = [Diagnostics.Stopwatch]::StartNew()
-    $said = @(& $Command 2>&1)
-    if ($LASTEXITCODE -ne 0) {
+    $null = Start-Step $Name
+    $outcome = 'failed'
+    try {
+        $said = @(& $Command 2>&1)
+        if ($LASTEXITCODE -eq 0) { $outcome = '' }
+    }
+    finally { Complete-Step $Name $outcome }
+    if ($outcome) {
         $said | ForEach-Object { [Console]::Error.WriteLine("$_") }
         throw "$Name failed with status $LASTEXITCODE. Its output is above."
     }
-    [Console]::Error.WriteLine(('{0,7:n1} s  {1}' -f $clock.Elapsed.TotalSeconds, $Name))
+}
+
+function Build-Project {
+    param([string] $Name, [string] $Project, [string[]] $Property = @())
+    Invoke-Step "Building $Name" { dotnet build $Project @Property --configuration Release --nologo --verbosity quiet }
 }
 
 # One compiler process serves all projects of a task and ends with the task; otherwise each project would start its own.
@@ -50,6 +61,9 @@ function Assert-Build {
     $missing = @(Get-NodeProgramFile (Get-HostRuntime)) + (Join-Path $out 'module/VersionManager/VersionManager.psd1') |
         Where-Object { -not (Test-Path -LiteralPath $_) }
     if ($missing) { throw "There is no build to use: $(@($missing)[0]) is missing. Leave out -NoBuild." }
+    if ($flavor -ne 'Quick' -and (Get-ChildItem -LiteralPath (Join-Path $out 'vmproxy') -Filter '*.quick')) {
+        throw 'The last build was a quick one, and this task needs optimized programs. Leave out -NoBuild.'
+    }
 }
 
 # What runs on nodes.
@@ -80,12 +94,13 @@ function Publish-Lane {
     $Lane | ForEach-Object -ThrottleLimit 2 -Parallel {
         Set-Location $using:folder
         $out = $using:out
+        $script:flavor = $using:flavor
         . $using:steps
         foreach ($program in $_) { Publish-Program @program }
     }
 }
 
-# Publishes a project as one native file in out/ (Native AOT).
+# Publishes a project as one native file in out/ (Native AOT). Beside a quick build lies PROJECT.quick, with a hash of its inputs.
 function Publish-Program {
     param(
         [string] $Name,
@@ -94,32 +109,61 @@ function Publish-Program {
         [string[]] $Property = @(),
         [string] $Runtime = (Get-HostRuntime)
     )
-    $folder = Join-Path $out $Destination
-    Invoke-Step "Publishing $Name" {
-        dotnet publish $Project @Property --configuration Release --runtime $Runtime --output $folder `
+    $folder = [IO.Directory]::CreateDirectory((Join-Path $out $Destination)).FullName
+    $stamp = Join-Path $folder "$(Split-Path $Project -Leaf).quick"
+    $isQuick = $flavor -eq 'Quick'
+    if ($isQuick) {
+        # MSBuild compares times, and would compile again after a rebase, or after the analyzers ran on a library.
+        $inputs = Get-InputHash $Project
+        $built = [IO.File]::Exists($stamp) ? [IO.File]::ReadAllText($stamp) : ''
+        $program = Join-Path $folder (Select-Xml -Path "$Project/*.csproj" -XPath '//AssemblyName').Node.InnerText
+        if ($built -eq $inputs -and [IO.File]::Exists($program)) { return }
+        # The symbols of an optimized build.
+        [IO.File]::Delete("$program.dbg")
+        [IO.File]::WriteAllText($stamp, 'unfinished')
+    }
+    Invoke-Step "Publishing $Name$($isQuick ? '' : ', optimized')" {
+        dotnet publish $Project @Property "-p:Flavor=$flavor" --configuration Release --runtime $Runtime --output $folder `
             --nologo --verbosity quiet
+    }
+    if ($isQuick) { [IO.File]::WriteAllText($stamp, $inputs) } else { [IO.File]::Delete($stamp) }
+}
+
+# A project's folder, and the folders of the projects and files that it includes.
+function Get-InputFolder {
+    param([string] $Folder)
+    $Folder
+    foreach ($file in [IO.Directory]::GetFiles((Join-Path $PWD $Folder), '*.csproj')) {
+        foreach ($item in Select-Xml -LiteralPath $file -XPath '//*[starts-with(@Include, "../")]') {
+            $included = Join-Path $PWD $Folder ($item.Node.Include -replace '/(\*\*/)?[^/]*$')
+            Get-InputFolder ([IO.Path]::GetRelativePath($PWD, $included))
+        }
     }
 }
 
-function Build-FleetModule {
-    Invoke-Step 'Building the module' {
-        dotnet build src/VersionManager.Cmdlets --configuration Release --nologo --verbosity quiet
-    }
+# A hash of the SDK's version, the build's settings and a project's sources.
+function Get-InputHash {
+    param([string] $Project)
+    $paths = @(Get-InputFolder $Project | Sort-Object -Unique) + @(Resolve-Path -Relative 'Directory.*', '*/Directory.*') +
+        'global.json', 'scripts/build/Quick.props'
+    $files = find @paths '(' -name bin -o -name obj -o -name '*.md' ')' -prune -o -type f -exec sha256sum '{}' +
+    if ($LASTEXITCODE -ne 0) { throw "The sources of $Project cannot be read." }
+    [Array]::Sort($files, [StringComparer]::Ordinal)
+    $bytes = [Text.Encoding]::UTF8.GetBytes("$(dotnet --list-sdks) $files")
+    [Convert]::ToHexString([Security.Cryptography.SHA256]::HashData($bytes))
 }
 
 # Writes help from the comments in the cmdlets' source: MAML for Get-Help if the target is a file, pages if it is a folder.
 function Write-CmdletHelp {
     param([string] $Target)
     Invoke-Step "Writing the cmdlets' help" {
-        dotnet run --project src/VersionManager.HelpBuilder --configuration Release -- `
+        dotnet src/VersionManager.HelpBuilder/bin/Release/net10.0/VersionManager.HelpBuilder.dll `
             src/VersionManager.Cmdlets/bin/Release/net8.0/VersionManager.Cmdlets.dll $Target
     }
 }
 
-# Makes the module's folder for Import-Module. The module's project lays it out; the daemon and the gateway are added, which
-# Install-VmNode copies to nodes.
+# The module's project lays out its folder. This adds the help, and the programs that Install-VmNode copies to nodes.
 function Publish-FleetModule {
-    Build-FleetModule
     Write-CmdletHelp -Target (Join-Path $out 'module/VersionManager/en-US/VersionManager.Cmdlets.dll-Help.xml')
     Copy-NodeProgram
     New-ModuleLink

@@ -1,4 +1,4 @@
-# Runs and counts the tests for build.ps1. Dot-source it; it uses build.ps1's $out.
+# Runs and counts the tests for build.ps1. Dot-source it after Steps.ps1; it uses build.ps1's $out.
 # A suite is a program that writes its results as JUnit XML. Its log and results are out/test-results/NAME.log and NAME.xml.
 
 function New-Suite {
@@ -46,8 +46,8 @@ function Get-FileSuite {
 
 # What the Pester tests need besides the product.
 function Build-PesterSupport {
-    Invoke-Step 'Restoring Pester' { dotnet build tests/Pester --configuration Release --nologo --verbosity quiet }
-    Invoke-Step 'Building the fake nodes' { dotnet build tests/FakeNode --configuration Release --nologo --verbosity quiet }
+    Build-Project 'the Pester folder' tests/Pester
+    Build-Project 'the fake nodes' tests/FakeNode
 }
 
 # Runs suites of real servers, two at a time, and keeps the results of other suites.
@@ -98,7 +98,7 @@ function Start-Suite {
     if ($Suite.Name -in 'ProxyService.Tests', 'GatewayService.Tests') { $start.Environment['DOTNET_TC_CallCounting'] = '0' }
     elseif ($Suite.Name -notlike '*.Tests') { $start.Environment['DOTNET_TC_CallCountThreshold'] = '1000' }
     foreach ($name in $Suite.Environment.Keys) { $start.Environment[$name] = $Suite.Environment[$name] }
-    $Suite.Clock = [Diagnostics.Stopwatch]::StartNew()
+    $Suite.Clock = Start-Step $Suite.Name
     $Suite.Process = [Diagnostics.Process]::Start($start)
     $Suite
 }
@@ -132,8 +132,7 @@ function Receive-Suite {
         Seconds = [math]::Round($Suite.Clock.Elapsed.TotalSeconds); Failures = $failures
         Skips = @($skipped | ForEach-Object { Format-Skip $_ })
     }
-    [Console]::Error.WriteLine(('{0,7:n1} s  {1}: {2} passed, {3} failed, {4} skipped' -f
-            $Suite.Clock.Elapsed.TotalSeconds, $count.Name, $count.Passed, $count.Failed, $count.Skipped))
+    Complete-Step $Suite.Name "$($count.Passed) passed, $($count.Failed) failed, $($count.Skipped) skipped"
     $count
 }
 

@@ -15,7 +15,8 @@ function Build-Commit {
     try {
         $null = Invoke-Tool git clone --quiet --shared --no-checkout $repository $checkout
         $null = Invoke-Tool git -C $checkout checkout --quiet --detach $hash
-        & (Join-Path $PSHOME pwsh) -NoProfile -File "$checkout/build.ps1" Build | Out-Host
+        # Commits that have no quick build ignore the switch.
+        & (Join-Path $PSHOME pwsh) -NoProfile -File "$checkout/build.ps1" Build -Optimized | Out-Host
         if ($LASTEXITCODE -ne 0) { throw "The build of $Commit failed. Its output is above." }
         # Renamed last, so that an interrupted copy is not taken for a build.
         $null = New-Item -ItemType Directory -Path "$build.partial" -Force
