@@ -124,7 +124,7 @@ needs() {
     esac
     case $task in
         demo | faults) recipe_needs "$arguments" ;;
-        compat) recipe_needs etcd ;;
+        compat) recipe_needs 'redis etcd' ;;
         test | safety | recipes | pauses) recipe_needs 'redis postgresql etcd' ;;
     esac
     case $task in

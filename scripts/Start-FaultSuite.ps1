@@ -6,7 +6,7 @@
     the old version or goes back to it. Meanwhile one or two faults strike: a program is killed, power or network are cut, a disk
     fills, a file is damaged, garbage arrives, rules are flushed, operators contradict each other. After each run every request
     has been answered, every acknowledged write is there, every operation has ended, and the nodes have no process, mount,
-    control group, link, rule or file more than before. Memory and descriptors are within bounds (scripts/faults/Checks.ps1).
+    control group, link, rule or file more than before. Memory and descriptors are within bounds (scripts/faults/irislog).
     A run's seed chooses its faults, their moments and nodes. Prints each run, and the faults by kind. A failed run's logs are
     kept, and the next run begins with a new fleet. Leaves nothing else behind, also after Ctrl-C. Needs root, loop devices, and
     the output of 'build.ps1 Faults'.
@@ -64,39 +64,10 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
-Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psd1')
-
-# The two scenarios have the same functions, with different nouns.
-$noun, $fleetOptions, $runOptions = 'Fault', @{}, @{ Calm = $Calm }
-if ($Application -ne 'irislog') {
-    if ($Calm) { throw "-Calm needs -Application irislog. For cutovers without faults, run './build.sh demo'." }
-    $noun, $fleetOptions, $runOptions = 'CutoverFault', @{ Application = $Application }, @{}
-}
+Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psm1')
 
 # From a command line, several names come as one word.
 $Fault = @($Fault -split ',' | Where-Object { $_ })
-$known = & "Get-${noun}Name"
-$unknown = @($Fault | Where-Object { $_ -notin $known })
-if ($unknown) { throw "There is no fault '$unknown'. There are: $($known -join ', ')." }
-
-$results = [Collections.Generic.List[object]]::new()
-$clock = [Diagnostics.Stopwatch]::StartNew()
-$fleet = $null
-try {
-    while ($Minutes ? $clock.Elapsed.TotalMinutes -lt $Minutes : $results.Count -lt $Count) {
-        if (-not $fleet) { $fleet = & "New-${noun}Fleet" -Artifacts $Artifacts -TimeoutFactor $TimeoutFactor @fleetOptions }
-        $result = & "Invoke-${noun}Run" -Fleet $fleet -Seed ($Seed + $results.Count) -Fault $Fault @runOptions
-        $results.Add($result)
-        & "Write-${noun}Result" $result
-        if ($result.Failure) { & "Save-${noun}Log" -Fleet $fleet -Result $result -Artifacts $Artifacts }
-        if ($result.Failure -or (-not $Calm -and $results.Count % $RunsPerFleet -eq 0)) {
-            Close-FaultFleet -Fleet $fleet
-            $fleet = $null
-        }
-    }
-}
-finally {
-    if ($fleet) { Close-FaultFleet -Fleet $fleet }
-    if ($results.Count -gt 0) { & "Write-${noun}Summary" -Results $results -Fault $Fault }
-}
-if ($results | Where-Object Failure) { exit 1 }
+$passed = Invoke-FaultSuite -Application $Application -Seed $Seed -Count $Count -Minutes $Minutes -Fault $Fault -Calm:$Calm `
+    -RunsPerFleet $RunsPerFleet -Artifacts $Artifacts -TimeoutFactor $TimeoutFactor
+if (-not $passed) { exit 1 }

@@ -24,22 +24,6 @@ function Wait-Offload {
     }
 }
 
-# Every write acknowledged so far must be readable: from Redis's primary and replicas, or through the gateway that took it.
-function Assert-Written {
-    param([psobject] $Run)
-    foreach ($client in $Run.Clients) {
-        $keys = [Collections.Generic.HashSet[string]]::new([string[]](Read-Client $client).Keys)
-        foreach ($address in $client.StoredAt) {
-            # Replication is asynchronous.
-            Wait-Condition -Demo $Run -What "$address has all $($keys.Count) writes of $($client.Name)" -Condition {
-                $stored = if ($client.Application -eq 'redis') { Invoke-Tool timeout 30 redis-cli -h $address smembers written }
-                else { Invoke-Tool curl -fsS --noproxy $address --max-time 30 "http://${address}:8080/cgi-bin/notes.sh" }
-                $keys.IsSubsetOf([string[]]@($stored))
-            }
-        }
-    }
-}
-
 function Assert-Healthy {
     param([psobject] $Run)
     foreach ($node in $Run.Hosts) {

@@ -1,67 +1,69 @@
-# The clients. Each exits when its input ends, so none outlives the run.
+# The clients: a workload each for redis and notes, and SourceRouter's own client over TCP and over UDP.
 
-function Start-Client {
-    param([psobject] $Run, [string] $Application, [string] $Name, [string[]] $Command, [string[]] $StoredAt = @())
-    $log = Join-Path $Run.Folder "$Name.log"
-    $start = [Diagnostics.ProcessStartInfo]::new($Command[0], [string[]](@($Command | Select-Object -Skip 1) + $log))
-    $start.RedirectStandardInput = $true
-    $process = [Diagnostics.Process]::Start($start)
-    $Run.Clients.Add(@{ Application = $Application; Name = $Name; Log = $log; StoredAt = $StoredAt; Process = $process })
-}
-
+# Each gets a copy of the run with a folder and a process of its own.
 function Start-Load {
     param([psobject] $Run)
-    $addresses = @($Run.Hosts | ForEach-Object Address)
-    $writer = Join-Path $PSScriptRoot 'writer.sh'
-    foreach ($kind in 'redis-session', 'redis') {
-        Start-Client -Run $Run -Application redis -Name $kind -Command $writer, $kind, $addresses[0] -StoredAt $addresses
+    foreach ($name in 'redis', 'notes', 'tcp', 'udp') {
+        $Run.Loads[$name] = $Run.PSObject.Copy()
+        $Run.Loads[$name].Folder = (New-Item -ItemType Directory -Path (Join-Path $Run.Folder "clients-$name")).FullName
     }
-    foreach ($address in $addresses) {
-        Start-Client -Run $Run -Application notes -Name "notes-$address" -Command $writer, 'notes', $address -StoredAt $address
-    }
+    $addresses = $Run.Hosts.ForEach('Address')
+    $pace = @{ IntervalMilliseconds = 50; RequestTimeoutSeconds = 30 }
+    $primary = @{ address = $addresses[0]; port = 6379; store = 'redis' }
+    Start-Workload -Demo $Run.Loads.redis -Adapter 'redis.SetMembers' -Endpoint $primary @pace
+    $gateways = $addresses | ForEach-Object { @{ address = $_; port = 8080; store = $_ } }
+    Start-Workload -Demo $Run.Loads.notes -Adapter 'http.Notes' -Endpoint $gateways @pace
     foreach ($transport in 'tcp', 'udp') {
-        Start-Client -Run $Run -Application sourcerouter -Name "sourcerouter-$transport" -Command @(
-            (Get-DemoArtifact -Demo $Run -Path 'sourcerouter/1.0/sourcerouter'), 'client', '--nodes', ($addresses -join ',')
-            '--concurrency', 1, '--transport', $transport, '--timeout', 30, '--output')
+        Start-DemoClient -Demo $Run.Loads[$transport] -Program 'sourcerouter/1.0/sourcerouter' -Arguments @(
+            'client', '--nodes', ($addresses -join ','), '--concurrency', 1, '--transport', $transport, '--timeout', 30)
     }
-}
-
-# A client's results so far: the number of successful requests, the acknowledged keys, and the failures.
-function Read-Client {
-    param([hashtable] $Client)
-    $lines = @(if (Test-Path $Client.Log) { [IO.File]::ReadAllLines($Client.Log) })
-    $keys = @($lines -like 'ok *' -replace '^ok ')
-    $lookups = 0
-    foreach ($second in $lines -like '{"kind":"second"*}' | ConvertFrom-Json -AsHashtable) {
-        foreach ($count in $second.versions.Values) { $lookups += $count }
-    }
-    @{ Succeeded = $keys.Count + $lookups; Keys = $keys; Failures = @($lines -match '^(failed|\{"kind":"failure")') }
-}
-
-function Assert-NoFailure {
-    param([hashtable] $Client)
-    $failures = (Read-Client $Client).Failures
-    if ($failures) { throw "$($failures.Count) requests of $($Client.Name) failed. The first: $($failures[0])" }
 }
 
 # Waits until every client has completed further requests.
 function Wait-Load {
     param([psobject] $Run)
-    foreach ($client in $Run.Clients) {
-        $before = (Read-Client $client).Succeeded
-        Wait-Condition -Demo $Run -What "$($client.Name) makes progress" -Condition {
-            Assert-NoFailure $client
-            (Read-Client $client).Succeeded -gt $before
-        }
+    foreach ($name in 'redis', 'notes') { Wait-Workload -Demo $Run.Loads[$name] -Requests 1 }
+    foreach ($transport in 'tcp', 'udp') {
+        Wait-DemoClient -Demo $Run.Loads[$transport] -What "lookup over $transport" -Until { $_.versions.Count }
     }
 }
 
-function Stop-Load {
-    param([psobject] $Run, [string[]] $Application)
-    foreach ($client in $Run.Clients | Where-Object Application -In $Application) {
-        if ($client.Process.HasExited) { throw "$($client.Name) exited early with status $($client.Process.ExitCode)." }
-        $client.Process.StandardInput.Close()
-        if (-not $client.Process.WaitForExit(1000 * $Run.TimeoutSeconds)) { throw "$($client.Name) does not exit." }
-        Assert-NoFailure $client
+# Suspends the writers. No request may have failed, and every acknowledged write must be readable: from Redis's primary and
+# replicas, or through the gateway that took it. Returns the numbers of requests.
+function Assert-Written {
+    param([psobject] $Run)
+    $stored = @{
+        redis = {
+            $read = { @(Invoke-Tool timeout 30 redis-cli -h $args[0] smembers written) }
+            $count = (& $read $Run.Hosts[0].Address).Count
+            foreach ($address in $Run.Hosts.ForEach('Address')) {
+                # Replication is asynchronous.
+                Wait-Condition -Demo $Run -What "$address has $count writes" -Condition { (& $read $address).Count -ge $count }
+                @{ Store = 'redis'; Items = & $read $address }
+            }
+        }
+        notes = {
+            foreach ($address in $Run.Hosts.ForEach('Address')) {
+                $notes = Invoke-Tool curl -fsS --noproxy $address --max-time 30 "http://${address}:8080/cgi-bin/notes.sh"
+                @{ Store = $address; Items = $notes }
+            }
+        }
+    }
+    foreach ($name in 'redis', 'notes') {
+        $report = Get-WorkloadReport -Demo $Run.Loads[$name] -Stored $stored[$name]
+        Assert-History -Report $report
+        '{0,9:n0} requests  {1}' -f ($report.Stages | Measure-Object Requests -Sum).Sum, $name
+    }
+}
+
+# No lookup may have failed. Returns the numbers of requests.
+function Stop-Lookup {
+    param([psobject] $Run)
+    foreach ($transport in 'tcp', 'udp') {
+        $load = $Run.Loads[$transport]
+        if ($load.Client.Process.HasExited) { throw "The $transport client exited early." }
+        $report = Stop-DemoClient -Demo $load
+        if ($report.Failures) { throw "Lookups over $transport failed. The first: $($report.Failures[0])" }
+        '{0,9:n0} requests  sourcerouter-{1}' -f $report.Summary.sent, $transport
     }
 }

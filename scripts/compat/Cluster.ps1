@@ -32,5 +32,5 @@ function Switch-Cluster {
         $found = Invoke-Etcdctl $node get, key-, --prefix, --print-value-only
         if ("$found" -ne "$($Run.ClusterKeys)") { throw "etcd $target on $($node.Name) has '$found', not '$($Run.ClusterKeys)'." }
     }
-    Write-Step $Run "$Coordinator ($($Coordinator.DaemonBuild)) switched the etcd cluster to $target with all its keys"
+    Write-Done $Run "$Coordinator ($($Coordinator.DaemonBuild)) switched the etcd cluster to $target with all its keys"
 }

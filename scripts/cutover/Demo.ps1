@@ -12,7 +12,7 @@ function Invoke-CutoverDemo {
     try {
         $older, $newer = '1.0', '2.0' | ForEach-Object { New-CutoverRelease -Demo $Demo -Version $_ }
         Start-CutoverService -Demo $Demo -Release $older -Megabytes $Megabytes
-        Start-Workload -Demo $Demo -IntervalMilliseconds $Pause
+        Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds $Pause
         Wait-Workload -Demo $Demo -Requests $script:StageRequests
         $switches = @(
             Invoke-DemoUpgrade -Demo $Demo -Stage 'forward' -Release $newer
@@ -26,9 +26,7 @@ function Invoke-CutoverDemo {
         }
     }
     finally {
-        $evidence = [IO.Path]::GetFullPath((Join-Path (Convert-Path $Demo.Artifacts) "demo/$($Demo.Application)"))
-        Save-CutoverEvidence -Demo $Demo -Destination $evidence
-        Write-Done -Demo $Demo "The history and the logs are in $evidence"
+        Write-Done -Demo $Demo "The history and the logs are in $(Save-DemoEvidence $Demo "demo/$($Demo.Application)")"
     }
 }
 
@@ -51,12 +49,6 @@ function Undo-DemoUpgrade {
     Set-WorkloadStage -Demo $Demo -Name $Stage -Switches 1
     Undo-AppUpgrade $Demo.Application '2.0' -Node $Demo.VmNodes -Force 6>&1 | Write-PlanNote -Demo $Demo
     Complete-DemoSwitch -Demo $Demo -Stage $Stage -Version '1.0'
-}
-
-# Reports a cmdlet's notes as progress, which keeps them out of the -Json output. Discards its results.
-filter Write-PlanNote {
-    param([pscustomobject] $Demo)
-    if ($_ -is [Management.Automation.InformationRecord]) { Write-Done -Demo $Demo "$_" }
 }
 
 # Lets the clients use the version that is now active, checks the sample data, and returns the pause if there was one.

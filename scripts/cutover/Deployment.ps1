@@ -10,11 +10,15 @@ function Invoke-Driver {
 
 # Starts the nodes, ready for the first release.
 function Start-CutoverFleet {
-    param(
-        [pscustomobject] $Demo,
-        # Further parameters of New-Testbed.ps1.
-        [hashtable] $With = @{}
-    )
+    param([pscustomobject] $Demo)
+    Start-DemoTestbed -Demo $Demo
+    Install-DemoDaemon -Demo $Demo
+    Initialize-CutoverFleet -Demo $Demo
+}
+
+# Installs the programs, and lets the driver prepare nodes that already run the daemon.
+function Initialize-CutoverFleet {
+    param([pscustomobject] $Demo)
     # Preference variables are per module.
     $script:ProgressPreference = $script:WarningPreference = $Demo.Json ? 'SilentlyContinue' : 'Continue'
     if (-not (Test-Micromamba)) {
@@ -24,8 +28,6 @@ function Start-CutoverFleet {
         Write-Done -Demo $Demo "Release $version uses the binaries in $(Get-DemoProgram -Demo $Demo -Version $version)"
     }
     Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
-    Start-DemoTestbed -Demo $Demo -With $With
-    Install-DemoDaemon -Demo $Demo
     $null = Invoke-Driver -Demo $Demo -Function 'Initialize-*Node' -Optional
 }
 
@@ -80,12 +82,7 @@ function Get-LastPause {
     }
 }
 
-# Copies the history and the nodes' logs and state files out of the testbed.
-function Save-CutoverEvidence {
-    param([pscustomobject] $Demo, [string] $Destination)
-    $testbed = Get-TestbedFolder $Demo.Testbed
-    $wanted = '*/', '*.log', 'log', 'history.jsonl', 'vmproxy/state/*.json' | ForEach-Object { "--include=$_" }
-    $null = New-Item -ItemType Directory -Path $Destination -Force
-    # Files vanish while nodes run, and that must not hide the failure that is being reported.
-    & rsync --recursive --delete --prune-empty-dirs --quiet @wanted '--exclude=*' "$testbed/" $Destination
+function Get-CutoverEndpoint {
+    param([pscustomobject] $Demo)
+    Invoke-Driver -Demo $Demo -Function 'Get-*Endpoint'
 }

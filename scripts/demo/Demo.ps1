@@ -74,6 +74,23 @@ function Write-Done {
     if ($Demo.Json) { [Console]::Error.WriteLine($line) } else { Write-Host $line }
 }
 
+# Reports a cmdlet's notes as progress, which keeps them out of the -Json output. Discards its results.
+filter Write-PlanNote {
+    param([pscustomobject] $Demo)
+    if ($_ -is [Management.Automation.InformationRecord]) { Write-Done -Demo $Demo "$_" }
+}
+
+# Copies the clients' histories and the nodes' logs and state files from the testbed to a folder of the build. Returns its path.
+function Save-DemoEvidence {
+    param([pscustomobject] $Demo, [string] $Folder)
+    $destination = (New-Item -ItemType Directory -Path (Join-Path $Demo.Artifacts $Folder) -Force).FullName
+    $wanted = '*/', '*.log', 'log', 'log.*', '*.jsonl', 'vmproxy/state/*.json*' -replace '^', '--include='
+    $testbed = Get-TestbedFolder $Demo.Testbed
+    # Files vanish while nodes run, and that must not hide the failure that is being reported.
+    & rsync --recursive --delete --prune-empty-dirs --quiet @wanted '--exclude=*' "$testbed/" $destination
+    $destination
+}
+
 # The path of an output of the build.
 function Get-DemoArtifact {
     param($Demo, [string] $Path)

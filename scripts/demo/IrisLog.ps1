@@ -27,17 +27,12 @@ function Invoke-IrisLogDemo {
     )
     Start-DemoTestbed -Demo $Demo
     $hierarchy = New-Hierarchy -Addresses @($Demo.Hosts | ForEach-Object Address)
-    foreach ($node in $Demo.Hosts) {
-        Set-NodeFile -Node $node -Path /etc/irislog.xml -Content $hierarchy.OuterXml
-        Set-NodeFile -Node $node -Path /etc/irislog.conf -Content 'sense = 2'
-    }
+    $hierarchyFile = Set-NodeHierarchy -Demo $Demo -Hierarchy $hierarchy
     Install-DemoDaemon -Demo $Demo
     $old = New-IrisLogRelease -Demo $Demo -Version 1.0
     $new = New-IrisLogRelease -Demo $Demo -Version 2.0 -Predecessor 1.0
     Publish-DemoRelease -Demo $Demo -Release $old
 
-    $hierarchyFile = Join-Path $Demo.Folder 'irislog.xml'
-    Set-Content -Path $hierarchyFile -Value $hierarchy.OuterXml
     Start-DemoClient -Demo $Demo -Program 'irislog/1.0/irislog' -Arguments @(
         'client', '--concurrency', $Concurrency, '--pause', $Pause, '--port', 8021, '--hierarchy', $hierarchyFile)
     Wait-DemoClient -Demo $Demo -Kind 'sensed' -Until { $_.readings -ge 2 } -What 'readings in 1.0'
@@ -75,6 +70,16 @@ function Invoke-IrisLogDemo {
         }
     }
     New-DemoSummary -Demo $Demo -Upgrades $upgrades -Published $published -Report $report -More $more
+}
+
+# Configures IrisLog on every host. Returns the path of the client's copy of the hierarchy.
+function Set-NodeHierarchy {
+    param([pscustomobject] $Demo, [psobject] $Hierarchy, [int] $Sense = 2)
+    foreach ($node in $Demo.Hosts) {
+        Set-NodeFile -Node $node -Path /etc/irislog.xml -Content $Hierarchy.OuterXml
+        Set-NodeFile -Node $node -Path /etc/irislog.conf -Content "sense = $Sense"
+    }
+    (New-Item (Join-Path $Demo.Folder 'irislog.xml') -Value $Hierarchy.OuterXml -Force).FullName
 }
 
 function New-IrisLogRelease {

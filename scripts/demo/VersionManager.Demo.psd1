@@ -16,6 +16,7 @@
         'Format-IrisLogSummary'
         'Format-SourceRouterSummary'
         'Get-DemoArtifact'
+        'Get-Median'
         'Install-DemoDaemon'
         'Invoke-CfsDemo'
         'Invoke-IrisLogDemo'
@@ -34,7 +35,9 @@
         'New-Hierarchy'
         'Publish-DemoRelease'
         'Resume-Query'
+        'Save-DemoEvidence'
         'Set-NodeFile'
+        'Set-NodeHierarchy'
         'Start-DemoClient'
         'Start-DemoNode'
         'Start-DemoTestbed'
@@ -46,6 +49,7 @@
         'Wait-FleetVersion'
         'Write-Done'
         'Write-PaperEvaluation'
+        'Write-PlanNote'
     )
     CmdletsToExport   = @()
     VariablesToExport = @()

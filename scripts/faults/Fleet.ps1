@@ -1,52 +1,26 @@
-# The fleet that runs share: IrisLog on the nodes of a testbed, whose daemons are started again when they end, as systemd does.
+# The fleet that runs share: three nodes of a testbed, whose daemons are started again when they end, as systemd does.
 
 # Power cuts lose unflushed writes. The next run removes the disks of one that was killed.
 $script:testbedOptions = @{ DiskMegabytes = 1024; DiskFileSystem = 'ext4'; Temporary = $true }
 
-# Starts a fleet that runs version 1.0, and moves it to 2.0 without a fault: what that leaves is the measure of later runs.
+# Describes a fleet, and starts nothing yet. The scenario adds its own members.
 function New-FaultFleet {
-    param([string] $Artifacts, [double] $TimeoutFactor = 1)
-    $about = @{
-        Application = 'irislog'; Nodes = 3; Isolation = 'namespace'; TimeoutSeconds = 60 * $TimeoutFactor
-        Artifacts = $Artifacts
-    }
-    $demo = New-Demo @about -Json $true
-    $fleet = [pscustomobject]@{
-        Demo      = $demo
-        Names     = @()
-        Hierarchy = $null
-        Operators = $null
-        # The version that every node runs between runs, and the highest number that was used.
-        Version   = [version]'1.0'
-        Highest   = 1
-        # Versions that were undone. Their state stays on the nodes.
-        Undone    = @()
-        Measure   = $null
-    }
-    try {
-        Start-DemoTestbed -Demo $demo -With $script:testbedOptions
-        # Into this module's scope, too.
-        Import-Module (Get-DemoArtifact -Demo $demo -Path 'module/VersionManager/VersionManager.psd1')
-        $fleet.Names = @($demo.VmNodes | ForEach-Object Name)
-        $fleet.Hierarchy = New-Hierarchy -Addresses @($demo.Hosts | ForEach-Object Address)
-        Set-Content -Path (Get-HierarchyFile $fleet) -Value $fleet.Hierarchy.OuterXml
-        foreach ($node in $demo.Hosts) {
-            Set-NodeFile -Node $node -Path /etc/irislog.xml -Content $fleet.Hierarchy.OuterXml
-            Set-NodeFile -Node $node -Path /etc/irislog.conf -Content 'sense = 0'
-        }
-        Install-DemoDaemon -Demo $demo
-        Start-FleetSupervisor -Demo $demo
-        $fleet.Operators = Open-Operator -Demo $demo
-        Publish-DemoRelease -Demo $demo -Release (New-FaultRelease -Fleet $fleet -Version 1.0)
-        $calm = New-FaultPlan -Fleet $fleet -Seed 1 -Calm
-        Invoke-RunPlan -Fleet $fleet -Run $calm
-        $fleet.Measure = Measure-Fleet -Fleet $fleet
-        $fleet
-    }
-    catch {
-        Close-FaultFleet -Fleet $fleet
-        throw
-    }
+    param([hashtable] $Scenario, [string] $Application, [string] $Artifacts, [double] $Factor)
+    $demo = New-Demo -Application $Application -Nodes 3 -Isolation namespace -Artifacts $Artifacts -Json $true `
+        -TimeoutSeconds ($Scenario.TimeoutSeconds * $Factor)
+    [pscustomobject]@{ Demo = $demo; Scenario = $Scenario; TimeoutFactor = $Factor; Operators = $null }
+}
+
+function Start-FaultFleet {
+    param([pscustomobject] $Fleet)
+    $demo = $Fleet.Demo
+    Start-DemoTestbed -Demo $demo -With $script:testbedOptions
+    # Into this module's scope, too.
+    Import-Module (Get-DemoArtifact -Demo $demo -Path 'module/VersionManager/VersionManager.psd1')
+    Install-DemoDaemon -Demo $demo
+    Start-FleetSupervisor -Demo $demo
+    $Fleet.Operators = Open-Operator -Demo $demo
+    $null = & $Fleet.Scenario.Deploy $Fleet
 }
 
 function Close-FaultFleet {
@@ -55,11 +29,14 @@ function Close-FaultFleet {
     Close-Demo -Demo $Fleet.Demo
 }
 
-# The hierarchy, as the client reads it.
-function Get-HierarchyFile {
+# What every daemon has of memory and descriptors.
+function Format-FleetSize {
     param($Fleet)
-    $null = New-Item -ItemType Directory -Path $Fleet.Demo.Folder -Force
-    Join-Path $Fleet.Demo.Folder 'irislog.xml'
+    $sizes = foreach ($node in $Fleet.Demo.Hosts) {
+        $daemon = Measure-NodeDaemon $node
+        "$($node.Name) $($daemon.Megabytes) MB and $($daemon.Descriptors) descriptors"
+    }
+    "daemons: $($sizes -join ', ')"
 }
 
 # Starts a supervisor on every node, and waits for its daemon.

@@ -1,16 +1,14 @@
-# One file a concern; the faults have one for each family.
+# The fault suite: one runner, and a scenario for each kind of application.
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
-Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
-Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psd1')
 Import-Module (Join-Path $PSScriptRoot '../cutover/VersionManager.Cutover.psm1')
+# Seeds choose faults by position, so the order of the files that define them must stay.
 $parts = @(
-    'Fleet', 'Releases', 'Operators', 'Nodes', 'Processes'
-    'Plan', 'Kills', 'Outages', 'Disks', 'Network', 'Contradictions'
-    'Run', 'Leftovers', 'Checks', 'Summary'
-    'Nodes', 'Gates', 'Fleet', 'Faults', 'Plan', 'Run', 'Summary' | ForEach-Object { "cutover/$_" }
+    'Runner', 'Fleet', 'Operators', 'Nodes', 'Processes', 'NodeFaults'
+    'Plan', 'Outages', 'Disks', 'Network', 'Contradictions' -replace '^', 'irislog/'
+    'Releases', 'Nodes', 'Run', 'Leftovers', 'Checks', 'Scenario' -replace '^', 'irislog/'
+    'Nodes', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'cutover/'
 )
-foreach ($part in $parts) {
-    . (Join-Path $PSScriptRoot "$part.ps1")
-}
+foreach ($part in $parts) { . (Join-Path $PSScriptRoot "$part.ps1") }
+Export-ModuleMember -Function Invoke-FaultSuite

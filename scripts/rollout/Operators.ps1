@@ -15,7 +15,6 @@ function Test-KilledOperator {
         Resume-AppRollout shop -Node $Demo.VmNodes 6>$null
         $Demo.Driver.Stable = "$($release.Version)"
     }
-    Assert-NoFailedRequest $responses
     if (Get-VmGuest -Node $Demo.VmNodes | Where-Object Version -NE $release.Version) { throw 'An old version still runs.' }
     New-Sample -Case 'shell killed at every step' -Seconds $clock.Elapsed.TotalSeconds -Responses $responses
 }

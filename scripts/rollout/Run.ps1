@@ -28,9 +28,7 @@ function Format-RolloutReport {
     foreach ($case in $Samples.Case | Select-Object -Unique) {
         $runs = @($Samples | Where-Object Case -EQ $case | Sort-Object Seconds)
         $requests, $failed = ($runs | Measure-Object Requests, Failed -Sum).Sum
-        $middle = ($runs.Count - 1) / 2
-        $median = ($runs[[math]::Floor($middle)].Seconds + $runs[[math]::Ceiling($middle)].Seconds) / 2
-        $times = '{0:f2} | {1:f2} to {2:f2}' -f $median, $runs[0].Seconds, $runs[-1].Seconds
+        $times = '{0:f2} | {1:f2} to {2:f2}' -f (Get-Median $runs.Seconds), $runs[0].Seconds, $runs[-1].Seconds
         "| $case | $($runs.Count) | $times | $($requests ? "$requests | $failed" : '|') |"
     }
 }

@@ -1,8 +1,8 @@
 # Trials throw if a rollout misbehaves, and otherwise return what they measured.
 
 function New-Sample {
-    param([string] $Case, [double] $Seconds, [pscustomobject[]] $Responses)
-    $failed = $Responses.Where({ $_.Status -ne 201 }).Count
+    param([string] $Case, [double] $Seconds, [hashtable[]] $Responses)
+    $failed = $Responses.Where({ $_['error'] }).Count
     [pscustomobject]@{ Case = $Case; Seconds = [math]::Round($Seconds, 3); Requests = $Responses.Count; Failed = $failed }
 }
 
@@ -19,7 +19,6 @@ function Test-GoodRelease {
         $release | Invoke-AppUpgrade @plan -Retire 6>$null
         $Demo.Driver.Stable = "$($release.Version)"
     }
-    Assert-NoFailedRequest $responses
     New-Sample -Case $Case -Seconds $clock.Elapsed.TotalSeconds -Responses $responses
 }
 
@@ -28,12 +27,13 @@ function Test-BadRelease {
     param([pscustomobject] $Demo, [string] $Fault)
     $release = New-ShopRelease -Demo $Demo -Fault $Fault
     $reason = @{ crash = 'crashed|requests failed'; errors = 'requests failed'; slow = 'latency' }[$Fault]
-    $responses = Invoke-UnderLoad $Demo { Invoke-FailingUpgrade -Demo $Demo -Release $release -Reason $reason }
+    $responses = Invoke-UnderLoad $Demo -AllowErrors { Invoke-FailingUpgrade -Demo $Demo -Release $release -Reason $reason }
     $canary, $others = $Demo.Hosts
     foreach ($node in $others) {
         if (Get-OrderLog -Node $node -Version $release.Version) { throw "The bad release ran on $($node.Name)." }
     }
-    Assert-NoFailedRequest $responses.Where({ $_.Node -ne $canary.Name })
+    $failed = $responses.Where({ $_['error'] -and $_.store -ne $canary.Name })
+    if ($failed) { throw "$($failed.Count) requests to other nodes failed. At $($failed[0].store): $($failed[0].error)" }
     $served = Measure-ServingTime -Responses $responses -Version $release.Version
     New-Sample -Case "bad release: $Fault" -Seconds ($served.Maximum - $served.Minimum) -Responses $responses
 }
@@ -51,7 +51,6 @@ function Test-FailedGate {
         }.GetNewClosure()
     }
     $responses = Invoke-UnderLoad $Demo { Invoke-FailingUpgrade -Demo $Demo -Release $release -Reason 'Script 1' -With $plan }
-    Assert-NoFailedRequest $responses
     $served = Measure-ServingTime -Responses $responses -Version $release.Version
     New-Sample -Case 'failed gate' -Seconds ($served.Maximum - $gate.Ran) -Responses $responses
 }
@@ -68,8 +67,9 @@ function Invoke-FailingUpgrade {
 }
 
 function Measure-ServingTime {
-    param([pscustomobject[]] $Responses, [string] $Version)
-    $served = @($Responses | Where-Object Version -EQ $Version)
+    param([hashtable[]] $Responses, [string] $Version)
+    $served = $Responses.Where({ $_['server'] -eq $Version -and $_['response'] })
     if (-not $served) { throw "Version $Version served no request." }
-    $served | Measure-Object Time -Minimum -Maximum
+    # Each response has nginx's time.
+    $served.ForEach({ [double]$_.response }) | Measure-Object -Minimum -Maximum
 }

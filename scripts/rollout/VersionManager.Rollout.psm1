@@ -1,7 +1,8 @@
-# Rollouts of nginx on a testbed under load from curl. docs/rollout-benchmark.md describes them.
+# Rollouts of nginx on a testbed under load. docs/rollout-benchmark.md describes them.
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
 Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
 Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot '../clients/VersionManager.Clients.psm1')
 foreach ($part in Get-ChildItem $PSScriptRoot -Filter '*.ps1') { . $part.FullName }

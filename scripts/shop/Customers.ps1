@@ -1,70 +1,38 @@
-# Runs customer.sh against each node, and checks its responses and the stored orders. The checks share no code with the shop.
+# One customer per node places orders and reads each back. The checks of the amounts share no code with the shop.
 
 function Start-Customer {
     param([pscustomobject] $Demo, [int] $Pause)
-    $Demo.Driver.Customers = @(foreach ($node in $Demo.Hosts) {
-            $log = (New-Item (Join-Path $Demo.Folder "customer-$($node.Name).log")).FullName
-            [string[]] $arguments = $node.Address, $log, (Join-Path $Demo.Folder 'stop'), [math]::Max(1, $Pause)
-            $process = [Diagnostics.Process]::Start((Join-Path $PSScriptRoot 'customer.sh'), $arguments)
-            $orders = [Collections.Generic.HashSet[int]]::new()
-            @{ Node = $node.Name; Log = $log; Process = $process; Checked = 0; Orders = $orders }
-        })
+    $endpoints = $Demo.Hosts | ForEach-Object { @{ address = $_.Address; port = 8080; store = $_.Name } }
+    Start-Workload -Demo $Demo -Endpoint $endpoints -Adapter 'http.Shop' -IntervalMilliseconds $Pause
     Wait-Customer -Demo $Demo -Orders 25
-}
-
-# Lets the customers finish their orders.
-function Stop-Customer {
-    param([pscustomobject] $Demo)
-    foreach ($customer in $Demo.Driver['Customers']) {
-        $null = New-Item (Join-Path $Demo.Folder 'stop') -Force
-        if (-not $customer.Process.WaitForExit(60000)) { $customer.Process.Kill($true) }
-    }
 }
 
 # Waits until each customer has placed this many further orders.
 function Wait-Customer {
     param([pscustomobject] $Demo, [int] $Orders)
-    $targets = $Demo.Driver.Customers | ForEach-Object { @{ Customer = $_; Lines = (Read-CustomerLog $_).Count + 2 * $Orders } }
-    Wait-Condition -Demo $Demo -What "each customer has placed $Orders orders" -Condition {
-        -not ($targets | Where-Object { (Read-CustomerLog $_.Customer).Count -lt $_.Lines })
-    }
-}
-
-# The complete lines.
-function Read-CustomerLog {
-    param([hashtable] $Customer)
-    $text = [IO.File]::ReadAllText($Customer.Log)
-    , $text.Substring(0, $text.LastIndexOf("`n") + 1).Split("`n", [StringSplitOptions]::RemoveEmptyEntries)
+    Wait-Workload -Demo $Demo -Requests (2 * $Orders)
 }
 
 # Checks the responses since the last call, and then all orders in the database of the version that has the clients.
 function Measure-ShopStage {
     param([pscustomobject] $Demo, [string] $Stage, [version] $Active)
-    $result = [pscustomobject]@{
-        Stage = $Stage; Responses = 0; Failed = 0; WrongResponses = 0; Versions = @(); LostOrders = 0; WrongOrders = @()
-    }
-    foreach ($customer in $Demo.Driver.Customers) {
-        $lines = @((Read-CustomerLog $customer) | Select-Object -Skip $customer.Checked)
-        $customer.Checked += $lines.Count
-        $result.Responses += $lines.Count
-        foreach ($line in $lines) {
-            $body, $status, $version, $null, $url = $line.Split("`t")
-            if ($status -ne '200') { $result.Failed++; continue }
-            $number = [int] $url.Split('/')[-1]
-            $null = $customer.Orders.Add($number)
-            if ($version -notin $result.Versions) { $result.Versions += $version }
-            if (-not (Test-ShopOrder $number (ConvertFrom-Json $body))) { $result.WrongResponses++ }
+    $wrongOrders = [Collections.Generic.List[string]]::new()
+    $report = Get-WorkloadReport -Demo $Demo -Stored {
+        foreach ($node in $Demo.Hosts.Name) {
+            $orders = Get-StoredOrder -Node $node -Version $Active
+            $orders.Where({ -not (Test-ShopOrder $_.number $_) }).ForEach({ $wrongOrders.Add("$node /orders/$($_.number)") })
+            @{ Store = $node; Items = $orders.number }
         }
-        $stored = Get-StoredOrder -Node $customer.Node -Version $Active
-        $missing = [Collections.Generic.HashSet[int]]::new($customer.Orders)
-        foreach ($order in $stored) {
-            $null = $missing.Remove($order.number)
-            if (Test-ShopOrder $order.number $order) { continue }
-            $result.WrongOrders += "$($customer.Node) /orders/$($order.number)"
-        }
-        $result.LostOrders += $missing.Count
     }
-    $result
+    $last = $report.Stages[-1]
+    $responses = @(Get-WorkloadRequest -Demo $Demo | Select-Object -Last $last.Requests).Where({ -not $_['error'] })
+    Set-WorkloadStage -Demo $Demo -Name "after $Stage"
+    [pscustomobject]@{
+        Stage = $Stage; Responses = $last.Requests; Failed = $last.Errors
+        WrongResponses = $responses.Where({ -not (Test-ShopOrder $_.value (ConvertFrom-Json $_.response)) }).Count
+        Versions = $last.Servers; LostOrders = [int]($report.Violations | Where-Object Kind -EQ 'lost write')?.Total
+        WrongOrders = @($wrongOrders); Violations = $report.Violations
+    }
 }
 
 function Test-ShopOrder([int] $Number, [pscustomobject] $Order) {

@@ -26,7 +26,6 @@ function Invoke-ShopDemo {
         $stages += Measure-ShopStage -Demo $Demo -Stage 'faulty 3.0, rolled back' -Active 2.1
 
         $listed = @(Repair-ShopOrder -Demo $Demo -Version 3.0)
-        Stop-Customer -Demo $Demo
         $stages += Measure-ShopStage -Demo $Demo -Stage 'repaired' -Active 2.1
         [pscustomobject]@{
             Verdict = "$($comparison.Verdict)"; Fields = @($comparison.Differences | ForEach-Object Field | Select-Object -Unique)
@@ -34,8 +33,7 @@ function Invoke-ShopDemo {
         }
     }
     finally {
-        Stop-Customer -Demo $Demo
-        Save-CutoverEvidence -Demo $Demo -Destination "$evidence/logs"
+        $null = Save-DemoEvidence $Demo 'demo/shop/logs'
         Write-Done -Demo $Demo "The reports and the logs are in $evidence"
     }
 }

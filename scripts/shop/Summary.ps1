@@ -9,6 +9,7 @@ function Format-ShopSummary {
 
 function Assert-ShopSummary {
     param([pscustomobject] $Summary)
+    foreach ($stage in $Summary.Stages) { Assert-History -Report $stage }
     $caught, $correct, $damaged, $repaired = $Summary.Stages
     $stopped, $passed, $null = $Summary.Rollouts
     $claims = [ordered]@{
@@ -16,7 +17,6 @@ function Assert-ShopSummary {
         'the comparison stops the rollout of 2.0' = $stopped.State -eq 'RolledBack' -and $stopped.Message -like '*$.tax in *'
         '2.0 responds to no client' = "$($caught.Versions)" -eq '1.0'
         '2.1 is rolled out' = $passed.State -eq 'Completed' -and '2.1' -in $correct.Versions
-        'no request fails, and no order is lost' = -not ($Summary.Stages | Where-Object { $_.Failed -or $_.LostOrders })
         'only 3.0 causes wrong responses or orders' =
             -not ($caught, $correct, $repaired | Where-Object { $_.WrongResponses -or $_.WrongOrders })
         'wrong orders outlast the rollback of 3.0' = $damaged.WrongOrders.Count -gt 0

@@ -27,15 +27,13 @@ function Invoke-WebDemo {
             Stop-AppVersion $Demo.Application 1.0 -Node $Demo.VmNodes -DrainSec 3 -Force 6>&1 | Write-PlanNote -Demo $Demo
             Write-Done -Demo $Demo 'Stopped 1.0'
         }
-        Stop-WebWorkload -Demo $Demo
+        Suspend-Workload -Demo $Demo
         Assert-VersionGone -Demo $Demo -Version 1.0
         Invoke-WebDriver -Demo $Demo -Function 'Assert-*Service' -Optional
-        Get-WebReport -Demo $Demo -Stored (Invoke-WebDriver -Demo $Demo -Function 'Get-*Order')
+        Complete-WebWorkload -Demo $Demo -GetItems { Invoke-WebDriver -Demo $Demo -Function 'Get-*Order' }
     }
     finally {
-        $evidence = [IO.Path]::GetFullPath((Join-Path (Convert-Path $Demo.Artifacts) "demo/$($Demo.Application)"))
-        Save-CutoverEvidence -Demo $Demo -Destination $evidence
-        Write-Done -Demo $Demo "The history and the logs are in $evidence"
+        Write-Done -Demo $Demo "The history and the logs are in $(Save-DemoEvidence $Demo "demo/$($Demo.Application)")"
     }
 }
 

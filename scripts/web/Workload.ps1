@@ -1,24 +1,25 @@
-# Controls the workload process (workload.py) and checks its history.
+# The clients of the web applications, and the stages of their history.
 
 # Orders per client between two operations.
 $script:StageOrders = 3
 
+$script:Adapters = @{
+    django = 'web.Django'
+    nodejs = 'web.Express', 'web.SlowExpress', 'websocket.Orders'
+    grpc   = 'grpc.Unary', 'grpc.ClientStream', 'grpc.ServerStream', 'grpc.BidirectionalStream'
+    nginx  = 'web.Nginx', 'web.DirectNginx'
+}
+
 # Starts the clients, and waits until version 1.0 has served each of them.
 function Start-WebWorkload {
-    param(
-        [pscustomobject] $Demo,
-        # Each client's mean wait between orders.
-        [int] $IntervalMilliseconds = 100
-    )
-    $Demo.Client = @{ Process = Start-DemoPython -Arguments 'web.workload' }
+    param([pscustomobject] $Demo, [int] $IntervalMilliseconds = 100)
     $endpoints = foreach ($node in $Demo.Hosts) {
-        @{ address = $node.Address; port = 8080; password = $Demo.Driver['Password'] ?? '' }
-        if ($Demo.Driver['Https']) { @{ address = $node.Address } + $Demo.Driver.Https }
+        $shop = @{ address = $node.Address; store = 'shop' }
+        $shop + @{ port = 8080; options = @{ password = $Demo.Driver['Password'] ?? '' } }
+        if ($Demo.Driver['Https']) { $shop + $Demo.Driver.Https }
     }
-    Send-WorkloadCommand -Demo $Demo -Command @{
-        application = $Demo.Application; endpoints = @($endpoints); stage = @{ name = 'before'; version = '1.0' }
-        history = Get-HistoryPath -Demo $Demo; interval = $IntervalMilliseconds / 1000
-    }
+    Start-Workload -Demo $Demo -Endpoint $endpoints -Adapter $script:Adapters[$Demo.Application] -Version '1.0' `
+        -IntervalMilliseconds $IntervalMilliseconds
     Wait-Workload -Demo $Demo -Requests $script:StageOrders
 }
 
@@ -34,29 +35,24 @@ function Invoke-WebStage {
         [ValidateSet('nothing', 'disconnect', 'errors')] [string] $Tolerate = 'nothing',
         [Parameter(Position = 0)] [scriptblock] $Operation
     )
-    Send-WorkloadCommand -Demo $Demo -Command @{ command = 'stage'; stage = @{ name = $Name; tolerate = $Tolerate } }
+    Set-WorkloadStage -Demo $Demo -Name $Name -Stops:($Tolerate -eq 'disconnect') -Faults:($Tolerate -eq 'errors')
     & $Operation
     # A client notices a closed connection only at its next request.
     if ($Tolerate -ne 'nothing') { Wait-Workload -Demo $Demo -Requests 2 }
-    Send-WorkloadCommand -Demo $Demo -Command @{ command = 'stage'; stage = @{ name = "after $Name"; version = $Version } }
+    Set-WorkloadStage -Demo $Demo -Name "after $Name" -Version $Version
     Wait-Workload -Demo $Demo -Requests $script:StageOrders
 }
 
-# Lets the clients finish their orders.
-function Stop-WebWorkload {
-    param([pscustomobject] $Demo)
-    $process = $Demo.Client.Process
-    $process.StandardInput.Close()
-    Wait-Condition -Demo $Demo -What 'the workload has exited' -Condition { $process.HasExited }
-    if ($process.ExitCode -ne 0) { throw "The workload exited with status $($process.ExitCode). See its error above." }
-    $process.Dispose()
-    $Demo.Client = $null
-}
-
-# Compares the history with the stored items, and returns the checker's report: Acknowledged, Stages and Violations.
-function Get-WebReport {
-    param([pscustomobject] $Demo, [string[]] $Stored)
-    $path = Join-Path $Demo.Folder 'stored.log'
-    Set-Content $path $Stored
-    Invoke-DemoPython web.checker (Get-HistoryPath -Demo $Demo) $path | ConvertFrom-Json
+# Stops the clients, compares their history with the stored items, and returns Acknowledged, Stages and Violations.
+function Complete-WebWorkload {
+    param([pscustomobject] $Demo, [scriptblock] $GetItems)
+    $report = Complete-Workload -Demo $Demo -Stored { @{ Store = 'shop'; Items = & $GetItems } }
+    $stages = foreach ($stage in $report.Stages) {
+        [pscustomobject]@{
+            Stage = $stage.Stage; Orders = $stage.Requests; Failed = $stage.Errors - $stage.Disconnects
+            Disconnects = $stage.Disconnects; SlowestMs = [int]$stage.SlowestMs; Versions = @($stage.Servers | Sort-Object)
+        }
+    }
+    $acknowledged = [int]($report.Stages | Measure-Object Writes -Sum).Sum
+    [pscustomobject]@{ Acknowledged = $acknowledged; Stages = $stages; Violations = $report.Violations }
 }

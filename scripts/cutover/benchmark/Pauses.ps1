@@ -17,9 +17,7 @@ function Measure-BenchmarkPart {
         }
     }
     catch {
-        $evidence = Join-Path (Convert-Path $Artifacts) "pauses/$Part"
-        Save-CutoverEvidence -Demo $demo -Destination $evidence
-        throw "The part '$Part' failed, and its logs are in ${evidence}: $_"
+        throw "The part '$Part' failed, and its logs are in $(Save-DemoEvidence $demo "pauses/$Part"): $_"
     }
     finally {
         Close-Demo -Demo $demo
@@ -73,7 +71,8 @@ function Measure-Recipe {
 # Switches forward and back in each round. Returns samples only if the history passes its check.
 function Measure-SwitchRound {
     param([pscustomobject] $Demo, [string] $Case, [int] $Rounds, [switch] $NoCopy)
-    Start-Workload -Demo $Demo -IntervalMilliseconds 10 -RequestTimeoutSeconds $Demo.TimeoutSeconds
+    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds 10 `
+        -RequestTimeoutSeconds $Demo.TimeoutSeconds
     Wait-Workload -Demo $Demo
     $pauses = foreach ($version in @('2.0', '1.0') * $Rounds) {
         Set-WorkloadStage -Demo $Demo -Name 'switch' -Switches 1

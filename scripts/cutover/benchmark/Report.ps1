@@ -9,8 +9,7 @@ function Format-MedianAndRange {
     param([double[]] $Values)
     if (-not $Values.Count) { return '' }
     $sorted = @($Values | Sort-Object)
-    $middle = ($sorted.Count - 1) / 2
-    $median = ($sorted[[math]::Floor($middle)] + $sorted[[math]::Ceiling($middle)]) / 2
+    $median = Get-Median $Values
     [string]::Format([cultureinfo]::InvariantCulture, '{0:0.#} ({1:0.#} to {2:0.#})', $median, $sorted[0], $sorted[-1])
 }
 

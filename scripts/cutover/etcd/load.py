@@ -5,7 +5,7 @@ import sys
 
 import etcd3
 
-from cutover.etcd.client import CHANNEL_OPTIONS, LEASE
+from clients.adapters.etcd import CHANNEL_OPTIONS, LEASE
 
 VALUE_BYTES = 1024
 # etcd's default limit for a transaction.

@@ -86,10 +86,7 @@ function Set-SiteLink {
 function Set-PaperHierarchy {
     param($Demo)
     $hierarchy = New-PaperHierarchy -Addresses @($Demo.Hosts | ForEach-Object Address)
-    foreach ($node in $Demo.Hosts) {
-        Set-NodeFile -Node $node -Path /etc/irislog.xml -Content $hierarchy.OuterXml
-        Set-NodeFile -Node $node -Path /etc/irislog.conf -Content 'sense = 2'
-    }
+    $null = Set-NodeHierarchy -Demo $Demo -Hierarchy $hierarchy
     $hierarchy
 }
 

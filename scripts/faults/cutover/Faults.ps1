@@ -27,16 +27,8 @@ $script:cutoverFaults = [ordered]@{
             }
         }
     }
-    'power-cut'          = @{
-        # Each write's fsync commits the journal, and so hides missing ones. The clients also take most of a run's CPU time.
-        IntervalMilliseconds = 100
-        Inject = {
-            param([psobject] $Fleet, [psobject] $Run)
-            Stop-TestbedNode -Testbed $Run.Node.Testbed -Node (Split-Path $Run.Node.Folder -Leaf)
-            $Fleet.Demo.VmNodes[$Run.Index] | Disconnect-VmNode
-        }
-        Heal   = { param([psobject] $Fleet, [psobject] $Run) Restore-NodePower -Demo $Fleet.Demo -Index $Run.Index }
-    }
+    # Each write's fsync commits the journal, and so hides missing ones. The clients also take most of a run's CPU time.
+    'power-cut'          = $script:nodeFaults['power-cut'] + @{ IntervalMilliseconds = 100 }
     # Clients still reach both sides, so they would see a split brain.
     'partition'          = @{
         Inject = {
@@ -51,22 +43,9 @@ $script:cutoverFaults = [ordered]@{
             Invoke-Tool ip netns exec "vmt-$($Run.Node.Testbed)-switch" nft delete table bridge partition
         }
     }
-    'disk-full'          = @{
-        Inject = { param([psobject] $Fleet, [psobject] $Run) Set-NodeDisk -Node $Run.Node -Full }
-        Heal   = { param([psobject] $Fleet, [psobject] $Run) Set-NodeDisk -Node $Run.Node }
-    }
-    'rules-flushed'      = @{
-        Inject = {
-            param([psobject] $Fleet, [psobject] $Run)
-            Invoke-Tool ip netns exec "vmt-$($Run.Node.Name)" nft flush ruleset
-            # Gives clients time to get past the fence while the phase lasts.
-            Start-Sleep -Milliseconds 300
-        }
-    }
-}
-
-function Get-CutoverFaultName {
-    $script:cutoverFaults.Keys
+    'disk-full'          = $script:nodeFaults['disk-full']
+    # Gives clients time to get past the fence while the phase lasts.
+    'rules-flushed'      = $script:nodeFaults['rules-flushed'] + @{ Hold = { 300 } }
 }
 
 function Stop-NodeDaemon {

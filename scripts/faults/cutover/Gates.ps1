@@ -61,8 +61,7 @@ function Test-GatePhase {
 # Lets the node continue.
 function Open-PhaseGate {
     param([pscustomobject] $Run)
-    $gate, $Run.Gate = $Run.Gate, $null
-    if (-not $gate) { return }
+    $gate = $Run.Gate
     if ($gate.Process) {
         $gate.Process.StandardInput.Close()
         $gate.Process.WaitForExit()

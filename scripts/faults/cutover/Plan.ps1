@@ -8,14 +8,13 @@ $script:cutoverPhases = [ordered]@{
 
 # Returns the possible pairs of fault and phase. They are in diagonal order, so that a few seeds already cover every fault.
 function Get-FaultPhasePair {
-    param([string[]] $Fault = @())
-    $faults = @($Fault ? $Fault : (Get-CutoverFaultName))
+    param([string[]] $Fault)
     $phases = @($script:cutoverPhases.Keys)
     foreach ($shift in 0..($phases.Count - 1)) {
-        foreach ($index in 0..($faults.Count - 1)) {
+        foreach ($index in 0..($Fault.Count - 1)) {
             $phase = $phases[($index + $shift) % $phases.Count]
-            if ($faults[$index] -notlike 'hook-*' -or $script:cutoverPhases[$phase]) {
-                [pscustomobject]@{ Fault = $faults[$index]; Phase = $phase }
+            if ($Fault[$index] -notlike 'hook-*' -or $script:cutoverPhases[$phase]) {
+                [pscustomobject]@{ Fault = $Fault[$index]; Phase = $phase }
             }
         }
     }
@@ -23,7 +22,7 @@ function Get-FaultPhasePair {
 
 # Consecutive seeds go through all pairs in turn. The rest of the plan is random.
 function New-CutoverPlan {
-    param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault = @())
+    param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault)
     $pairs = @(Get-FaultPhasePair -Fault $Fault)
     $pair = $pairs[$Seed % $pairs.Count]
     # System.Random gives correlated numbers for consecutive seeds.
@@ -57,7 +56,7 @@ function New-CutoverPlan {
         Gate        = $null
         HitPhase    = $false
         Outcome     = 'undecided'
-        Errors      = @()
+        Notes       = @()
         Writes      = 0
         Failure     = $null
     }

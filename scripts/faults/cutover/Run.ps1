@@ -1,16 +1,5 @@
 # A cutover run: a switch with a fault, recovery, and a switch without a fault, all in one checked history.
 
-# Returns the seed's plan with its results.
-function Invoke-CutoverFaultRun {
-    param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault = @())
-    $run = New-CutoverPlan -Fleet $Fleet -Seed $Seed -Fault $Fault
-    try { Invoke-CutoverPlan -Fleet $Fleet -Run $run }
-    catch { $run.Failure = "$_" }
-    finally { Open-PhaseGate -Run $run }
-    $run.Clock.Stop()
-    $run
-}
-
 function Invoke-CutoverPlan {
     param([pscustomobject] $Fleet, [pscustomobject] $Run)
     $demo = $Fleet.Demo
@@ -18,7 +7,8 @@ function Invoke-CutoverPlan {
         Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.From
     }
     $interval = $script:cutoverFaults[$Run.Fault]['IntervalMilliseconds'] ?? 25
-    Start-Workload -Demo $demo -IntervalMilliseconds $interval -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
+    Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds $interval `
+        -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
 
     Set-WorkloadStage -Demo $demo -Name 'fault' -Switches 1 -Faults
@@ -44,18 +34,20 @@ function Invoke-FaultySwitch {
     param([pscustomobject] $Fleet, [pscustomobject] $Run)
     $fault = $script:cutoverFaults[$Run.Fault]
     $Run.Gate = New-PhaseGate -Fleet $Fleet -Run $Run
-    $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To -MaxPause $Fleet.MaxPause
-    Wait-PhaseGate -Fleet $Fleet -Run $Run -Command $command
-    $inPhase = Test-GatePhase -Run $Run
-    $null = & $fault.Inject $Fleet $Run
-    $Run.HitPhase = $inPhase
-    Open-PhaseGate -Run $Run
+    try {
+        $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.To -MaxPause $Fleet.MaxPause
+        Wait-PhaseGate -Fleet $Fleet -Run $Run -Command $command
+        $inPhase = Test-GatePhase -Run $Run
+        Start-Fault -Fleet $Fleet -Run $Run -Fault $fault -Target $Run
+        $Run.HitPhase = $inPhase
+    }
+    finally { Open-PhaseGate -Run $Run }
     if ($fault['Heal']) {
         Start-Sleep -Duration $Run.Duration
-        $null = & $fault.Heal $Fleet $Run
+        $null = & $fault.Heal $Fleet $Run $Run
     }
     $result = Wait-FleetSwitch -Fleet $Fleet -Command $command -Version $Run.To
-    $Run.Errors = $result.Errors
+    $Run.Notes = $result.Errors
     $Run.Outcome = $result.Active -eq $Run.To ? 'committed' : 'aborted'
     $result.Active
 }

@@ -12,7 +12,7 @@ function Initialize-GrpcFleet {
     }
     $https = @{ CertificatePath = '/etc/ssl/shop.crt'; KeyPath = '/etc/ssl/private/shop.key'; HttpsPort = 8443 }
     Set-AppGateway $Demo.Application -Node $Demo.VmNodes @https
-    $Demo.Driver.Https = @{ port = $https.HttpsPort; certificate = $certificate }
+    $Demo.Driver.Https = @{ port = $https.HttpsPort; options = @{ certificate = $certificate } }
 }
 
 function Get-GrpcRelease {

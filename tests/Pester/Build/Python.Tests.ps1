@@ -1,7 +1,7 @@
 # The Python code of the demos and samples.
 
 Describe 'The Python code' -Tag Unit {
-    It 'passes flake8, mypy and the tests of the history checkers' {
+    It 'passes flake8, mypy and the tests of the history checker' {
         $output = & (Join-Path $PSScriptRoot '../../../scripts/cutover/check-python.sh') 2>&1
         $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")
     }

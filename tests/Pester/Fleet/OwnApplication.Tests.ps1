@@ -40,7 +40,7 @@ Describe 'docs/your-own-application.md' -Tag Recipes {
     It 'upgrades, rolls back and upgrades again without losing a write' {
         $guide.Blocks | Should -Be 7
         1..3 | ForEach-Object { Invoke-NextBlock } | Should -Contain OK
-        Start-Workload -Demo $demo
+        Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo)
         Wait-Workload -Demo $demo
 
         (Invoke-NextBlock) -join ' ' | Should -BeLike '*Replicates to version 2.0*'

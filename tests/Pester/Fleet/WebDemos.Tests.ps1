@@ -48,6 +48,6 @@ Describe 'A web demo on two nodes' -Tag Recipes {
     }
 
     It 'fails with duplicate rows if the releases have no strategy' {
-        (Invoke-Demo django '-WithoutStrategy' -Status 1).Violations.Kind | Should -Contain 'duplicate row'
+        (Invoke-Demo django '-WithoutStrategy' -Status 1).Violations.Kind | Should -Contain 'write applied twice'
     }
 }

@@ -38,9 +38,8 @@ Describe 'docs/web-applications.md' -Tag Recipes {
         $null = Invoke-WebStage -Demo $demo -Name 'upgrade' -Version 2.0 { Invoke-GuideBlock $guide }
         $null = Invoke-WebStage -Demo $demo -Name 'rollback' -Version 1.0 { Invoke-GuideBlock $guide }
         $null = Invoke-WebStage -Demo $demo -Name 'second upgrade' -Version 2.0 { Invoke-GuideBlock $guide }
-        Stop-WebWorkload -Demo $demo
 
-        $report = Get-WebReport -Demo $demo -Stored (Invoke-ShopQuery -Node $database -Sql 'SELECT item FROM shop_order')
+        $report = Complete-WebWorkload $demo { Invoke-ShopQuery -Node $database -Sql 'SELECT item FROM shop_order' }
         Assert-WebSummary $report
         ($report.Stages | Where-Object Stage -Match '^(before|after)').Versions | Should -Be '1.0', '2.0', '1.0', '2.0'
     }

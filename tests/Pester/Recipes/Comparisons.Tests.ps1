@@ -1,4 +1,4 @@
-# Comparisons with real shadows of the demo's shop, under load from curl.
+# Comparisons with real shadows of the demo's shop, under load.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -37,15 +37,13 @@ Describe 'A shop under load' -Tag Recipes {
         function Assert-Customer {
             Wait-Customer -Demo $demo -Orders 25
             $stage = Measure-ShopStage -Demo $demo -Stage test -Active 1.0
+            Assert-History -Report $stage
             $stage.Failed, $stage.WrongResponses, $stage.LostOrders, $stage.WrongOrders.Count | Should -Be 0, 0, 0, 0
             $stage.Versions | Should -Be '1.0'
         }
     }
 
-    AfterAll {
-        Stop-Customer -Demo $demo
-        Close-Demo -Demo $demo
-    }
+    AfterAll { Close-Demo -Demo $demo }
 
     AfterEach { Get-AppShadow shop -Node $node | Remove-AppShadow -Force }
 

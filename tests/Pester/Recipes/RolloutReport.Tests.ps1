@@ -1,4 +1,4 @@
-# The events and the report of a real rollback: nginx responds with 500 to curl.
+# The events and the report of a real rollback: nginx responds with 500.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
