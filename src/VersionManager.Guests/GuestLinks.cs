@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
@@ -8,7 +9,7 @@ namespace VersionManager.Guests;
 /// <summary>The links of the guests that run.</summary>
 internal sealed class GuestLinks(ToolRunner tools, TimeProvider time)
 {
-    private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.MaxValue);
 
     private readonly LinkKeeper _keeper = new(tools);
 
@@ -16,9 +17,9 @@ internal sealed class GuestLinks(ToolRunner tools, TimeProvider time)
     /// flush the link's rules meanwhile, and <see cref="RepairAsync"/> leaves guests alone that are booting.</summary>
     public async Task KeepWhileAsync(Guest guest, Task boot, CancellationToken cancellation)
     {
-        for (TimeSpan wait = FirstWait; ; wait *= 2)
+        for (int attempt = 1; ; attempt++)
         {
-            await Task.WhenAny(boot, Task.Delay(wait, time, cancellation));
+            await Task.WhenAny(boot, Task.Delay(Backoff.After(attempt), time, cancellation));
             if (boot.IsCompleted)
                 break;
             await guest.Link.ConfigureAsync(tools, cancellation);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Hosting;
+using VersionManager.Contracts;
 
 namespace VersionManager.Hosting;
 
@@ -35,7 +36,7 @@ public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
     /// <inheritdoc/>
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        TimeSpan pause = FirstPause;
+        var backoff = new Backoff(FirstPause, LongestPause);
         int inARow = 0;
         while (!stoppingToken.IsCancellationRequested)
         {
@@ -44,7 +45,7 @@ public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
                 await TurnAsync(stoppingToken);
                 if (inARow > 0)
                     ReportRecovery();
-                (inARow, pause) = (0, FirstPause);
+                inARow = 0;
             }
             catch (Exception) when (stoppingToken.IsCancellationRequested)
             {
@@ -56,8 +57,8 @@ public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
             {
                 Interlocked.Increment(ref _failures);
                 ReportFailure(e, ++inARow);
-                await Task.Delay(pause, Clock, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                await Task.Delay(backoff.After(inARow), Clock, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

@@ -1,13 +1,14 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.GatewayService.Routes;
 
 /// <summary>A time limit for retries, with growing pauses.</summary>
 internal sealed class Patience(TimeSpan limit, TimeProvider time)
 {
-    private static readonly TimeSpan First = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan Longest = TimeSpan.FromMilliseconds(400);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(400));
 
     private readonly long _started = time.GetTimestamp();
-    private TimeSpan _pause = First;
+    private TimeSpan _pause = Backoff.First;
 
     /// <summary>The remaining time; zero or less when it is over.</summary>
     public TimeSpan Left => limit - time.GetElapsedTime(_started);
@@ -18,7 +19,7 @@ internal sealed class Patience(TimeSpan limit, TimeProvider time)
         TimeSpan pause = _pause < Left ? _pause : Left;
         if (pause <= TimeSpan.Zero)
             return false;
-        _pause = _pause * 2 < Longest ? _pause * 2 : Longest;
+        _pause = Backoff.Next(_pause);
         await Task.WhenAny(replaced, Task.Delay(pause, time, cancellationToken));
         cancellationToken.ThrowIfCancellationRequested();
         return true;

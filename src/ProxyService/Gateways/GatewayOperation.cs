@@ -20,11 +20,6 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
     : UnsavedOperation,
         IDisposable
 {
-    private readonly RetryPolicy _retry = new(int.MaxValue)
-    {
-        FirstBackOff = parts.Options.FirstPause,
-        MaximalBackOff = parts.Options.LongestPause,
-    };
     private readonly GatewaySockets _sockets = new();
     private readonly ChangeFeed<GatewaySpec?> _wanted = new(null, parts.Clock);
     private readonly GatewayMonitor _monitor = new(application, parts, changed);
@@ -146,7 +141,7 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
             GatewayLog.Failed(parts.Log, application, failure.Message);
         Show(GatewayState.Failed, failure.Message);
         _monitor.Failed(failure.Message);
-        return new Retry(_retry.BackOff(Status.Attempt));
+        return new Retry(parts.Options.Restart.After(Status.Attempt));
     }
 
     /// <inheritdoc/>

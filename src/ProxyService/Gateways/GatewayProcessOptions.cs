@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>How a node runs its gateways.</summary>
@@ -10,16 +12,13 @@ internal sealed record GatewayProcessOptions
     public IReadOnlyList<string> Launcher { get; init; } = [Environment.ProcessPath!];
 
     /// <summary>Who runs HTTP gateways; root without any privilege where the node has no such user.</summary>
-    public string User { get; init; } = Contracts.WellKnown.GatewayUser;
+    public string User { get; init; } = WellKnown.GatewayUser;
 
     /// <summary>How long a gateway must have run for the next one to be started at once when it ends.</summary>
     public TimeSpan Settled { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The pause before a gateway that ended soon is started again, at first.</summary>
-    public TimeSpan FirstPause { get; init; } = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>The longest such pause.</summary>
-    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>The delay before a gateway that exited soon is started again.</summary>
+    public Backoff Restart { get; init; } = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(30));
 
     /// <summary>How long a new gateway must run before the one that it replaces is asked to end.</summary>
     public TimeSpan Observed { get; init; } = TimeSpan.FromSeconds(1);

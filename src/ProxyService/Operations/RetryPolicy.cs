@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.ProxyService.Operations;
 
 /// <summary>How often an operation is tried, and how long it waits between two attempts.</summary>
@@ -11,8 +13,7 @@ internal sealed record RetryPolicy(int MaximalAttempts)
     public TimeSpan MaximalBackOff { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>How long to wait after a failed attempt, 1 for the first.</summary>
-    public TimeSpan BackOff(int attempt) =>
-        TimeSpan.FromTicks(Math.Min(MaximalBackOff.Ticks, FirstBackOff.Ticks << Math.Min(attempt - 1, 20)));
+    public TimeSpan BackOff(int attempt) => new Backoff(FirstBackOff, MaximalBackOff).After(attempt);
 }
 
 /// <summary>The decision to make another attempt.</summary>

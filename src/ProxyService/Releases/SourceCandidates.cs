@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using VersionManager.Contracts;
 
 namespace VersionManager.ProxyService.Releases;
 
@@ -13,9 +14,8 @@ internal sealed class SourceCandidates
     /// <summary>The most candidates that are kept.</summary>
     public const int Maximal = 32;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1),
-        LongestBusy = TimeSpan.FromSeconds(8),
-        LongestPause = TimeSpan.FromMinutes(1);
+    private static readonly Backoff WhenBusy = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8)),
+        WhenFailing = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly TimeProvider _clock;
     private readonly long _began;
@@ -216,10 +216,11 @@ internal sealed class SourceCandidates
         (candidate.Fault, candidate.Message, candidate.Heard) = (failure.Fault, failure.Message, false);
         // Randomized, since otherwise all refused nodes would come back together. A candidate that failed once is asked at once
         // when it announces the release again.
-        int doubled = busy ? candidate.InARow - 1 : candidate.InARow - 2;
         TimeSpan pause =
-            doubled < 0 ? TimeSpan.Zero : Shorter(FirstPause * (1 << Math.Min(doubled, 10)), busy ? LongestBusy : LongestPause);
-        candidate.NotBefore = Now + (busy ? pause * (0.5 + _random.NextDouble()) : pause);
+            busy ? WhenBusy.After(candidate.InARow) * (0.5 + _random.NextDouble())
+            : candidate.InARow > 1 ? WhenFailing.After(candidate.InARow - 1)
+            : TimeSpan.Zero;
+        candidate.NotBefore = Now + pause;
     }
 
     private SourceCandidate? TryAdd(string address)
@@ -246,6 +247,4 @@ internal sealed class SourceCandidates
         lock (_lock)
             return [.. _all.Where(which).Select(candidate => candidate.Address)];
     }
-
-    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
 }

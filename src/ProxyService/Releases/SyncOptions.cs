@@ -1,3 +1,5 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.ProxyService.Releases;
 
 /// <summary>The options of the transfer of releases between nodes.</summary>
@@ -30,6 +32,5 @@ internal sealed record SyncOptions
     /// for longer than <see cref="StallLimit"/>; if every source was silent for too long, all get twice the time in the next
     /// attempt.
     /// </summary>
-    public TimeSpan Patience(int attempt) =>
-        TimeSpan.FromTicks(Math.Min(MaximalStallLimit.Ticks, StallLimit.Ticks << Math.Clamp(attempt - 1, 0, 20)));
+    public TimeSpan Patience(int attempt) => new Backoff(StallLimit, MaximalStallLimit).After(attempt);
 }

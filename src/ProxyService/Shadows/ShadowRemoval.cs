@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.ShadowRecords;
@@ -12,7 +13,7 @@ namespace VersionManager.ProxyService.Shadows;
 /// <param name="parts">What the removal works with.</param>
 internal sealed class ShadowRemoval(string application, Func<Task> preparation, ShadowParts parts) : UnsavedOperation
 {
-    private static readonly RetryPolicy Policy = new(int.MaxValue) { MaximalBackOff = TimeSpan.FromSeconds(30) };
+    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
     private ShadowRecord Shadow => parts.Table.Find(application)!;
 
@@ -34,7 +35,7 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
             application,
             record => record?.With(info => info with { CleanupFailure = PrintableText.Of(failure.Message) })
         );
-        return new Retry(Policy.BackOff(Status.Attempt));
+        return new Retry(Backoff.After(Status.Attempt));
     }
 
     private async Task CleanUpAsync(CancellationToken cancellation)

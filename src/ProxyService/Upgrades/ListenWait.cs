@@ -9,7 +9,7 @@ namespace VersionManager.ProxyService.Upgrades;
 /// <summary>Waits until a started application listens on its managed ports: clients that came before would be refused.</summary>
 internal sealed class ListenWait(IGuestHost guests, VersionTable versions, UpgradeOptions options, TimeProvider clock)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
+    private readonly Backoff _polling = new(TimeSpan.FromMilliseconds(10), options.HealthInterval);
 
     /// <summary>Waits for the ports at which the default version listens as long as it takes, and for others a while: an
     /// application may open some of its ports never, or much later. Where a health hook follows, all but one of the default
@@ -35,7 +35,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
             return [];
         long began = clock.GetTimestamp();
         long? first = null;
-        for (TimeSpan pause = FirstPause; ; pause = Longer(pause))
+        for (int attempt = 1; ; attempt++)
         {
             IReadOnlySet<ManagedPort> listening = await guests.ListeningAsync(key, ports, onLoopback: false, cancellation);
             ManagedPort[] silent = [.. ports.Where(port => !listening.Contains(port))];
@@ -69,7 +69,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
             bool mustOpenOne = first is null && timeout is not null;
             if (!mustOpenOne && (lost.Length == 0 || mayLose) && clock.GetElapsedTime(first ?? began) >= patience)
                 return silent;
-            await Task.Delay(pause, clock, cancellation);
+            await Task.Delay(_polling.After(attempt), clock, cancellation);
         }
     }
 
@@ -87,7 +87,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         if (gateway.Translator is { } translator)
             closed.Add(new ManagedPort(TransportProtocol.Tcp, translator.Upstream));
         TimeSpan limit = timeout ?? options.ListenDeadline;
-        for (TimeSpan pause = FirstPause; ; pause = Longer(pause))
+        for (int attempt = 1; ; attempt++)
         {
             closed.ExceptWith(await guests.ListeningAsync(release.Key, closed, onLoopback: false, cancellation));
             if (closed.Count == 0)
@@ -98,7 +98,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
                 await RejectLoopbackAsync(release.Key, closed, cancellation);
             if (elapsed >= limit)
                 throw NotListening(release.Key, closed, limit);
-            await Task.Delay(pause, clock, cancellation);
+            await Task.Delay(_polling.After(attempt), clock, cancellation);
         }
     }
 
@@ -149,6 +149,4 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
             return new HashSet<ManagedPort>();
         }
     }
-
-    private TimeSpan Longer(TimeSpan pause) => pause * 2 < options.HealthInterval ? pause * 2 : options.HealthInterval;
 }

@@ -20,8 +20,7 @@ internal sealed class PeerWait(
     // In bytes a second: that of a slow link between the nodes.
     private const double SlowestPace = 1 << 20;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50),
-        LastPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Polling = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     /// <summary>Waits as long as clients have an older version here, and not for ever.</summary>
     /// <param name="key">The version.</param>
@@ -31,20 +30,16 @@ internal sealed class PeerWait(
     {
         long began = clock.GetTimestamp();
         TimeSpan patience = options.PeerPatience + TimeSpan.FromSeconds(release.Bytes / SlowestPace);
-        for (
-            TimeSpan pause = FirstPause;
-            await BehindAsync(key).WaitAsync(cancellation) is { Count: > 0 } behind;
-            pause = pause * 2 < LastPause ? pause * 2 : LastPause
-        )
+        for (int attempt = 1; await BehindAsync(key).WaitAsync(cancellation) is { Count: > 0 } behind; attempt++)
         {
             if (clock.GetElapsedTime(began) >= patience)
             {
                 UpgradeLog.PeersBehind(log, key.ToString(), string.Join(", ", behind));
                 return;
             }
-            if (pause == FirstPause)
+            if (attempt == 1)
                 UpgradeLog.WaitingForPeers(log, key.ToString(), behind.Count, behind[0]);
-            await Task.Delay(pause, clock, cancellation);
+            await Task.Delay(Polling.After(attempt), clock, cancellation);
         }
     }
 

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
@@ -101,7 +102,5 @@ internal sealed record UpgradeOptions
         };
 
     private TimeSpan Doubled(TimeSpan first, int attempt, bool hasServed) =>
-        TimeSpan.FromTicks(
-            Math.Min(MaximalHealthPatience.Ticks, first.Ticks << (hasServed ? Math.Clamp(attempt - 1, 0, 20) : 0))
-        );
+        new Backoff(first, MaximalHealthPatience).After(hasServed ? attempt : 1);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Peers;
@@ -147,7 +148,7 @@ internal sealed class PeerTable(
                 return PeerState.Unmanaged;
             // It may be about to become a node: it is asked again soon at first, then more and more rarely.
             int refusals = entry?.Refusals ?? 0;
-            lifetime = TimeSpan.FromTicks(Math.Min(unmanagedLifetime.Ticks, FirstLifetime.Ticks << Math.Min(refusals, 10)));
+            lifetime = new Backoff(FirstLifetime, unmanagedLifetime).After(refusals + 1);
             _entries[address] = new Entry(
                 PeerState.Unmanaged,
                 Environment.TickCount64 + (long)lifetime.TotalMilliseconds,

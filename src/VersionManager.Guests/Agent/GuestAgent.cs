@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
@@ -24,8 +25,7 @@ internal sealed class GuestAgent : IDisposable
     private static readonly TimeSpan SignalledStopTimeout = TimeSpan.FromDays(1);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10),
         PollWait = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20),
-        LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
 
     private readonly DaemonClient _daemon = new();
     private readonly Lock _lock = new();
@@ -302,7 +302,7 @@ internal sealed class GuestAgent : IDisposable
     private void TrySend(string path, byte[] body)
     {
         const int attempts = 5;
-        for (int i = 0; i < attempts; i++)
+        for (int attempt = 1; attempt <= attempts; attempt++)
         {
             try
             {
@@ -311,7 +311,7 @@ internal sealed class GuestAgent : IDisposable
             }
             catch (Exception error) when (error is SocketException or IOException)
             {
-                Thread.Sleep(FirstPause * (1 << i));
+                Thread.Sleep(Backoff.After(attempt));
             }
         }
     }
@@ -325,7 +325,7 @@ internal sealed class GuestAgent : IDisposable
         Func<DaemonAnswer, T?> read
     )
     {
-        for (TimeSpan pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (int attempt = 1; ; attempt++)
         {
             try
             {
@@ -337,7 +337,7 @@ internal sealed class GuestAgent : IDisposable
             {
                 // The daemon is being restarted: guests outlive it.
             }
-            Thread.Sleep(pause);
+            Thread.Sleep(Backoff.After(attempt));
         }
     }
 }

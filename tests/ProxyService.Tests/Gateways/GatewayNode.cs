@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayFakes;
 using VersionManager.Guests.Drivers.Namespace;
@@ -96,7 +97,7 @@ internal sealed class GatewayNode : IAsyncDisposable
                             // The gateway's folders and the build belong to the tester; the nodes' gateway user could not read
                             // them.
                             User = "root",
-                            LongestPause = TimeSpan.FromSeconds(1),
+                            Restart = new Backoff(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(1)),
                         }
                     ),
                 }

@@ -16,9 +16,8 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
 {
     private const int MaximalTurns = 4096,
         AtOnce = 16;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5),
-        Shortest = TimeSpan.FromSeconds(1),
-        Longest = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly Dictionary<(IPAddress Peer, string Application), Turn> _turns = [];
     private readonly Dictionary<string, (ulong Digest, long Began)> _latest = [];
@@ -39,7 +38,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
         {
             Turn turn = TurnOf(peer, application);
             // An exchange that changed nothing is not soon repeated, unless the peer has other marks by now.
-            TimeSpan wait = turn.Digest == digest ? turn.Wait : Shortest;
+            TimeSpan wait = turn.Digest == digest ? turn.Wait : Backoff.First;
             if (!turn.Task.IsCompleted || (turn.Ended is { } ended && clock.GetElapsedTime(ended) < wait))
                 return;
             // When a tombstone spreads, most peers show the same digest. One of them is enough to learn from, and those that
@@ -47,7 +46,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             if (
                 _latest.TryGetValue(application, out var latest)
                 && latest.Digest == digest
-                && clock.GetElapsedTime(latest.Began) < Shortest
+                && clock.GetElapsedTime(latest.Began) < Backoff.First
             )
                 return;
             _latest[application] = (digest, clock.GetTimestamp());
@@ -163,8 +162,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
         lock (_lock)
         {
             turn.Ended = clock.GetTimestamp();
-            turn.Wait =
-                learned || turn.Wait < Shortest ? Shortest : TimeSpan.FromTicks(Math.Min(2 * turn.Wait.Ticks, Longest.Ticks));
+            turn.Wait = learned ? Backoff.First : Backoff.Next(turn.Wait);
         }
         return answered;
     }
@@ -172,7 +170,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
     private async Task<bool> TalkAsync(Turn turn, IPAddress peer, string application, CancellationToken cancellation)
     {
         // A daemon that does not know a format does not answer it, and gets the one before. An earlier daemon may be replaced.
-        if (turn.Format == 0 || clock.GetElapsedTime(turn.Tried) >= Longest)
+        if (turn.Format == 0 || clock.GetElapsedTime(turn.Tried) >= Backoff.Longest)
             (turn.Format, turn.Tried) = (MarkMessage.LatestFormat, clock.GetTimestamp());
         for (int format = turn.Format; format >= 1; format--)
         {

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Hosting;
 
 namespace VersionManager.ProxyService.Versions.Marks;
@@ -16,8 +17,7 @@ internal sealed class MarkRound(
 ) : IAsyncDisposable
 {
     private const int AtOnce = 16;
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromSeconds(1),
-        LongestRetry = TimeSpan.FromMinutes(1);
+    private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly BackgroundTasks _rest = new();
 
@@ -51,11 +51,9 @@ internal sealed class MarkRound(
 
     private async Task AskAgainAsync(Task<(IPAddress, string)[]> before)
     {
-        TimeSpan wait = FirstRetry;
-        while (await before is { Length: > 0 } silent)
+        for (int attempt = 1; await before is { Length: > 0 } silent; attempt++)
         {
-            await Task.Delay(wait, clock, _rest.Stopping);
-            wait = wait * 2 < LongestRetry ? wait * 2 : LongestRetry;
+            await Task.Delay(Backoff.After(attempt), clock, _rest.Stopping);
             before = AskAsync(silent);
         }
     }

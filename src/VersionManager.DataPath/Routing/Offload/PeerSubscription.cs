@@ -15,8 +15,7 @@ namespace VersionManager.DataPath.Routing.Offload;
 internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context, uint peer)
 {
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
     private static readonly TimeSpan DeclinedRetry = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(10);
 
@@ -74,7 +73,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     /// <summary>Has a session as long as flows go to the peer.</summary>
     public async Task KeepAsync(CancellationToken cancellation)
     {
-        TimeSpan retry = FirstRetry;
+        TimeSpan retry = Backoff.First;
         while (
             !cancellation.IsCancellationRequested && Environment.TickCount64 - Volatile.Read(ref _wanted) < Idle.TotalMilliseconds
         )
@@ -82,14 +81,14 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
             if (Volatile.Read(ref _session) is { } session)
             {
                 await session.Ended.WaitAsync(cancellation);
-                retry = FirstRetry;
+                retry = Backoff.First;
             }
             else
             {
                 retry = await TryAsync(retry, cancellation);
             }
             await Task.Delay(retry, context.Options.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            retry = TimeSpan.FromTicks(Math.Min(LastRetry.Ticks, 2 * retry.Ticks));
+            retry = Backoff.Next(retry);
         }
     }
 
@@ -141,7 +140,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
                     cancellation
                 );
             }
-            await Task.Delay(_blocked is null ? FirstRetry : ProbeInterval, context.Options.Time, cancellation);
+            await Task.Delay(_blocked is null ? Backoff.First : ProbeInterval, context.Options.Time, cancellation);
         }
     }
 
@@ -187,7 +186,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
             context.Peers.Spoke(peer);
             using (stream)
                 await plane.ServeAsync(stream, peer, isOpener: true, cancellation);
-            return FirstRetry;
+            return Backoff.First;
         }
         catch (PeerConnectException error) when (error.Status is not StreamStatus.None)
         {
