@@ -47,6 +47,7 @@ internal static class DaemonServices
             .AddPorts(parts.Network.Address)
             .AddVersions(parts.Upgrades.HeedMarks, parts.Upgrades.MarkedDrain, parts.Upgrades.MarkPatience)
             .AddGateways(parts.RunFolder, parts.Identity.Id, parts.Network.Address.ToString(), parts.Gateways)
+            .AddSingleton<HookRunner>()
             .AddMigrations()
             .AddHealth(parts.Health)
             .AddSingleton<RolloutSampler>()

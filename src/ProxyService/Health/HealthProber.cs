@@ -1,6 +1,5 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Health;
-using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Traffic;
@@ -12,6 +11,7 @@ namespace VersionManager.ProxyService.Health;
 /// <summary>Runs a version's health hook once, and reports the result to the traffic rules.</summary>
 internal sealed class HealthProber(
     IGuestHost guests,
+    HookRunner runner,
     VersionTable versions,
     MigrationTable migrations,
     HealthTable table,
@@ -72,19 +72,17 @@ internal sealed class HealthProber(
             );
     }
 
-    // The guest host has redacted secrets from the output.
-    private async Task<string?> RunHookAsync(ReleaseKey key, IReadOnlyList<string> hook, CancellationToken cancellation)
+    private async Task<string?> RunHookAsync(ReleaseKey key, IReadOnlyList<string> command, CancellationToken cancellation)
     {
+        string timedOut = $"The health hook timed out after {options.Timeout.TotalSeconds} s.";
+        var hook = new Hook(key, "health", options.Timeout)
+        {
+            Command = command,
+            Wording = new("The health hook exited with status", TimedOut: timedOut),
+        };
         try
         {
-            return await guests.RunAsync(key, GuestCommand.Run(hook, options.Timeout), cancellation) switch
-            {
-                { Succeeded: true } => null,
-                { TimedOut: true } => $"The health hook timed out after {options.Timeout.TotalSeconds} s.",
-                var result => PrintableText.Of(
-                    $"The health hook exited with status {result.ExitCode}: {HookOutput.LastLine(result)}"
-                ),
-            };
+            return await runner.TryRunAsync(hook, cancellation) is { } failure ? PrintableText.Of(failure) : null;
         }
         catch (Exception error)
             when (error is RefusalException or OperationCanceledException && !cancellation.IsCancellationRequested)

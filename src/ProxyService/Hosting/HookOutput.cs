@@ -6,12 +6,11 @@ namespace VersionManager.ProxyService.Hosting;
 /// <summary>What a hook wrote.</summary>
 internal static class HookOutput
 {
-    private const int MaximalLength = 300,
-        LongestWarning = 1000,
-        MaximalWarnings = 50;
+    /// <summary>A check may have to name many tables.</summary>
+    public const int LongestNote = 1800;
 
-    // A check may have to name many tables.
-    private const int LongestNote = 1800;
+    private const int LongestWarning = 1000,
+        MaximalWarnings = 50;
     private const string WarningPrefix = "warning: ";
 
     /// <summary>What a check hook that succeeded has to say.</summary>
@@ -29,7 +28,7 @@ internal static class HookOutput
 
     /// <summary>The last line that says something other than how far the hook is, shortened; of a hook that was killed for its
     /// time, just that.</summary>
-    public static string LastLine(CommandResult result, int limit = MaximalLength)
+    public static string LastLine(CommandResult result, int limit)
     {
         if (result.TimedOut)
             return "It took too long and was ended.";

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -27,10 +26,7 @@ internal sealed class MigrationOperation(
     private DateTimeOffset? _guest;
 
     /// <inheritdoc/>
-    public override TimeSpan AttemptDeadline =>
-        parts.Store.Find(Key)?.Manifest.Migration?.TimeoutSeconds is { } seconds
-            ? TimeSpan.FromSeconds(seconds)
-            : parts.Options.Deadline;
+    public override TimeSpan AttemptDeadline => parts.Options.DeadlineOf(parts.Store.Find(Key)?.Manifest);
 
     /// <inheritdoc/>
     public override string ToString() => $"The migration to {Key}";
@@ -65,8 +61,8 @@ internal sealed class MigrationOperation(
         [
             // From its end on the newer version gets every write; the writes before are in the older one when the hook begins.
             Step(MigrationPhase.Prepare, token => parts.Gateways.WaitUntilUsedAsync(Key, token)),
-            Step(MigrationPhase.Migrate, token => RunHookAsync(hooks.Migrate!, token)),
-            .. hooks.Verify is { } verify ? new[] { Step(MigrationPhase.Verify, token => RunHookAsync(verify, token)) } : [],
+            Step(MigrationPhase.Migrate, token => RunHookAsync("migrate", token)),
+            .. hooks.Verify is not null ? new[] { Step(MigrationPhase.Verify, token => RunHookAsync("verify", token)) } : [],
         ];
         return
         [
@@ -184,40 +180,31 @@ internal sealed class MigrationOperation(
     private Task EndHookAsync() =>
         parts.Guests.EndCommandAsync(Key, MigrationOptions.CommandName, parts.Options.EndGrace, CancellationToken.None);
 
-    private async Task RunHookAsync(IReadOnlyList<string> arguments, CancellationToken cancellation)
+    private async Task RunHookAsync(string name, CancellationToken cancellation)
     {
         // The predecessor address must lead to the older version before the hook begins.
         await parts.Routes.FlushAsync(cancellation);
         MigrationRecord record = Record;
         // The attempt's own deadline ends the hook earlier. A hook that an earlier daemon began keeps the time that it got then.
-        GuestCommand command = GuestCommand.Run(arguments, AttemptDeadline) with
+        var hook = new Hook(Key, name, AttemptDeadline)
         {
-            Environment = Variables(record.Info),
+            Variables = new Dictionary<string, string>
+            {
+                ["VM_MIGRATE_FROM"] = record.Info.From.ToString(),
+                ["VM_MIGRATE_TO"] = record.Info.To.ToString(),
+            },
+            Predecessor = record.Info.From,
             Identity = new CommandIdentity(MigrationOptions.CommandName, record.Run!),
             Progress = said => parts.Table.Report(Key, said.Progress, said.Message),
+            Wording = new($"The {name} hook of {Key} ended with status"),
         };
-        CommandResult result = await parts.Guests.RunAsync(Key, command, cancellation);
-        if (result.Succeeded)
-            return;
-        string lastLine = HookOutput.LastLine(result);
-        throw record.Info.Phase == MigrationPhase.Verify
-            ? new RefusalException(
+        if (await parts.Hooks.TryRunAsync(hook, cancellation) is { } failure)
+            throw new RefusalException(
                 ProblemCode.HookFailed,
-                $"The verify hook of {Key} ended with status {result.ExitCode}: {lastLine}",
-                "What it misses was not copied, or was changed since; nothing of the older version was."
-            )
-            : new RefusalException(
-                ProblemCode.HookFailed,
-                $"The migrate hook of {Key} ended with status {result.ExitCode}: {lastLine}"
+                failure,
+                name == "verify" ? "What it misses was not copied, or was changed since; nothing of the older version was." : null
             );
     }
-
-    private ImmutableDictionary<string, string> Variables(MigrationInfo info) =>
-        parts
-            .Guests.PredecessorVariables(Key, info.From)
-            .ToImmutableDictionary()
-            .Add("VM_MIGRATE_FROM", info.From.ToString())
-            .Add("VM_MIGRATE_TO", info.To.ToString());
 
     private static PhaseStep Step(MigrationPhase phase, Func<CancellationToken, Task> run) =>
         new(phase, token => Silently(run(token)));

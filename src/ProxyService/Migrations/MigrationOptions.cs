@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Operations;
 
 namespace VersionManager.ProxyService.Migrations;
@@ -16,4 +17,8 @@ internal sealed record MigrationOptions
 
     /// <summary>How long a hook that is ended has to end by itself.</summary>
     public TimeSpan EndGrace { get; init; } = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long one attempt to copy state into a release may take.</summary>
+    public TimeSpan DeadlineOf(ReleaseManifest? manifest) =>
+        manifest?.Migration?.TimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Deadline;
 }

@@ -11,6 +11,7 @@ namespace VersionManager.ProxyService.Migrations;
 /// <param name="Versions">The state of each version.</param>
 /// <param name="Store">The releases that are here.</param>
 /// <param name="Guests">The node's guests.</param>
+/// <param name="Hooks">Runs the migrate and verify hooks.</param>
 /// <param name="Routes">Brings guests into the data path.</param>
 /// <param name="Gateways">The applications' gateways.</param>
 /// <param name="Options">How long migrations may take, and how often they are tried.</param>
@@ -22,6 +23,7 @@ internal sealed record MigrationParts(
     VersionTable Versions,
     ReleaseStore Store,
     IGuestHost Guests,
+    HookRunner Hooks,
     IRoutePublisher Routes,
     IGateways Gateways,
     MigrationOptions Options,

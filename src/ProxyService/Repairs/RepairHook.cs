@@ -3,19 +3,15 @@ using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Writes;
-using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Repairs;
 
 /// <summary>Finds and runs the command that repairs one write.</summary>
-internal sealed class RepairHook(VersionTable versions, ReleaseStore store, IGuestHost guests, SettingStore settings)
+internal sealed class RepairHook(VersionTable versions, ReleaseStore store, HookRunner runner)
 {
-    private const int TailLength = 4096;
-
     /// <summary>The guest and the command line that a request means.</summary>
     /// <exception cref="RefusalException">The version does not run, or has no hook.</exception>
     public (ReleaseKey Guest, IReadOnlyList<string> Command) Resolve(string application, RepairRequest request)
@@ -50,34 +46,20 @@ internal sealed class RepairHook(VersionTable versions, ReleaseStore store, IGue
         int attempt
     )
     {
-        string tail = "";
-        var gate = new Lock();
-        string input = JsonSerializer.Serialize(write, ContractsJson.Default.WriteInfo) + "\n";
-        GuestCommand run = GuestCommand.Stream(new GuestCommandLine(command, seconds, input), Keep) with
+        var hook = new Hook(guest, "repair", TimeSpan.FromSeconds(seconds))
         {
-            Environment = Variables(write, attempt),
+            Command = command,
+            Variables = Variables(write, attempt),
+            Input = JsonSerializer.Serialize(write, ContractsJson.Default.WriteInfo) + "\n",
+            Wording = new("The hook exited with status", TimedOut: $"The hook was killed after {seconds} s."),
         };
         try
         {
-            CommandResult result = await guests.RunAsync(guest, run, CancellationToken.None);
-            string output = settings.RedactTail(guest.Application, tail);
-            return result.Succeeded ? null
-                : result.TimedOut ? $"The hook was killed after {seconds} s."
-                : $"The hook exited with status {result.ExitCode}: {HookOutput.LastLine(result with { Output = output })}";
+            return await runner.TryRunAsync(hook, CancellationToken.None);
         }
         catch (RefusalException e)
         {
             return e.Message;
-        }
-
-        Task Keep(GuestCommandOutput part)
-        {
-            lock (gate)
-            {
-                tail += part.Output + part.Error;
-                tail = tail[Math.Max(0, tail.Length - TailLength)..];
-            }
-            return Task.CompletedTask;
         }
     }
 

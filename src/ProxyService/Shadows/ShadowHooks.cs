@@ -1,5 +1,4 @@
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Guests.Model;
@@ -16,13 +15,11 @@ internal sealed class ShadowHooks(
     ShadowAdmission node,
     ShadowTable table,
     ReleaseStore store,
-    IGuestHost guests,
+    HookRunner runner,
     MigrationOptions options
 )
 {
-    // The guest's agent stops the previous command of a name before it starts the next.
     private const string CommandName = "shadow";
-    private const int LongestLine = 1800;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <summary>Runs a hook in the shadow's guest, if the release has it for this member.</summary>
@@ -35,7 +32,7 @@ internal sealed class ShadowHooks(
     public Task CleanUpInSourceAsync(ShadowRecord shadow, CancellationToken cancellation) =>
         RunAsync(shadow, shadow.Source, "cleanup", "cleanup", cancellation);
 
-    private async Task<CheckReport> RunAsync(
+    private Task<CheckReport> RunAsync(
         ShadowRecord shadow,
         ReleaseKey guest,
         string hook,
@@ -45,35 +42,26 @@ internal sealed class ShadowHooks(
     {
         ReleaseKey key = guest == shadow.Guest ? shadow.Key : guest;
         ReleaseManifest manifest = store.Require(key).Manifest;
-        if (
-            manifest.Hooks.Find(hook) is not { } arguments
-            || (manifest.Migration?.OncePerFleet?.Contains(hook) == true && shadow.Members[0] != node.Address)
-        )
-            return CheckReport.None;
-        TimeSpan timeout = hook is "migrate" or "verify"
-            ? (manifest.Migration?.TimeoutSeconds * TimeSpan.FromSeconds(1)) ?? options.Deadline
-            : Timeout;
-        GuestCommand command = GuestCommand.Run(arguments, timeout) with
+        var run = new Hook(key, hook, hook is "migrate" or "verify" ? options.DeadlineOf(manifest) : Timeout)
         {
-            Environment = Variables(shadow, guest, manifest, phase),
+            Guest = guest,
+            IsCoordinator = shadow.Members[0] == node.Address,
+            Variables = Variables(shadow, manifest, phase),
+            Predecessor = guest == shadow.Guest && !IsRole(phase) ? shadow.Info.From : null,
             Identity = new CommandIdentity(CommandName, Guid.NewGuid().ToString("N")),
             Progress = said => table.Show(shadow, record => Reported(record, said)),
         };
-        CommandResult result = await guests.RunAsync(guest, command, cancellation);
-        if (!result.Succeeded)
-            throw new RefusalException(
-                ProblemCode.HookFailed,
-                $"The {hook} hook of {key} exited with status {result.ExitCode}: {HookOutput.LastLine(result, LongestLine)}"
-            );
-        return HookOutput.Report(result);
+        return runner.RunAsync(run, cancellation);
     }
+
+    private static bool IsRole(string phase) => phase is "activate" or "deactivate";
 
     private static ShadowRecord Reported(ShadowRecord record, CommandProgress said) =>
         record.With(info => info with { Progress = said.Progress ?? info.Progress, Message = said.Message ?? info.Message });
 
-    private Dictionary<string, string> Variables(ShadowRecord shadow, ReleaseKey guest, ReleaseManifest manifest, string phase)
+    private static Dictionary<string, string> Variables(ShadowRecord shadow, ReleaseManifest manifest, string phase)
     {
-        if (phase is "activate" or "deactivate")
+        if (IsRole(phase))
             return new(CutoverVariables.OfRole(phase, shadow.Members)) { ["VM_SHADOW"] = "1" };
         // The source keeps its clients, as after an abort. A hook that does not know shadows must not treat it as stale.
         Dictionary<string, string> variables = shadow.UsesCutover
@@ -82,11 +70,6 @@ internal sealed class ShadowHooks(
         variables["VM_SHADOW"] = "1";
         if (shadow is { UsesCutover: true, IsPreparing: true, Info.Phase: ShadowPhase.Cleanup })
             variables["VM_SHADOW_READY"] = "1";
-        if (guest == shadow.Guest)
-        {
-            foreach ((string name, string value) in guests.PredecessorVariables(guest, shadow.Info.From))
-                variables.TryAdd(name, value);
-        }
         return variables;
     }
 

@@ -11,7 +11,7 @@ using VersionManager.ProxyService.Hosting;
 namespace VersionManager.ProxyService.Tracing;
 
 /// <summary>Sends a probe to a traced guest, and records the response in its trace. Silence is a result, not an error.</summary>
-internal sealed class ProbeSender(IGuestHost guests)
+internal sealed class ProbeSender(IGuestHost guests, HookRunner runner)
 {
     private const int LongestDatagram = 65_535;
 
@@ -25,16 +25,7 @@ internal sealed class ProbeSender(IGuestHost guests)
     private async Task RunAsync(GuestTrace trace, IReadOnlyList<string> command, TimeSpan timeout, CancellationToken cancellation)
     {
         trace.RecordProbe(protocol: null, port: 0, Encoding.UTF8.GetBytes(string.Join(' ', command)));
-        CommandResult result;
-        try
-        {
-            result = await guests.RunAsync(trace.Key, GuestCommand.Run(command, timeout), cancellation);
-        }
-        catch (RefusalException error) when (error.Code == ProblemCode.HookFailed)
-        {
-            // The command is the operator's, and no hook of the release.
-            throw new RefusalException(ProblemCode.InvalidRequest, error.Title, inner: error);
-        }
+        CommandResult result = await runner.RunCommandAsync(trace.Key, GuestCommand.Run(command, timeout), cancellation);
         string status =
             result.TimedOut ? "(timed out)"
             : result.ExitCode == 0 ? ""

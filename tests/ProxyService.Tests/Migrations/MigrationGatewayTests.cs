@@ -8,6 +8,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Versions;
@@ -64,6 +65,7 @@ public sealed class MigrationGatewayTests : IDisposable
                 _versions,
                 _store,
                 _guests,
+                new HookRunner(_store, _guests, new SettingStore(state, TimeProvider.System)),
                 routes,
                 _gateways,
                 options,
