@@ -26,7 +26,12 @@ internal static class Answers
         );
 
     /// <summary>Answers with bytes.</summary>
-    public static async Task WriteBytesAsync(HttpContext http, byte[] body, string contentType, int status)
+    public static async Task WriteBytesAsync(
+        HttpContext http,
+        byte[] body,
+        string contentType,
+        int status = StatusCodes.Status200OK
+    )
     {
         http.Response.StatusCode = status;
         http.Response.ContentType = contentType;

@@ -1,4 +1,3 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Gateways;
@@ -16,32 +15,28 @@ internal sealed class ComparisonEndpoints(
     ReleaseStore store,
     NodeGateways gateways,
     SettingStore settings
-)
+) : Endpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/comparisons/{application}", ReadAsync);
-        routes.MapPut("/v1/comparisons/{application}", RestartAsync);
+        routes.MapGet("/v1/comparisons/{application}", Ok(Json.ComparisonInfo, ReadAsync));
+        routes.MapPut("/v1/comparisons/{application}", NoContent(RestartAsync));
     }
 
-    private async Task ReadAsync(HttpContext http)
+    private async Task<ComparisonInfo> ReadAsync(HttpContext http)
     {
         string application = Requests.Application(http);
         ShadowRecord shadow = RequireMirrored(application);
         ComparisonInfo? info = await gateways.ComparisonAsync(application, http.RequestAborted);
         if (info?.ShadowId != shadow.Info.Id)
             throw Unavailable(application);
-        await Answers.WriteAsync(
-            http,
-            ComparisonRedaction.Apply(info, settings.RedactorOf(application)),
-            ContractsJson.Default.ComparisonInfo
-        );
+        return ComparisonRedaction.Apply(info, settings.RedactorOf(application));
     }
 
     private async Task RestartAsync(HttpContext http)
     {
         string application = Requests.Application(http);
-        ComparisonRules rules = await Requests.ReadAsync(http, ContractsJson.Default.ComparisonRules);
+        ComparisonRules rules = await Requests.ReadAsync(http, Json.ComparisonRules);
         try
         {
             IgnoreRule.ParseAll(rules.Ignore);
@@ -53,7 +48,6 @@ internal sealed class ComparisonEndpoints(
         RequireMirrored(application);
         if (!await gateways.RestartComparisonAsync(application, rules, http.RequestAborted))
             throw Unavailable(application);
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private ShadowRecord RequireMirrored(string application)

@@ -5,15 +5,21 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Users;
+using VersionManager.ProxyService.Events;
+using VersionManager.ProxyService.Gateways;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary>Serves the control API on a Unix socket and, for guests only, the guest API at the daemon's address.</summary>
-/// <param name="context">The parts of the daemon that the control API uses.</param>
-/// <param name="settings">The addresses.</param>
-/// <param name="logs">Makes loggers.</param>
-internal sealed class ControlServer(ControlContext context, ControlSettings settings, ILoggerFactory logs)
-    : IHostedLifecycleService
+internal sealed class ControlServer(
+    ControlSettings settings,
+    IEnumerable<Endpoints> endpoints,
+    GatewayFolders gatewayFolders,
+    GatewayProcesses gateways,
+    RequestAudit audit,
+    RefusalCounts refusals,
+    ILoggerFactory logs
+) : IHostedLifecycleService
 {
     // Guests' requests are routed below this prefix, so that no guest can reach a path of the control API.
     private const string GuestPrefix = "/guest-api";
@@ -24,7 +30,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
     // Long polls last minutes; their clients ask again.
     private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
 
-    private readonly string _gatewaySocket = context.GatewayFolders.DaemonSocket;
+    private readonly string _gatewaySocket = gatewayFolders.DaemonSocket;
     private WebApplication? _application;
 
     /// <summary>The path of the control API's socket.</summary>
@@ -103,33 +109,13 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         builder.WebHost.UseKestrelCore().ConfigureKestrel(Configure);
         WebApplication application = builder.Build();
         ILogger log = logs.CreateLogger<ControlServer>();
-        application.Use(next => RefusalMiddleware.Wrap(next, context.Refusals, log));
+        application.Use(next => RefusalMiddleware.Wrap(next, refusals, log));
         application.Use(Separate);
         application.Use((http, next) => Record(http, next, log));
         application.UseRouting();
-        context.Events.Map(application);
-        NodeEndpoints.Map(application, context);
-        FleetEndpoints.Map(application, context);
-        ReleaseEndpoints.Map(application, context);
-        VersionEndpoints.Map(application, context);
-        context.Coordinator.Map(application);
-        SigningEndpoints.Map(application, context);
-        UsageEndpoints.Map(application, context);
-        context.Health.Map(application);
-        GuestEndpoints.Map(application, context);
-        InsideEndpoints.Map(application, context);
-        SettingEndpoints.Map(application, context.Settings);
-        PortEndpoints.Map(application, context);
-        UpgradeEndpoints.Map(application, context);
-        MigrationEndpoints.Map(application, context);
-        TrafficEndpoints.Map(application, context);
-        context.Traces.Map(application);
-        context.Rollouts.Map(application);
-        context.Shadows.Map(application);
-        context.Comparisons.Map(application);
-        context.Writes.Map(application);
-        GatewayEndpoints.Map(application, context);
-        GatewaySettingEndpoints.Map(application, context);
+        application.Use(Audit);
+        foreach (Endpoints group in endpoints)
+            group.Map(application);
         settings.MapGuestApi?.Invoke(application.MapGroup(GuestPrefix));
         return application;
     }
@@ -141,10 +127,7 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
         kestrel.Limits.MinRequestBodyDataRate = null;
         kestrel.Limits.MaxRequestBodySize = Contracts.Releases.ReleaseManifestReader.MaximalLength;
         Listen(settings.Socket, (features, peer) => features.Set(peer));
-        Listen(
-            _gatewaySocket,
-            (features, peer) => features.Set(new GatewayPeer(peer.Process, context.GatewayProcesses.RecordOf))
-        );
+        Listen(_gatewaySocket, (features, peer) => features.Set(new GatewayPeer(peer.Process, gateways.RecordOf)));
         if (settings.GuestApi is not null)
             kestrel.Listen(settings.GuestApi);
 
@@ -186,6 +169,12 @@ internal sealed class ControlServer(ControlContext context, ControlSettings sett
             ControlLog.Asked(log, peer.Describe(), http.Request.Method, http.Request.Path);
         return next(http);
     }
+
+    // Writes the event journal. It needs the route's values, so it follows routing.
+    private Task Audit(HttpContext http, RequestDelegate next) =>
+        !HttpMethods.IsGet(http.Request.Method) && http.Features.Get<SocketPeer>() is { } peer
+            ? audit.InvokeAsync(http, peer.Describe(), next)
+            : next(http);
 
     private static void RemoveStale(string socket)
     {

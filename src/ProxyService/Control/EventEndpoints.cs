@@ -9,24 +9,17 @@ using VersionManager.ProxyService.Events;
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/events</c>: the event journal.</summary>
-internal sealed class EventEndpoints(EventJournal journal, EventRecorder events, RequestAudit audit)
+internal sealed class EventEndpoints(EventJournal journal, EventRecorder events) : Endpoints
 {
-    /// <summary>Adds the routes, and the middleware that records operators' requests. Call it after routing is set up.</summary>
-    public void Map(WebApplication application)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        application.Use(AuditAsync);
-        application.MapGet("/v1/events", ListAsync);
-        application.MapPost("/v1/events", RecordGatesAsync);
+        routes.MapGet("/v1/events", Ok(Json.IReadOnlyListAppEventInfo, List));
+        routes.MapPost("/v1/events", NoContent(RecordGatesAsync));
     }
 
-    private Task AuditAsync(HttpContext http, RequestDelegate next) =>
-        !HttpMethods.IsGet(http.Request.Method) && http.Features.Get<SocketPeer>() is { } peer
-            ? audit.InvokeAsync(http, peer.Describe(), next)
-            : next(http);
-
-    private Task ListAsync(HttpContext http)
+    private IReadOnlyList<AppEventInfo> List(HttpContext http)
     {
-        long count = Number(http, "count") ?? EventQuery.MaxCount;
+        long count = Requests.Number(http, "count") ?? EventQuery.MaxCount;
         if (count is < 1 or > EventQuery.MaxCount)
             throw Requests.Invalid($"'count' must be from 1 to {EventQuery.MaxCount}.", "Use 'before' to get older events.");
         var query = new EventQuery(
@@ -34,16 +27,16 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
             Requests.Query(http, "rollout"),
             Time(http, "since"),
             Time(http, "until"),
-            Number(http, "after"),
-            Number(http, "before"),
+            Requests.Number(http, "after"),
+            Requests.Number(http, "before"),
             (int)count
         );
-        return Answers.WriteAsync(http, journal.Read(query), ContractsJson.Default.IReadOnlyListAppEventInfo);
+        return journal.Read(query);
     }
 
     private async Task RecordGatesAsync(HttpContext http)
     {
-        RecordGatesRequest gates = await Requests.ReadAsync(http, ContractsJson.Default.RecordGatesRequest);
+        RecordGatesRequest gates = await Requests.ReadAsync(http, Json.RecordGatesRequest);
         ReleaseKey key = Requests.Key(gates.Application, gates.Version?.ToString());
         if (
             gates is not { Rollout.Length: 16, Step: >= 0, Results.Count: <= RecordGatesRequest.MaxResults }
@@ -80,7 +73,6 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
                 }
             );
         }
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     // 1e999 parses as infinity, which the journal could not write.
@@ -101,11 +93,6 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events,
         && new[] { comparison.ActiveLatency, comparison.ShadowLatency }.All(latency =>
             latency is null || double.IsFinite(latency.P50 + latency.P99)
         );
-
-    private static long? Number(HttpContext http, string name) =>
-        Requests.Query(http, name) is not { } text ? null
-        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number
-        : throw Requests.Invalid($"{name}: '{text}' is not a whole number.");
 
     private static DateTimeOffset? Time(HttpContext http, string name) =>
         Requests.Query(http, name) is not { } text ? null

@@ -1,30 +1,22 @@
-using VersionManager.Contracts;
+using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Ports;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/gateway-settings</c>: HTTPS and trusted proxies (docs/https.md).</summary>
-internal static class GatewaySettingEndpoints
+internal sealed class GatewaySettingEndpoints(GatewayConfigurator configurator, PortRegistry ports) : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(
-            "/v1/gateway-settings",
-            http => Answers.WriteAsync(http, context.GatewaySettings.All, ContractsJson.Default.IReadOnlyListGatewaySettingsInfo)
-        );
-        routes.MapPost(
-            "/v1/gateway-settings/{application}",
-            async http =>
-            {
-                string application = (string)http.Request.RouteValues["application"]!;
-                Requests.CheckApplication(application);
-                await context.GatewaySettings.SetAsync(
-                    application,
-                    await Requests.ReadAsync(http, ContractsJson.Default.SetGatewayRequest),
-                    context.Ports.All.Select(entry => entry.Managed),
-                    http.RequestAborted
-                );
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
-            }
-        );
+        routes.MapGet("/v1/gateway-settings", Ok(Json.IReadOnlyListGatewaySettingsInfo, _ => configurator.All));
+        routes.MapPost("/v1/gateway-settings/{application}", NoContent(SetAsync));
     }
+
+    private async Task SetAsync(HttpContext http) =>
+        await configurator.SetAsync(
+            Requests.Application(http),
+            await Requests.ReadAsync(http, Json.SetGatewayRequest),
+            ports.All.Select(entry => entry.Managed),
+            http.RequestAborted
+        );
 }

@@ -1,34 +1,24 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Health;
+using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Health;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary>The health of applications, and the samples for the gates of rollouts.</summary>
-internal sealed class HealthEndpoints(HealthReport report, RolloutSampler sampler)
+internal sealed class HealthEndpoints(HealthReport report, RolloutSampler sampler) : Endpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/app-health", ListAsync);
-        routes.MapGet("/v1/rollouts/{application}/sample", SampleAsync);
+        routes.MapGet("/v1/app-health", Ok(Json.IReadOnlyListAppHealthInfo, ListAsync));
+        routes.MapGet("/v1/rollouts/{application}/sample", Ok(Json.RolloutSample, SampleAsync));
     }
 
-    private async Task ListAsync(HttpContext http)
-    {
-        if (!bool.TryParse(Requests.Query(http, "history") ?? "false", out bool history))
-            throw Requests.Invalid("'history' must be true or false.");
-        IReadOnlyList<AppHealthInfo> all = await report.ReadAsync(
-            Requests.Query(http, "application"),
-            history,
-            http.RequestAborted
-        );
-        await Answers.WriteAsync(http, all, ContractsJson.Default.IReadOnlyListAppHealthInfo);
-    }
+    private Task<IReadOnlyList<AppHealthInfo>> ListAsync(HttpContext http) =>
+        bool.TryParse(Requests.Query(http, "history") ?? "false", out bool history)
+            ? report.ReadAsync(Requests.Query(http, "application"), history, http.RequestAborted)
+            : throw Requests.Invalid("'history' must be true or false.");
 
-    private async Task SampleAsync(HttpContext http)
-    {
-        RolloutSnapshot snapshot = await sampler.ReadAsync(Requests.Application(http), http.RequestAborted);
-        await Answers.WriteAsync(http, snapshot.OfStep(), ContractsJson.Default.RolloutSample);
-    }
+    private async Task<RolloutSample> SampleAsync(HttpContext http) =>
+        (await sampler.ReadAsync(Requests.Application(http), http.RequestAborted)).OfStep();
 }

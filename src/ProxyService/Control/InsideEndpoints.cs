@@ -4,23 +4,26 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary>A look inside: what a version's application writes, and commands in its guest.</summary>
-internal static class InsideEndpoints
+internal sealed class InsideEndpoints(IGuestHost guests, HookRunner runner, ShadowTable shadows, SettingStore settings, VersionTable versions) : Endpoints
 {
     private const int LongestCommand = 86_400,
         Killed = 137;
 
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/guests/{application}/{version}/log", http => LogAsync(http, context));
-        routes.MapPost("/v1/guests/{application}/{version}/commands", http => RunAsync(http, context));
+        routes.MapGet("/v1/guests/{application}/{version}/log", LogAsync);
+        routes.MapPost("/v1/guests/{application}/{version}/commands", RunAsync);
     }
 
-    private static async Task LogAsync(HttpContext http, ControlContext context)
+    private async Task LogAsync(HttpContext http)
     {
         ReleaseKey key = Requests.Key(http);
         long? lines = null;
@@ -28,18 +31,18 @@ internal static class InsideEndpoints
             lines = long.TryParse(tail, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
                 ? number
                 : throw Requests.Invalid($"tail: '{tail}' is no number of lines.");
-        string path = context.Guests.LogPath(context.Shadows.GuestOf(key));
+        string path = guests.LogPath(shadows.GuestOf(key));
         if (!File.Exists(path))
             throw new RefusalException(
                 ProblemCode.NotFound,
                 $"There is no log of {key} on this node: it never had a guest here.",
                 "Get-AppVersion (GET /v1/versions) lists the versions."
             );
-        context.Settings.RequireIntact();
+        settings.RequireIntact();
         http.Response.ContentType = "text/plain; charset=utf-8";
         // The client learns at once that there is a log, which may be silent for long.
         await http.Response.StartAsync(http.RequestAborted);
-        await using var redacted = new RedactingStream(http.Response.Body, () => context.Settings.RedactorOf(key.Application));
+        await using var redacted = new RedactingStream(http.Response.Body, () => settings.RedactorOf(key.Application));
         await new LogReader(path, TimeProvider.System).CopyAsync(
             redacted,
             lines,
@@ -49,44 +52,28 @@ internal static class InsideEndpoints
         await redacted.CompleteAsync(http.RequestAborted);
     }
 
-    private static async Task RunAsync(HttpContext http, ControlContext context)
+    private async Task RunAsync(HttpContext http)
     {
         ReleaseKey key = Requests.Key(http);
-        GuestCommandLine line = await Requests.ReadAsync(http, ContractsJson.Default.GuestCommandLine);
+        GuestCommandLine line = await Requests.ReadAsync(http, Json.GuestCommandLine);
         if (line.Command is not [{ Length: > 0 }, ..])
             throw Requests.Invalid("command: there is no program.", "Write a list of the program and its arguments.");
         if (line.TimeoutSeconds is not (>= 1 and <= LongestCommand))
             throw Requests.Invalid($"timeoutSeconds: write a number from 1 to {LongestCommand}.");
-        ReleaseKey inside = context.Shadows.GuestOf(key);
+        ReleaseKey inside = shadows.GuestOf(key);
         if (
-            !context
-                .Guests.All.Concat(context.Guests.Shadows)
-                .Any(guest =>
-                    guest.Application == inside.Application && guest.Version == key.Version && guest.State == GuestState.Running
-                )
+            !guests.All.Concat(guests.Shadows).Any(guest =>
+                guest.Application == inside.Application && guest.Version == key.Version && guest.State == GuestState.Running)
         )
-            throw new RefusalException(
-                ProblemCode.GuestNotFound,
-                $"No guest runs {key} on this node.",
-                "Get-VmGuest (GET /v1/guests) lists the guests."
-            );
+            throw GuestEndpoints.NoGuest(key);
         using var answer = new GuestCommandAnswer(http);
         CommandResult? result = null;
-        try
-        {
-            // A command reaches the application past the network fence, so it ends where clients do.
-            await context.VersionTable.RunWhileAsync(
-                view => inside != key || !view.TrafficOf(key.Application).IsFencing(key.Version),
-                async token =>
-                    result = await context.Guests.RunAsync(inside, GuestCommand.Stream(line, answer.WriteAsync), token),
-                http.RequestAborted
-            );
-        }
-        catch (RefusalException e) when (e.Code == ProblemCode.HookFailed)
-        {
-            // The command is the operator's, and no hook of the release.
-            throw Requests.Invalid(e.Title);
-        }
+        // A command reaches the application past the network fence, so it ends where clients do.
+        await versions.RunWhileAsync(
+            view => inside != key || !view.TrafficOf(key.Application).IsFencing(key.Version),
+            async token => result = await runner.RunCommandAsync(inside, GuestCommand.Stream(line, answer.WriteAsync), token),
+            http.RequestAborted
+        );
         await answer.WriteAsync(
             result is null
                 ? new GuestCommandOutput
@@ -100,13 +87,13 @@ internal static class InsideEndpoints
                     Output = result.Output.Length == 0 ? null : result.Output,
                     ExitStatus = result.ExitCode,
                     TimedOut = result.TimedOut,
-                    Warning = inside == key ? WarningIfStale(key, context) : null,
+                    Warning = inside == key ? WarningIfStale(key) : null,
                 }
         );
     }
 
-    private static string? WarningIfStale(ReleaseKey key, ControlContext context) =>
-        context.VersionTable.View.TrafficOf(key.Application) is { Active: { } active } traffic
+    private string? WarningIfStale(ReleaseKey key) =>
+        versions.View.TrafficOf(key.Application) is { Active: { } active } traffic
         && traffic.Stale.Contains(key.Version)
             ? $"{key} is stale. It lacks the writes of the active version, {active}, and nothing written to it reaches clients."
             : null;

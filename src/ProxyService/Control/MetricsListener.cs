@@ -69,7 +69,7 @@ internal sealed partial class MetricsListener(
         else if (http.Request.Method is not ("GET" or "HEAD"))
             (http.Response.StatusCode, http.Response.Headers.Allow) = (StatusCodes.Status405MethodNotAllowed, "GET, HEAD");
         else
-            await Answers.WriteBytesAsync(http, (await RenderAsync()).Body, MetricsPage.ContentType, StatusCodes.Status200OK);
+            await Answers.WriteBytesAsync(http, (await RenderAsync()).Body, MetricsPage.ContentType);
     }
 
     private Task<(byte[] Body, long At)> RenderAsync()

@@ -1,50 +1,35 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Migrations;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/migrations</c>: copying state between versions.</summary>
-internal static class MigrationEndpoints
+internal sealed class MigrationEndpoints(MigrationTable table, MigrationRunner migrations, CutoverRunner cutovers) : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(
-            "/v1/migrations",
-            async http =>
-            {
-                (long after, TimeSpan wait) = Requests.Watch(http);
-                MigrationList list = await context.Migrations.WatchAsync(
-                    Requests.Query(http, "application"),
-                    after,
-                    wait,
-                    http.RequestAborted
-                );
-                await Answers.WriteAsync(http, list, ContractsJson.Default.MigrationList);
-            }
-        );
-        routes.MapPost(
-            "/v1/migrations",
-            async http =>
-            {
-                StartMigrationRequest request = await Requests.ReadAsync(http, ContractsJson.Default.StartMigrationRequest);
-                await context.MigrationRunner.StartAsync(
-                    Requests.Key(request.Application, request.To?.ToString()),
-                    request.From,
-                    http.RequestAborted
-                );
-                http.Response.StatusCode = StatusCodes.Status202Accepted;
-            }
-        );
-        routes.MapDelete(
-            "/v1/migrations/{application}",
-            async http =>
-            {
-                string application = (string)http.Request.RouteValues["application"]!;
-                Requests.CheckApplication(application);
-                if (!context.Cutovers.TryCancel(application))
-                    await context.MigrationRunner.CancelAsync(application, http.RequestAborted);
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
-            }
-        );
+        routes.MapGet("/v1/migrations", Ok(Json.MigrationList, WatchAsync));
+        routes.MapPost("/v1/migrations", Accepted(StartAsync));
+        routes.MapDelete("/v1/migrations/{application}", NoContent(CancelAsync));
+    }
+
+    private Task<MigrationList> WatchAsync(HttpContext http)
+    {
+        (long after, TimeSpan wait) = Requests.Watch(http);
+        return table.WatchAsync(Requests.Query(http, "application"), after, wait, http.RequestAborted);
+    }
+
+    private async Task StartAsync(HttpContext http)
+    {
+        StartMigrationRequest request = await Requests.ReadAsync(http, Json.StartMigrationRequest);
+        await migrations.StartAsync(Requests.Key(request.Application, request.To?.ToString()), request.From, http.RequestAborted);
+    }
+
+    private async Task CancelAsync(HttpContext http)
+    {
+        string application = Requests.Application(http);
+        if (!cutovers.TryCancel(application))
+            await migrations.CancelAsync(application, http.RequestAborted);
     }
 }

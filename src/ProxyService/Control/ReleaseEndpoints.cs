@@ -7,69 +7,35 @@ using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Control;
 
-/// <summary><c>/v1/releases</c>: publishing a release to this node.</summary>
-internal static class ReleaseEndpoints
+/// <summary><c>/v1/releases</c>: uploading a release to this node.</summary>
+internal sealed class ReleaseEndpoints(ReleaseStore store, ReleaseUploads uploads) : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPost(
-            "/v1/releases",
-            async http =>
-            {
-                byte[] manifest = await Requests.ReadBytesAsync(http, ReleaseManifestReader.MaximalLength);
-                ReleaseUpload upload = await context.Uploads.BeginAsync(
-                    new SignedManifest(manifest, Signature(http)),
-                    http.RequestAborted
-                );
-                await Answers.WriteAsync(http, upload, ContractsJson.Default.ReleaseUpload);
-            }
-        );
-        routes.MapGet(
-            "/v1/releases/{application}/{version}",
-            async http =>
-            {
-                Release release = context.Releases.Require(Requests.Key(http));
-                // The publisher's own bytes, which the signature covers.
-                byte[] manifest = await File.ReadAllBytesAsync(release.ManifestPath, http.RequestAborted);
-                await Answers.WriteBytesAsync(http, manifest, "application/json", StatusCodes.Status200OK);
-            }
-        );
-        routes.MapPost(
-            "/v1/releases/{application}/{version}/files",
-            http => ReceiveAsync(http, key => context.Uploads.ReceiveAsync(key, http.Request.Body, http.RequestAborted))
-        );
-        routes.MapPut(
-            "/v1/releases/{application}/{version}/files/{sha256}",
-            http =>
-                ReceiveAsync(
-                    http,
-                    key => context.Uploads.ReceiveFileAsync(key, Digest(http), http.Request.Body, http.RequestAborted)
-                )
-        );
-        routes.MapPost(
-            "/v1/releases/{application}/{version}/commit",
-            async http =>
-            {
-                ReleaseKey key = Requests.Key(http);
-                CommitReleaseRequest request = await Requests.ReadAsync(http, ContractsJson.Default.CommitReleaseRequest);
-                if (request.Shadow is { } shadow)
-                {
-                    if (request.Start)
-                        throw Requests.Invalid("'start' and 'shadow' exclude each other.");
-                    await context.Shadows.CommitAsync(key, shadow);
-                    http.Response.StatusCode = StatusCodes.Status202Accepted;
-                    return;
-                }
-                await context.Tombstones.AdmitAsync(key, request, http.RequestAborted);
-                context.Shadows.KeepRelease(key);
-                await context.Uploads.CommitAsync(key, http.RequestAborted);
-                context.VersionTable.SetPublished(key, request.Signature);
-                if (request.Start)
-                    StartUnlessRunning(context, key);
-                http.Response.StatusCode = request.Start ? StatusCodes.Status202Accepted : StatusCodes.Status204NoContent;
-            }
-        );
+        routes.MapPost("/v1/releases", Ok(Json.ReleaseUpload, BeginAsync));
+        routes.MapGet("/v1/releases/{application}/{version}", ReadManifestAsync);
+        routes.MapPost("/v1/releases/{application}/{version}/files", NoContent(ReceiveFilesAsync));
+        routes.MapPut("/v1/releases/{application}/{version}/files/{sha256}", NoContent(ReceiveFileAsync));
     }
+
+    private async Task<ReleaseUpload> BeginAsync(HttpContext http)
+    {
+        byte[] manifest = await Requests.ReadBytesAsync(http, ReleaseManifestReader.MaximalLength);
+        return await uploads.BeginAsync(new SignedManifest(manifest, Signature(http)), http.RequestAborted);
+    }
+
+    private async Task ReadManifestAsync(HttpContext http)
+    {
+        // The publisher's own bytes, which the signature covers.
+        byte[] manifest = await File.ReadAllBytesAsync(store.Require(Requests.Key(http)).ManifestPath, http.RequestAborted);
+        await Answers.WriteBytesAsync(http, manifest, "application/json");
+    }
+
+    private Task ReceiveFilesAsync(HttpContext http) =>
+        ReceiveAsync(http, key => uploads.ReceiveAsync(key, http.Request.Body, http.RequestAborted));
+
+    private Task ReceiveFileAsync(HttpContext http) =>
+        ReceiveAsync(http, key => uploads.ReceiveFileAsync(key, Digest(http), http.Request.Body, http.RequestAborted));
 
     private static async Task ReceiveAsync(HttpContext http, Func<ReleaseKey, Task> receive)
     {
@@ -87,7 +53,6 @@ internal static class ReleaseEndpoints
             await http.Request.Body.CopyToAsync(Stream.Null, http.RequestAborted);
             throw;
         }
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
     private static string Digest(HttpContext http)
@@ -106,17 +71,5 @@ internal static class ReleaseEndpoints
             : throw Requests.Invalid(
                 $"The header {ReleaseSignature.Header} is not {ReleaseSignature.FileName} in base64, of at most {ReleaseSignature.MaximalLength} bytes."
             );
-    }
-
-    private static void StartUnlessRunning(ControlContext context, ReleaseKey key)
-    {
-        try
-        {
-            context.UpgradeRunner.Request(key, source: null, isolation: null);
-        }
-        catch (RefusalException e) when (e.Code is ProblemCode.VersionAlreadyRunning or ProblemCode.UpgradeInProgress)
-        {
-            // Publishing the same release again is no error: the version runs already or is upgrading.
-        }
     }
 }

@@ -93,6 +93,12 @@ internal static class Requests
     public static string? Query(HttpContext http, string name) =>
         http.Request.Query.TryGetValue(name, out var values) && values.Count > 0 ? values[0] : null;
 
+    /// <summary>A whole number in the query; null when it is absent.</summary>
+    public static long? Number(HttpContext http, string name) =>
+        Query(http, name) is not { } text ? null
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number
+        : throw Invalid($"{name}: '{text}' is not a whole number.");
+
     /// <summary>A version in the query; null when it is absent.</summary>
     public static Version? QueryVersion(HttpContext http, string name)
     {

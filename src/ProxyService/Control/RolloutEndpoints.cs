@@ -1,4 +1,3 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Rollouts;
@@ -7,49 +6,42 @@ using VersionManager.ProxyService.Traffic;
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/rollouts</c>: rollout records and their locks.</summary>
-internal sealed class RolloutEndpoints(RolloutReport report, RolloutIntake intake, IRolloutCoordinator coordinator)
+internal sealed class RolloutEndpoints(RolloutReport report, RolloutIntake intake, IRolloutCoordinator coordinator) : Endpoints
 {
-    public void Map(IEndpointRouteBuilder routes)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/rollouts", ListAsync);
-        routes.MapGet("/v1/rollouts/{application}", GetAsync);
-        routes.MapPut("/v1/rollouts/{application}", PutAsync);
-        routes.MapPost("/v1/rollouts/{application}/verify", VerifyAsync);
-        routes.MapPut("/v1/rollouts/{application}/lock", LockAsync);
-        routes.MapDelete("/v1/rollouts/{application}/lock", UnlockAsync);
+        routes.MapGet("/v1/rollouts", Ok(Json.IReadOnlyListRolloutStatus, ListAsync));
+        routes.MapGet("/v1/rollouts/{application}", Ok(Json.RolloutStatus, GetAsync));
+        routes.MapPut("/v1/rollouts/{application}", Ok(Json.RolloutStatus, PutAsync));
+        routes.MapPost("/v1/rollouts/{application}/verify", NoContent(VerifyAsync));
+        routes.MapPut("/v1/rollouts/{application}/lock", Ok(Json.RolloutLock, LockAsync));
+        routes.MapDelete("/v1/rollouts/{application}/lock", NoContent(UnlockAsync));
     }
 
-    private async Task ListAsync(HttpContext http) =>
-        await Answers.WriteAsync(
-            http,
-            await report.ListAsync(http.RequestAborted),
-            ContractsJson.Default.IReadOnlyListRolloutStatus
-        );
+    private async Task<IReadOnlyList<RolloutStatus>> ListAsync(HttpContext http) => await report.ListAsync(http.RequestAborted);
 
-    private async Task GetAsync(HttpContext http)
+    private Task<RolloutStatus> GetAsync(HttpContext http)
     {
         (long after, TimeSpan wait) = Requests.Watch(http);
-        RolloutStatus status = await report.WatchAsync(Requests.Application(http), after, wait, http.RequestAborted);
-        await Answers.WriteAsync(http, status, ContractsJson.Default.RolloutStatus);
+        return report.WatchAsync(Requests.Application(http), after, wait, http.RequestAborted);
     }
 
-    private async Task PutAsync(HttpContext http)
+    private async Task<RolloutStatus> PutAsync(HttpContext http)
     {
-        RolloutEnvelope envelope = await Requests.ReadAsync(http, ContractsJson.Default.RolloutEnvelope);
+        RolloutEnvelope envelope = await Requests.ReadAsync(http, Json.RolloutEnvelope);
         await intake.AcceptAsync(Requests.Application(http), envelope, RecordSource.Operator, http.RequestAborted);
-        await GetAsync(http);
+        return await GetAsync(http);
     }
 
     private async Task VerifyAsync(HttpContext http)
     {
-        RolloutEnvelope envelope = await Requests.ReadAsync(http, ContractsJson.Default.RolloutEnvelope);
+        RolloutEnvelope envelope = await Requests.ReadAsync(http, Json.RolloutEnvelope);
         await intake.VerifyAsync(Requests.Application(http), envelope, http.RequestAborted);
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private async Task LockAsync(HttpContext http)
+    private async Task<RolloutLock> LockAsync(HttpContext http)
     {
-        RolloutLockRequest request = await Requests.ReadAsync(http, ContractsJson.Default.RolloutLockRequest);
+        RolloutLockRequest request = await Requests.ReadAsync(http, Json.RolloutLockRequest);
         if (
             request is not { Token.Length: >= 1 and <= 64, Holder.Length: >= 1 and <= 256, Seconds: >= 1 and <= 300 }
             || !request.Token.All(char.IsAsciiLetterOrDigit)
@@ -59,7 +51,7 @@ internal sealed class RolloutEndpoints(RolloutReport report, RolloutIntake intak
                 "Give a token of up to 64 letters and digits, a holder of up to 256 characters, and 1 to 300 seconds."
             );
 
-        RolloutLock held = await coordinator.LockAsync(
+        return await coordinator.LockAsync(
             Requests.Application(http),
             request with
             {
@@ -67,13 +59,11 @@ internal sealed class RolloutEndpoints(RolloutReport report, RolloutIntake intak
             },
             http.RequestAborted
         );
-        await Answers.WriteAsync(http, held, ContractsJson.Default.RolloutLock);
     }
 
     private async Task UnlockAsync(HttpContext http)
     {
         string token = Requests.Query(http, "token") ?? throw Requests.Invalid("'token' is missing.");
         await coordinator.UnlockAsync(Requests.Application(http), token, http.RequestAborted);
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 }

@@ -3,27 +3,28 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Tracing;
 using VersionManager.DataPath.Tracing;
 using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Tracing;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/traces</c>: follows a probe through two versions.</summary>
-internal sealed class TraceEndpoints(TraceTable traces, ProbeSender sender, ShadowEndpoints shadows, PortRegistry ports)
+internal sealed class TraceEndpoints(TraceTable traces, ProbeSender sender, ShadowTable shadows, PortRegistry ports) : Endpoints
 {
     private const string Route = "/v1/traces/{application}/{id}";
 
-    public void Map(IEndpointRouteBuilder routes)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapPut(Route, StartAsync);
-        routes.MapGet(Route, ReadAsync);
-        routes.MapPost(Route + "/probes", ProbeAsync);
-        routes.MapDelete(Route, EndAsync);
+        routes.MapPut(Route, Ok(Json.TraceInfo, StartAsync));
+        routes.MapGet(Route, Ok(Json.TraceInfo, Read));
+        routes.MapPost(Route + "/probes", NoContent(ProbeAsync));
+        routes.MapDelete(Route, NoContent(http => traces.End(Requests.Application(http), Id(http))));
     }
 
-    private async Task StartAsync(HttpContext http)
+    private async Task<TraceInfo> StartAsync(HttpContext http)
     {
         string application = Requests.Application(http);
-        TraceRequest request = await Requests.ReadAsync(http, ContractsJson.Default.TraceRequest);
+        TraceRequest request = await Requests.ReadAsync(http, Json.TraceRequest);
         if (request.Versions is not [{ } first, { } second] || first == second)
             throw Requests.Invalid("versions: write two different versions.");
         if (request.Marker is not { Length: >= TraceRequest.ShortestMarker and <= TraceRequest.LongestMarker })
@@ -32,16 +33,15 @@ internal sealed class TraceEndpoints(TraceTable traces, ProbeSender sender, Shad
             throw Requests.Invalid($"seconds: write a number from 1 to {TraceRequest.MaximalSeconds}.");
         ReleaseKey[] guests = [.. request.Versions.Select(version => shadows.GuestOf(new ReleaseKey(application, version)))];
         await traces.StartAsync(application, Id(http), guests, request, http.RequestAborted);
-        await ReadAsync(http);
+        return Read(http);
     }
 
-    private Task ReadAsync(HttpContext http) =>
-        Answers.WriteAsync(http, traces.Read(Requests.Application(http), Id(http)), ContractsJson.Default.TraceInfo);
+    private TraceInfo Read(HttpContext http) => traces.Read(Requests.Application(http), Id(http));
 
     private async Task ProbeAsync(HttpContext http)
     {
         string application = Requests.Application(http);
-        ProbeRequest probe = await Requests.ReadAsync(http, ContractsJson.Default.ProbeRequest);
+        ProbeRequest probe = await Requests.ReadAsync(http, Json.ProbeRequest);
         Check(application, probe);
         GuestTrace trace =
             traces.Find(application, Id(http), probe.Version)
@@ -51,14 +51,6 @@ internal sealed class TraceEndpoints(TraceTable traces, ProbeSender sender, Shad
                 "Send the probe to a node that runs both versions."
             );
         await sender.SendAsync(trace, probe, http.RequestAborted);
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
-    }
-
-    private Task EndAsync(HttpContext http)
-    {
-        traces.End(Requests.Application(http), Id(http));
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
-        return Task.CompletedTask;
     }
 
     private void Check(string application, ProbeRequest probe)

@@ -1,83 +1,62 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/traffic</c>: which versions get clients, and cutovers between them.</summary>
-internal static class TrafficEndpoints
+internal sealed class TrafficEndpoints(TrafficReport report, CutoverRunner cutovers, VersionTable versions, Func<NodeInfo> node)
+    : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/traffic", http => ListAsync(http, context));
-        routes.MapPost("/v1/traffic/{application}/plan", http => PlanAsync(http, context));
-        routes.MapPost("/v1/traffic/{application}/switch", http => SwitchAsync(http, context));
-        routes.MapDelete("/v1/traffic/{application}/switch", http => CancelAsync(http, context));
-        routes.MapPost("/v1/traffic/{application}/members", http => AddMembersAsync(http, context));
+        routes.MapGet("/v1/traffic", Ok(Json.TrafficList, WatchAsync));
+        routes.MapPost("/v1/traffic/{application}/plan", Ok(Json.SwitchPlan, PlanAsync));
+        routes.MapPost("/v1/traffic/{application}/switch", SwitchAsync);
+        routes.MapDelete("/v1/traffic/{application}/switch", NoContent(Cancel));
+        routes.MapPost("/v1/traffic/{application}/members", NoContent(AddMembersAsync));
     }
 
-    private static async Task ListAsync(HttpContext http, ControlContext context)
+    private Task<TrafficList> WatchAsync(HttpContext http)
     {
         (long after, TimeSpan wait) = Requests.Watch(http);
-        TrafficList list = await context.Traffic.WatchAsync(
-            Requests.Query(http, "application"),
-            after,
-            wait,
-            http.RequestAborted
-        );
-        await Answers.WriteAsync(http, list, ContractsJson.Default.TrafficList);
+        return report.WatchAsync(Requests.Query(http, "application"), after, wait, http.RequestAborted);
     }
 
-    private static async Task PlanAsync(HttpContext http, ControlContext context)
-    {
-        SwitchPlan plan = await context.Cutovers.DryRunAsync(
-            Requests.Application(http),
-            await ReadSwitchAsync(http),
-            http.RequestAborted
-        );
-        await Answers.WriteAsync(http, plan, ContractsJson.Default.SwitchPlan);
-    }
+    private async Task<SwitchPlan> PlanAsync(HttpContext http) =>
+        await cutovers.DryRunAsync(Requests.Application(http), await ReadSwitchAsync(http), http.RequestAborted);
 
-    private static async Task SwitchAsync(HttpContext http, ControlContext context)
+    private async Task SwitchAsync(HttpContext http)
     {
         string application = Requests.Application(http);
-        if (await context.Cutovers.SwitchAsync(application, await ReadSwitchAsync(http), http.RequestAborted))
-            await Answers.WriteAsync(
-                http,
-                context.Traffic.Of(application).Cutover!,
-                ContractsJson.Default.CutoverInfo,
-                StatusCodes.Status202Accepted
-            );
+        if (await cutovers.SwitchAsync(application, await ReadSwitchAsync(http), http.RequestAborted))
+            await Answers.WriteAsync(http, report.Of(application).Cutover!, Json.CutoverInfo, StatusCodes.Status202Accepted);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private static Task CancelAsync(HttpContext http, ControlContext context)
+    private void Cancel(HttpContext http)
     {
         string application = Requests.Application(http);
-        if (!context.Cutovers.TryCancel(application))
+        if (!cutovers.TryCancel(application))
             throw new RefusalException(ProblemCode.NotFound, $"No cutover of '{application}' is running.");
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
-        return Task.CompletedTask;
     }
 
-    private static async Task AddMembersAsync(HttpContext http, ControlContext context)
+    private async Task AddMembersAsync(HttpContext http)
     {
-        AddMembersRequest request = await Requests.ReadAsync(http, ContractsJson.Default.AddMembersRequest);
+        AddMembersRequest request = await Requests.ReadAsync(http, Json.AddMembersRequest);
         CheckAddresses(
             "members",
             request.Members ?? throw Requests.Invalid("'members' is missing.", "List the members' addresses.")
         );
-        context.VersionTable.Apply(
-            Requests.Application(http),
-            new TrafficEvent.MembersNamed([context.Node().Address, .. request.Members])
-        );
-        http.Response.StatusCode = StatusCodes.Status204NoContent;
+        versions.Apply(Requests.Application(http), new TrafficEvent.MembersNamed([node().Address, .. request.Members]));
     }
 
     private static async Task<SwitchRequest> ReadSwitchAsync(HttpContext http)
     {
-        SwitchRequest request = await Requests.ReadAsync(http, ContractsJson.Default.SwitchRequest);
+        SwitchRequest request = await Requests.ReadAsync(http, Json.SwitchRequest);
         Requests.Key(Requests.Application(http), request.Version?.ToString());
         CheckAddresses("exclude", request.Exclude ?? []);
         CheckAddresses("include", request.Include ?? []);

@@ -1,18 +1,13 @@
-using VersionManager.Contracts;
+using VersionManager.ProxyService.Reporting;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/usage</c>: who uses which version.</summary>
-internal static class UsageEndpoints
+internal sealed class UsageEndpoints(UsageReport report) : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context) =>
+    public override void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet(
             "/v1/usage",
-            async http =>
-                await Answers.WriteAsync(
-                    http,
-                    await context.Usages.ReadAsync(Requests.Query(http, "application"), http.RequestAborted),
-                    ContractsJson.Default.IReadOnlyListAppUsageInfo
-                )
+            Ok(Json.IReadOnlyListAppUsageInfo, http => report.ReadAsync(Requests.Query(http, "application"), http.RequestAborted))
         );
 }

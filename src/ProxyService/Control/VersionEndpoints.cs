@@ -1,57 +1,58 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Reporting;
+using VersionManager.ProxyService.Stopping;
+using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/versions</c>: this node's versions, stops and rollbacks.</summary>
-internal static class VersionEndpoints
+internal sealed class VersionEndpoints(
+    VersionReport report,
+    VersionDivergences divergences,
+    ReleaseStore store,
+    TombstoneAdmission tombstones,
+    VersionRollback rollback,
+    StopRunner stops,
+    ClientFence fence
+) : Endpoints
 {
-    public static void Map(IEndpointRouteBuilder routes, ControlContext context)
+    public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(
-            "/v1/versions",
-            async http =>
-                await Answers.WriteAsync(
-                    http,
-                    await context.VersionDivergences.AddAsync(context.Versions.All(), http.RequestAborted),
-                    ContractsJson.Default.IReadOnlyListAppVersionInfo
-                )
-        );
-        routes.MapPost(
-            "/v1/versions/{application}/rollback",
-            async http =>
-            {
-                RollBackRequest request = await Requests.ReadAsync(http, ContractsJson.Default.RollBackRequest);
-                ReleaseKey key = Requests.Key((string?)http.Request.RouteValues["application"], request.Version?.ToString());
-                await context.Tombstones.AdmitAsync(key, request, http.RequestAborted);
-                RollBackResult result = await context.Rollback.RunAsync(key, request);
-                await Answers.WriteAsync(http, result, ContractsJson.Default.RollBackResult);
-            }
-        );
-        routes.MapPost(
-            "/v1/versions/{application}/{version}/stop",
-            async http =>
-            {
-                StopVersionRequest request = await Requests.ReadAsync(http, ContractsJson.Default.StopVersionRequest);
-                ReleaseKey key = Requests.Key(http);
-                await context.Tombstones.AdmitAsync(key, request, http.RequestAborted);
-                await context.StopRunner.StopAsync(key, request);
-                http.Response.StatusCode = StatusCodes.Status202Accepted;
-            }
-        );
-        routes.MapDelete(
-            "/v1/versions/{application}/{version}/clients",
-            async http =>
-            {
-                ReleaseKey key = context.Releases.Require(Requests.Key(http)).Key;
-                if (!await context.Fence.TryCloseAsync(key, http.RequestAborted))
-                    throw new RefusalException(
-                        ProblemCode.VersionInUse,
-                        $"{key} is the default version, so its clients would reconnect to it.",
-                        "Complete the upgrade to a newer version first."
-                    );
-                http.Response.StatusCode = StatusCodes.Status204NoContent;
-            }
-        );
+        routes.MapGet("/v1/versions", Ok(Json.IReadOnlyListAppVersionInfo, ListAsync));
+        routes.MapPost("/v1/versions/{application}/rollback", Ok(Json.RollBackResult, RollBackAsync));
+        routes.MapPost("/v1/versions/{application}/{version}/stop", Accepted(StopAsync));
+        routes.MapDelete("/v1/versions/{application}/{version}/clients", NoContent(DisconnectAsync));
+    }
+
+    private Task<IReadOnlyList<AppVersionInfo>> ListAsync(HttpContext http) =>
+        divergences.AddAsync(report.All(), http.RequestAborted);
+
+    private async Task<RollBackResult> RollBackAsync(HttpContext http)
+    {
+        RollBackRequest request = await Requests.ReadAsync(http, Json.RollBackRequest);
+        ReleaseKey key = Requests.Key((string?)http.Request.RouteValues["application"], request.Version?.ToString());
+        await tombstones.AdmitAsync(key, request, http.RequestAborted);
+        return await rollback.RunAsync(key, request);
+    }
+
+    private async Task StopAsync(HttpContext http)
+    {
+        StopVersionRequest request = await Requests.ReadAsync(http, Json.StopVersionRequest);
+        ReleaseKey key = Requests.Key(http);
+        await tombstones.AdmitAsync(key, request, http.RequestAborted);
+        await stops.StopAsync(key, request);
+    }
+
+    private async Task DisconnectAsync(HttpContext http)
+    {
+        ReleaseKey key = store.Require(Requests.Key(http)).Key;
+        if (!await fence.TryCloseAsync(key, http.RequestAborted))
+            throw new RefusalException(
+                ProblemCode.VersionInUse,
+                $"{key} is the default version, so its clients would reconnect to it.",
+                "Complete the upgrade to a newer version first."
+            );
     }
 }

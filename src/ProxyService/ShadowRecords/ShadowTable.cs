@@ -38,6 +38,9 @@ internal sealed class ShadowTable
     /// <summary>The application's shadow, if it is of this version.</summary>
     public ShadowRecord? Find(ReleaseKey key) => Find(key.Application) is { } record && record.Key == key ? record : null;
 
+    /// <summary>The guest that requests about a version mean: its shadow, if it has one.</summary>
+    public ReleaseKey GuestOf(ReleaseKey key) => Find(key)?.Guest ?? key;
+
     /// <summary>Changes, adds or removes an application's record. A full disk delays the saving.</summary>
     public ShadowRecord? Update(string application, Func<ShadowRecord?, ShadowRecord?> change) =>
         Update(application, change, _file.SaveSoon);
