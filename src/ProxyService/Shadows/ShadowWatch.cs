@@ -5,7 +5,15 @@ using VersionManager.ProxyService.ShadowRecords;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Ends shadows that fill the disk, have crashed, have lost their command, or whose version is deployed.</summary>
-internal sealed class ShadowWatch(ShadowRunner runner, ShadowParts parts) : SupervisedLoop(parts.Clock)
+internal sealed class ShadowWatch(
+    ShadowRunner runner,
+    ShadowTable table,
+    ShadowAdmission admission,
+    ShadowGuests guests,
+    ShadowDisk disk,
+    TimeProvider clock,
+    ILogger<ShadowRunner> log
+) : SupervisedLoop(clock)
 {
     // The disk is checked again before a shadow that writes this fast could use up what is available.
     private const double BytesPerMillisecond = 2e6;
@@ -28,28 +36,28 @@ internal sealed class ShadowWatch(ShadowRunner runner, ShadowParts parts) : Supe
 
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
-        await parts.Table.WaitForAnyAsync(shadow => shadow.IsLive || shadow.NeedsLease, stoppingToken);
-        long available = parts.Disk.Available;
-        foreach (ShadowRecord shadow in parts.Table.All)
+        await table.WaitForAnyAsync(shadow => shadow.IsLive || shadow.NeedsLease, stoppingToken);
+        long available = disk.Available;
+        foreach (ShadowRecord shadow in table.All)
             Check(shadow, available);
-        if (_measuring.IsCompleted && parts.Table.All.Any(shadow => shadow.IsPreparing))
+        if (_measuring.IsCompleted && table.All.Any(shadow => shadow.IsPreparing))
             _measuring = Task.Run(() => MeasureAsync(stoppingToken), stoppingToken);
         await Task.Delay(TimeSpan.FromMilliseconds(Math.Clamp(available / BytesPerMillisecond, 2, 250)), Clock, stoppingToken);
     }
 
-    protected override void ReportFailure(Exception exception, int inARow) => ShadowLog.WatchFailed(parts.Log, exception);
+    protected override void ReportFailure(Exception exception, int inARow) => ShadowLog.WatchFailed(log, exception);
 
     private void Check(ShadowRecord shadow, long available)
     {
         if (shadow.IsLive && available < 0)
         {
-            parts.Guests.Kill(shadow);
+            guests.Kill(shadow);
             Measure(shadow);
-            runner.Fail(shadow, parts.Disk.Full(shadow));
+            runner.Fail(shadow, disk.Full(shadow));
         }
         else if (shadow.Info.State == ShadowState.Removing)
             return;
-        else if (parts.Admission.IsDeployed(shadow.Key) || (shadow.Info.IsTemporary && runner.HasExpired(shadow)))
+        else if (admission.IsDeployed(shadow.Key) || (shadow.Info.IsTemporary && runner.HasExpired(shadow)))
             runner.Remove(shadow);
         else if (runner.HasExpired(shadow))
             runner.Fail(shadow, new(ProblemCode.ShadowInterrupted, "The command that prepared the cluster's shadows is gone."));
@@ -61,14 +69,14 @@ internal sealed class ShadowWatch(ShadowRunner runner, ShadowParts parts) : Supe
     private async Task MeasureAsync(CancellationToken cancellation)
     {
         long began = Clock.GetTimestamp();
-        foreach (ShadowRecord shadow in parts.Table.All.Where(shadow => shadow.IsPreparing))
+        foreach (ShadowRecord shadow in table.All.Where(shadow => shadow.IsPreparing))
             Measure(shadow);
         await Task.Delay(MeasurementInterval + (9 * Clock.GetElapsedTime(began)), Clock, cancellation);
     }
 
     private void Measure(ShadowRecord shadow)
     {
-        long size = parts.Disk.SizeOf(shadow);
-        parts.Table.Show(shadow, record => record.With(info => info with { DiskBytes = Math.Max(info.DiskBytes, size) }));
+        long size = disk.SizeOf(shadow);
+        table.Show(shadow, record => record.With(info => info with { DiskBytes = Math.Max(info.DiskBytes, size) }));
     }
 }

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
@@ -8,33 +9,36 @@ namespace VersionManager.ProxyService.Upgrades;
 
 /// <summary>One node's way to one version (paper, section 4.3). An attempt that fails leaves no guest and no ports
 /// behind.</summary>
-/// <param name="key">The version.</param>
-/// <param name="sources">The nodes that the version's release may come from.</param>
-/// <param name="parts">What upgrades work with.</param>
-/// <param name="forgetSources">Called when what is known of the sources is of no use any more.</param>
-/// <param name="restart">Called with the reason when the version must be started again after the upgrade's end.</param>
+/// <remarks>It calls <c>restart</c> with the reason when the version must be started again after the upgrade's end.</remarks>
 internal sealed class UpgradeOperation(
     ReleaseKey key,
-    SourceCandidates sources,
-    UpgradeParts parts,
-    Action forgetSources,
+    UpgradeTable table,
+    IEnumerable<IUpgradeStep> steps,
+    UpgradeSources sources,
+    UpgradeUndo undo,
+    MigrationRunner migrations,
+    VersionTable versions,
+    ReleaseStore store,
+    UpgradeOptions options,
+    TimeProvider clock,
+    ILogger log,
     Action<string?> restart
-) : RecordedOperation<UpgradeRecord>(key, parts.Table)
+) : RecordedOperation<UpgradeRecord>(key, table)
 {
     private static readonly TimeSpan ShowEvery = TimeSpan.FromSeconds(1),
-        UndoPatience = TimeSpan.FromSeconds(20),
         FullDiskPause = TimeSpan.FromSeconds(30),
         UntrustedPause = TimeSpan.FromSeconds(10);
 
+    private readonly UpgradeTable _table = table;
     private UpgradeContext? _context;
     private IDisposable? _turn;
 
     /// <summary>The nodes that the version's release may come from.</summary>
-    public SourceCandidates Sources { get; } = sources;
+    public SourceCandidates Sources { get; } = sources.Of(key);
 
     /// <inheritdoc/>
     public override string? Unwanted =>
-        parts.Versions.View.StateOf(Key) is VersionState.Stopping or { IsMarked: true } ? UpgradeRunner.Stopped : null;
+        versions.View.StateOf(Key) is VersionState.Stopping or { IsMarked: true } ? UpgradeRunner.Stopped : null;
 
     /// <inheritdoc/>
     public override string ToString() => $"The upgrade to {Key}";
@@ -42,34 +46,28 @@ internal sealed class UpgradeOperation(
     /// <inheritdoc/>
     public override async Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation)
     {
-        if (parts.Store.Find(Key) is null)
-            _turn = await parts.Turns.TakeAsync(Key.Application, Sources, cancellation);
+        if (store.Find(Key) is null)
+            _turn = await sources.TakeTurnAsync(Key, Sources, cancellation);
         // A busy source is no failure: the sources are asked on in turn.
         if (Status.Failure != ProblemCode.SourceBusy)
             Sources.BeginAttempt();
         // Where the version runs already, an earlier attempt came as far as the migration, and only that is left.
-        bool runs = parts.Versions.View.Running.Contains(Key);
-        UpgradeRecord record = UpdateRecord(record =>
-            record.With(Sources).Restarted(fromTheStart: !runs, parts.Clock.GetUtcNow())
-        );
-        UpgradeLog.Started(parts.Log, Key.ToString(), record.Info.Attempt, record.Info.Source ?? "this node");
-        var context = new UpgradeContext(record, Sources, parts.SyncOptions.Patience(record.Info.Attempt));
+        bool runs = versions.View.Running.Contains(Key);
+        UpgradeRecord record = UpdateRecord(record => record.With(Sources).Restarted(fromTheStart: !runs, clock.GetUtcNow()));
+        UpgradeLog.Started(log, Key.ToString(), record.Info.Attempt, record.Info.Source ?? "this node");
+        var context = new UpgradeContext(record, Sources, sources.StallTimeout(record.Info.Attempt));
         _context = context;
         if (runs)
         {
-            context.Release = parts.Store.Require(Key);
+            context.Release = store.Require(Key);
             // An earlier daemon may have ended just before it wrote this down.
-            parts.Store.SetServed(Key);
+            store.SetServed(Key);
         }
         return
         [
-            .. parts
-                .Steps.Where(step => !runs || step.Step == UpgradeStep.Migrate)
-                .Select(step => new BoundStep(
-                    step.Step,
-                    parts.Options.Deadline(step.Step),
-                    token => RunAsync(step, context, token)
-                )),
+            .. steps
+                .Where(step => !runs || step.Step == UpgradeStep.Migrate)
+                .Select(step => new BoundStep(step.Step, options.Deadline(step.Step), token => RunAsync(step, context, token))),
         ];
     }
 
@@ -84,9 +82,9 @@ internal sealed class UpgradeOperation(
         var info = new UpgradeStepInfo(name, status.State.ToUpgradeState(), milliseconds, status.Detail);
         UpdateRecord(record => SoFar(record.With(info), _context!));
         if (status.State == OperationState.Succeeded)
-            UpgradeLog.StepDone(parts.Log, Key.ToString(), name, milliseconds);
+            UpgradeLog.StepDone(log, Key.ToString(), name, milliseconds);
         else if (status.State != OperationState.Running)
-            UpgradeLog.StepFailed(parts.Log, Key.ToString(), name, status.Detail ?? "");
+            UpgradeLog.StepFailed(log, Key.ToString(), name, status.Detail ?? "");
     }
 
     /// <inheritdoc/>
@@ -95,7 +93,7 @@ internal sealed class UpgradeOperation(
         EndTurn();
         // Where taking back fails, the next attempt's boot step stops the guest first.
         if (step is BoundStep { Step: UpgradeStep.Boot or UpgradeStep.Install or UpgradeStep.Start or UpgradeStep.Register })
-            await TakeBackAsync();
+            await undo.RunAsync(Key);
     }
 
     /// <inheritdoc/>
@@ -109,7 +107,7 @@ internal sealed class UpgradeOperation(
     /// <inheritdoc/>
     public override RefusalException Unexpected(Exception error)
     {
-        UpgradeLog.Crashed(parts.Log, Key.ToString(), error);
+        UpgradeLog.Crashed(log, Key.ToString(), error);
         return new RefusalException(ProblemCode.InternalError, error.Message, inner: error);
     }
 
@@ -119,35 +117,35 @@ internal sealed class UpgradeOperation(
         if (failure is null)
             return null;
         int attempt = Status.Attempt;
-        VersionState state = parts.Versions.View.StateOf(Key);
+        VersionState state = versions.View.StateOf(Key);
         // Where another version runs, clients do not wait for the next attempt.
-        if (state.ShallRun && !parts.Versions.View.Running.Contains(Key))
-            parts.Versions.SetNotRunning(Key, failure.Message);
+        if (state.ShallRun && !versions.View.Running.Contains(Key))
+            versions.SetNotRunning(Key, failure.Message);
         if (failure.Code == ProblemCode.DiskFull)
         {
             // Tried until there is room: the version, or the guest that ended, is wanted all the same.
-            UpgradeLog.Retry(parts.Log, Key.ToString(), FullDiskPause.TotalSeconds, failure.Message);
+            UpgradeLog.Retry(log, Key.ToString(), FullDiskPause.TotalSeconds, failure.Message);
             return new Retry(FullDiskPause, IsCounted: false);
         }
         if (state.ShallRun && UpgradeFailures.LacksTrust(failure.Code))
         {
             // The outage must end when the allowed signers are corrected.
-            UpgradeLog.Retry(parts.Log, Key.ToString(), UntrustedPause.TotalSeconds, failure.Message);
+            UpgradeLog.Retry(log, Key.ToString(), UntrustedPause.TotalSeconds, failure.Message);
             return new Retry(UntrustedPause, IsCounted: false);
         }
         // A busy source is no failure: the attempt does not count.
         bool busy = failure.Code == ProblemCode.SourceBusy;
         // What a version that has run waits for, such as its database or its cluster, comes back. One that never ran may be
         // broken. On a full disk only the state says that it has run.
-        bool hasRun = state.ShallRun || parts.Store.Find(Key) is { HasServed: true };
-        bool isGivenUp = !hasRun && (failure.IsPermanent || attempt >= parts.Options.Retry.MaximalAttempts);
+        bool hasRun = state.ShallRun || store.Find(Key) is { HasServed: true };
+        bool isGivenUp = !hasRun && (failure.IsPermanent || attempt >= options.Retry.MaximalAttempts);
         if (!busy && (isGivenUp || UpgradeFailures.IsFinal(failure.Code)))
             return null;
         TimeSpan delay = Delay(failure.Code, attempt);
         if (busy)
-            UpgradeLog.Queued(parts.Log, Key.ToString(), delay.TotalSeconds);
+            UpgradeLog.Queued(log, Key.ToString(), delay.TotalSeconds);
         else
-            UpgradeLog.Retry(parts.Log, Key.ToString(), delay.TotalSeconds, failure.Message);
+            UpgradeLog.Retry(log, Key.ToString(), delay.TotalSeconds, failure.Message);
         return new Retry(delay, IsCounted: !busy);
     }
 
@@ -157,23 +155,23 @@ internal sealed class UpgradeOperation(
         switch (end)
         {
             case OperationState.Succeeded:
-                double milliseconds = (parts.Clock.GetUtcNow() - Record.Info.Started).TotalMilliseconds;
-                UpgradeLog.Succeeded(parts.Log, Key.ToString(), milliseconds);
-                forgetSources();
+                double milliseconds = (clock.GetUtcNow() - Record.Info.Started).TotalMilliseconds;
+                UpgradeLog.Succeeded(log, Key.ToString(), milliseconds);
+                sources.Forget(Key);
                 break;
             case OperationState.Failed:
-                UpgradeLog.Failed(parts.Log, Key.ToString(), reason!);
+                UpgradeLog.Failed(log, Key.ToString(), reason!);
                 // Before the end is remembered: whoever sees the upgrade failed finds no files of it.
-                parts.Sync.Abandon(Key);
+                sources.Abandon(Key);
                 break;
             default:
-                await parts.Migrations.TryCancelAsync(Key, reason!);
-                parts.Sync.Abandon(Key);
-                forgetSources();
-                UpgradeLog.Cancelled(parts.Log, Key.ToString(), reason!);
+                await migrations.TryCancelAsync(Key, reason!);
+                sources.Abandon(Key);
+                sources.Forget(Key);
+                UpgradeLog.Cancelled(log, Key.ToString(), reason!);
                 // The step may not have been taken back, where a daemon was killed while it cancelled the upgrade.
-                if (!parts.Versions.View.Running.Contains(Key))
-                    await TakeBackAsync();
+                if (!versions.View.Running.Contains(Key))
+                    await undo.RunAsync(Key);
                 break;
         }
         return reason;
@@ -184,7 +182,7 @@ internal sealed class UpgradeOperation(
     {
         // A version that migrates runs, and goes on without its upgrade: its guest may have ended while this was cancelled.
         bool ran = Record.Info.Steps.Any(step => step is { Step: UpgradeStep.Migrate, State: UpgradeState.Cancelled });
-        VersionView view = parts.Versions.View;
+        VersionView view = versions.View;
         if (ran && view.StateOf(Key) is { ShallRun: true } state && !view.Running.Contains(Key))
             restart(state.Reason);
         return Task.CompletedTask;
@@ -196,26 +194,10 @@ internal sealed class UpgradeOperation(
         _turn = null;
     }
 
-    /// <summary>Stops the version's guest and releases its ports. This goes on when the upgrade is cancelled.</summary>
-    private async Task TakeBackAsync()
-    {
-        parts.Versions.SetNotJoining(Key);
-        TimeSpan grace = parts.Options.StopTimeout(parts.Store.Find(Key));
-        using var late = new CancellationTokenSource(grace + UndoPatience, parts.Clock);
-        try
-        {
-            await parts.Guests.StopAsync(Key, grace, late.Token);
-        }
-        finally
-        {
-            parts.Ports.ReleaseAll(Key);
-        }
-    }
-
     private async Task<string?> RunAsync(IUpgradeStep step, UpgradeContext context, CancellationToken cancellation)
     {
         using ITimer? shown = step.Step is UpgradeStep.Copy or UpgradeStep.Sync
-            ? parts.Clock.CreateTimer(_ => Show(context), null, ShowEvery, ShowEvery)
+            ? clock.CreateTimer(_ => Show(context), null, ShowEvery, ShowEvery)
             : null;
         return await step.RunAsync(context, cancellation);
     }
@@ -224,7 +206,7 @@ internal sealed class UpgradeOperation(
     /// every source is busy, until one may be asked again.</summary>
     private TimeSpan Delay(ProblemCode failure, int attempt)
     {
-        TimeSpan backOff = parts.Options.Retry.BackOff(attempt);
+        TimeSpan backOff = options.Retry.BackOff(attempt);
         return
             UpgradeFailures.LacksSource(failure, Record.Info.Steps)
             && Sources.UntilNext() is { } next
@@ -234,7 +216,7 @@ internal sealed class UpgradeOperation(
     }
 
     private void Show(UpgradeContext context) =>
-        parts.Table.Show(
+        _table.Show(
             Key,
             record =>
                 record.Info.State == UpgradeState.Running

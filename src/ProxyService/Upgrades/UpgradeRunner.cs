@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
@@ -11,13 +11,24 @@ namespace VersionManager.ProxyService.Upgrades;
 /// Begins upgrades: when an operator asks for a version, when a node announces one, when a guest has ended, and when the daemon
 /// starts. Of each version there is one upgrade at a time (paper, section 4.3).
 /// </summary>
-internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admission) : IAsyncDisposable
+internal sealed class UpgradeRunner(
+    UpgradeTable table,
+    IEnumerable<IUpgradeStep> steps,
+    UpgradeSources sources,
+    UpgradeUndo undo,
+    MigrationRunner migrations,
+    VersionTable versions,
+    ReleaseStore store,
+    ReleaseAdmission admission,
+    UpgradeOptions options,
+    TimeProvider clock,
+    ILogger<UpgradeRunner> log
+) : IAsyncDisposable
 {
     /// <summary>Why an upgrade to a version that is stopped is cancelled.</summary>
     public const string Stopped = "the version is being stopped.";
 
-    private readonly OperationRunner<ReleaseKey, UpgradeOperation> _runner = new(parts.Clock, parts.Log);
-    private readonly ConcurrentDictionary<ReleaseKey, SourceCandidates> _sources = new();
+    private readonly OperationRunner<ReleaseKey, UpgradeOperation> _runner = new(clock, log);
 
     // Of announcements before the daemon has asked its peers for marks; nodes repeat theirs.
     private const int MaximalEarly = 1024;
@@ -36,18 +47,18 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
     public UpgradeInfo Request(ReleaseKey key, string? source, Isolation? isolation)
     {
         admission.CheckObsolete(key);
-        if (parts.Versions.View.IsForbidden(key))
+        if (versions.View.IsForbidden(key))
             throw new RefusalException(
                 ProblemCode.RolloutInProgress,
                 $"An open rollout of '{key.Application}' does not allow {key.Version} on this node.",
                 "Get-AppRollout shows it. Finish it with Resume-AppRollout, or end it with Stop-AppRollout."
             );
-        if (source is null && (parts.Store.Find(key) is not null || SourcesOf(key).Addresses.IsEmpty))
-            admission.Check(parts.Store.Require(key));
+        if (source is null && (store.Find(key) is not null || sources.Of(key).Addresses.IsEmpty))
+            admission.Check(store.Require(key));
         lock (_lock)
         {
-            VersionView view = parts.Versions.View;
-            UpgradeRecord? last = parts.Table.Find(key);
+            VersionView view = versions.View;
+            UpgradeRecord? last = table.Find(key);
             bool runs = view.Running.Contains(key);
             if (view.StateOf(key) is VersionState.Stopping)
                 throw new RefusalException(
@@ -65,13 +76,13 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             if (_runner.Find(key) is { } run)
                 return Hasten(run, source, isolation);
             if (source is not null)
-                SourcesOf(key).Prefer(source);
-            parts.Migrations.Forget(key);
+                sources.Of(key).Prefer(source);
+            migrations.Forget(key);
             // Where the version runs, only its last step is left.
             UpgradeRecord next = runs
                 ? last!.With(new OperationStatus(OperationState.Pending, Attempt: 1))
                 : UpgradeRecord.New(key, source, 1, isolation, Now);
-            return Start(next, TimeSpan.Zero, parts.Table.Add);
+            return Start(next, TimeSpan.Zero, table.Add);
         }
     }
 
@@ -87,14 +98,14 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             {
                 if (
                     run.Operation.Sources.Heard(peer)
-                    && parts.Table.Find(key) is { Info.State: UpgradeState.Waiting } waiting
+                    && table.Find(key) is { Info.State: UpgradeState.Waiting } waiting
                     && UpgradeFailures.LacksSource(waiting)
                 )
                     run.Wake();
                 return;
             }
-            UpgradeRecord? last = parts.Table.Find(key);
-            VersionView view = parts.Versions.View;
+            UpgradeRecord? last = table.Find(key);
+            VersionView view = versions.View;
             if (!FollowPolicy.IsForThisNode(view, key, last))
                 return;
             if (_early is not null)
@@ -105,14 +116,14 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
                 return;
             }
             last = FollowPolicy.Relevant(view, last);
-            if (!FollowPolicy.MayBegin(last) || (!SourcesOf(key).Heard(peer) && last is not null))
+            if (!FollowPolicy.MayBegin(last) || (!sources.Of(key).Heard(peer) && last is not null))
                 return;
             if (FollowPolicy.HasAnnouncedEnough(Missing(key.Application), peer))
                 return;
-            UpgradeLog.Announced(parts.Log, peer, key.ToString());
-            string? source = parts.Store.Find(key) is null ? peer : null;
-            parts.Migrations.Forget(key);
-            Start(UpgradeRecord.New(key, source, 1, isolation: null, Now), TimeSpan.Zero, parts.Table.Set);
+            UpgradeLog.Announced(log, peer, key.ToString());
+            string? source = store.Find(key) is null ? peer : null;
+            migrations.Forget(key);
+            Start(UpgradeRecord.New(key, source, 1, isolation: null, Now), TimeSpan.Zero, table.Set);
             Forget(key.Application);
         }
     }
@@ -126,21 +137,15 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             // An upgrade that is about to succeed has looked at the guest for the last time: it must look once more.
             if (_runner.IsPaused || _runner.Find(key)?.TryAskAgain() == true)
                 return;
-            (UpgradeRecord record, TimeSpan delay) = RestartPolicy.AfterExit(
-                key,
-                parts.Table.Find(key),
-                reason,
-                parts.Options,
-                Now
-            );
-            Start(record, delay, parts.Table.Set);
+            (UpgradeRecord record, TimeSpan delay) = RestartPolicy.AfterExit(key, table.Find(key), reason, options, Now);
+            Start(record, delay, table.Set);
         }
     }
 
     /// <summary>A version's state was migrated after its upgrade had ended: where only the migration was missing, the upgrade has
     /// succeeded now.</summary>
     public void Migrated(ReleaseKey key) =>
-        parts.Table.Update(
+        table.Update(
             key,
             record =>
             {
@@ -164,28 +169,26 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
         {
             early = _early ?? [];
             _early = null;
-            VersionView view = parts.Versions.View;
-            foreach (string application in parts.Table.All.Select(record => record.Key.Application).Distinct().ToArray())
+            VersionView view = versions.View;
+            foreach (string application in table.All.Select(record => record.Key.Application).Distinct().ToArray())
                 Forget(application);
             foreach (
-                UpgradeRecord record in parts
-                    .Table.All.Where(record => record.IsOpen && _runner.Find(record.Key) is null)
-                    .ToArray()
+                UpgradeRecord record in table.All.Where(record => record.IsOpen && _runner.Find(record.Key) is null).ToArray()
             )
             {
                 if (view.StateOf(record.Key) is VersionState.Stopping or { IsMarked: true })
                 {
-                    parts.Sync.Abandon(record.Key);
-                    parts.Table.Set(Ended(record, OperationState.Cancelled, Stopped));
+                    sources.Abandon(record.Key);
+                    table.Set(Ended(record, OperationState.Cancelled, Stopped));
                     continue;
                 }
-                UpgradeLog.Resumed(parts.Log, record.Key.ToString());
-                Run(record);
+                UpgradeLog.Resumed(log, record.Key.ToString());
+                Run(record.Key);
             }
-            foreach (UpgradeRecord restart in RestartPolicy.AtStartup(view, parts.Table, Now))
+            foreach (UpgradeRecord restart in RestartPolicy.AtStartup(view, table, Now))
             {
                 if (_runner.Find(restart.Key) is null)
-                    Start(restart, TimeSpan.Zero, parts.Table.Set);
+                    Start(restart, TimeSpan.Zero, table.Set);
             }
         }
         foreach ((string peer, ReleaseKey key) in early)
@@ -203,12 +206,12 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             return;
         lock (_lock)
         {
-            if (_runner.Find(key) is null && parts.Table.Find(key) is { Info.State: UpgradeState.Failed } failed)
+            if (_runner.Find(key) is null && table.Find(key) is { Info.State: UpgradeState.Failed } failed)
             {
-                parts.Sync.Abandon(key);
-                _sources.TryRemove(key, out _);
-                parts.Table.Set(Ended(failed, OperationState.Cancelled, reason));
-                UpgradeLog.Cancelled(parts.Log, key.ToString(), reason);
+                sources.Abandon(key);
+                sources.Forget(key);
+                table.Set(Ended(failed, OperationState.Cancelled, reason));
+                UpgradeLog.Cancelled(log, key.ToString(), reason);
                 return;
             }
         }
@@ -229,7 +232,7 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
     /// <summary>Pauses all upgrades; the next daemon goes on with them.</summary>
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
-    private DateTimeOffset Now => parts.Clock.GetUtcNow();
+    private DateTimeOffset Now => clock.GetUtcNow();
 
     /// <summary>An operator asks for a version that is upgrading: the upgrade gets another source, or begins its next attempt
     /// now.</summary>
@@ -252,7 +255,7 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             );
         // An upgrade that waits for its next attempt may as well begin it now.
         bool waits = false;
-        UpgradeRecord record = parts.Table.Update(
+        UpgradeRecord record = table.Update(
             key,
             present =>
             {
@@ -267,7 +270,7 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
 
     /// <summary>The upgrades of an application whose releases are not here.</summary>
     private IEnumerable<UpgradeRecord> Missing(string application) =>
-        parts.Table.All.Where(record => record.Key.Application == application && parts.Store.Find(record.Key) is null);
+        table.All.Where(record => record.Key.Application == application && store.Find(record.Key) is null);
 
     private void Forget(string application)
     {
@@ -276,24 +279,12 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
             .. FollowPolicy
                 .Expired(Missing(application), Now)
                 .Select(record => record.Key)
-                .Where(key => !parts.Versions.View.StateOf(key).ShallRun),
+                .Where(key => !versions.View.StateOf(key).ShallRun),
         ];
-        parts.Table.Remove(expired);
+        table.Remove(expired);
         foreach (ReleaseKey key in expired)
-            _sources.TryRemove(key, out _);
+            sources.Forget(key);
     }
-
-    private SourceCandidates SourcesOf(ReleaseKey key) =>
-        _sources.GetOrAdd(
-            key,
-            _ =>
-            {
-                UpgradeRecord? record = parts.Table.Find(key);
-                var sources = new SourceCandidates(record?.Candidates ?? [], record?.Bad ?? [], parts.Clock, parts.Random);
-                sources.Changed += () => parts.Table.Update(key, present => present.With(sources));
-                return sources;
-            }
-        );
 
     private UpgradeInfo Start(UpgradeRecord record, TimeSpan delay, Func<UpgradeRecord, UpgradeRecord> remember)
     {
@@ -306,20 +297,27 @@ internal sealed class UpgradeRunner(UpgradeParts parts, ReleaseAdmission admissi
                     Finished = Now,
                 }
             );
-        record = remember(record.With(SourcesOf(record.Key)));
-        Run(record);
+        record = remember(record.With(sources.Of(record.Key)));
+        Run(record.Key);
         return record.Info;
     }
 
-    private void Run(UpgradeRecord record) =>
+    private void Run(ReleaseKey key) =>
         _runner.Start(
-            record.Key,
+            key,
             new UpgradeOperation(
-                record.Key,
-                SourcesOf(record.Key),
-                parts,
-                forgetSources: () => _sources.TryRemove(record.Key, out _),
-                restart: reason => Restart(record.Key, reason)
+                key,
+                table,
+                steps,
+                sources,
+                undo,
+                migrations,
+                versions,
+                store,
+                options,
+                clock,
+                log,
+                reason => Restart(key, reason)
             )
         );
 

@@ -19,7 +19,8 @@ internal static class UpgradeServices
             .AddSingleton<IUpgradeStep, RegisterStep>()
             .AddSingleton<IUpgradeStep, MigrateStep>()
             .AddSingleton<FetchTurns>()
-            .AddSingleton<UpgradeParts>()
+            .AddSingleton<UpgradeSources>()
+            .AddSingleton<UpgradeUndo>()
             .AddSingleton<UpgradeRunner>()
             .AddSingleton<HoldPolicy>();
 }
