@@ -5,17 +5,13 @@ using VersionManager.Contracts.Control;
 using VersionManager.Guests.Drivers;
 using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Drivers.Uml;
-using VersionManager.Guests.Launch;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Recovery;
 using VersionManager.Guests.Registry;
-using VersionManager.Hosting;
 using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Networking;
-using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
-using VersionManager.Kernel.Users;
 using VersionManager.Storage;
 
 namespace VersionManager.Guests;
@@ -35,7 +31,8 @@ public sealed class GuestManager : IAsyncDisposable
     private readonly GuestLinks _links;
     private readonly HostAccess _access;
     private readonly string _address;
-    private readonly BackgroundTasks _watches = new();
+    private readonly GuestSupervisor _supervisor;
+    private readonly GuestStarter _starter;
 
     /// <summary>Makes a manager that knows no guest until <see cref="RecoverAsync"/>.</summary>
     /// <param name="options">Where guests' files are, and their limits.</param>
@@ -64,11 +61,17 @@ public sealed class GuestManager : IAsyncDisposable
         _address = network.Address.ToString();
         IGuestDriver[] drivers = [new NamespaceDriver(options, tools, time), new UmlDriver(options, tools)];
         _drivers = drivers.ToImmutableDictionary(d => d.Isolation);
+        _supervisor = new GuestSupervisor(options, _table, _drivers, _commands, time, log);
+        _starter = new GuestStarter(options, _table, _drivers, _supervisor, _commands, _links, _access, tools, time, log);
     }
 
     /// <summary>A guest has ended that nobody told to end; its <see cref="Guest.Reason"/> says why. It stays listed as failed
     /// until it is stopped or booted again.</summary>
-    public event Action<Guest>? Failed;
+    public event Action<Guest>? Failed
+    {
+        add => _supervisor.Failed += value;
+        remove => _supervisor.Failed -= value;
+    }
 
     /// <summary>The list of guests, or the state of one, has changed.</summary>
     public event Action? Changed
@@ -112,29 +115,7 @@ public sealed class GuestManager : IAsyncDisposable
             await _drivers[Isolation.Namespace].CleanAsync(unknown, cancellation);
         }
         foreach (Guest guest in Guests.Where(guest => guest.State != GuestState.Failed))
-        {
-            bool runs = guest.Record.Process?.IsAlive() == true && guest.State != GuestState.Stopping;
-            if (runs && !guest.Record.HasMoved(_address))
-            {
-                GuestLog.Adopted(_log, guest.Application, guest.Version, guest.Slot, guest.Record.Process!.Id);
-                Watch(guest);
-                continue;
-            }
-            var grace = TimeSpan.FromSeconds(guest.Spec.Manifest.StopTimeoutSeconds ?? 0);
-            if (grace > _options.RecoveryStopTimeout && guest.Record.Process?.IsAlive() == true && !runs)
-            {
-                Watch(guest);
-                FinishStopInBackground(guest, grace);
-                continue;
-            }
-            if (guest.Record.Process is { } process)
-                await process.EndAsync(_options.RecoveryStopTimeout, _time, cancellation);
-            await _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, cancellation);
-            if (guest.State == GuestState.Stopping)
-                Remove(guest);
-            else
-                Fail(guest, MissedEnd.ReasonOf(guest, runs, _address));
-        }
+            await _supervisor.AdoptAsync(guest, _address, cancellation);
     }
 
     /// <summary>The node's id in the names of the guests that run; null where none runs.</summary>
@@ -145,84 +126,18 @@ public sealed class GuestManager : IAsyncDisposable
     /// <exception cref="GuestException">The guest could not be booted, or this host cannot run such guests; nothing is left of
     /// it.</exception>
     /// <exception cref="ToolMissingException">The node lacks a tool that the isolation needs.</exception>
-    public async Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation = default)
-    {
-        IGuestDriver driver = _drivers[spec.Isolation];
-        if (driver.Obstacle is { } obstacle)
-            throw new GuestException(ProblemCode.IsolationUnsupported, obstacle);
-        foreach (string tool in driver.Tools)
-            ToolRunner.Find(tool);
-        // An operator may have chosen another isolation than the release's.
-        if (spec is { Isolation: Isolation.Uml, Manifest: { Root: not null } or { HostPorts.Count: > 0 } or { Cpus: not null } })
-            throw new GuestException(
-                ProblemCode.IsolationUnsupported,
-                $"{spec.Application} {spec.Version} has 'root', 'cpus' or 'hostPorts' in release.json, "
-                    + "which need the isolation 'namespace'."
-            );
-        await ReleaseRoot.UnpackAsync(spec, _tools, _options.UnpackTimeout, cancellation);
-        HostUser user = ReleaseRoot.RequireUser(spec);
-        Guest guest = await AddAsync(_access.Grant(spec));
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(cancellation, guest.Stopping.Token);
-        long start = _time.GetTimestamp();
-        // Whoever stops the guest meanwhile cancels this boot, and then waits for the gate.
-        await guest.Gate.WaitAsync(CancellationToken.None);
-        try
-        {
-            await driver.CleanAsync(guest.Folders, both.Token);
-            ReleaseRoot.DeleteLegacy(spec);
-            guest.HiddenDataWarning = HiddenData.Check(guest);
-            await StateSeeder.SeedAsync(guest, user, _tools, both.Token);
-            guest.Folders.Create(spec.Manifest, user);
-            LogFile.Begin(guest.LogPath, _options.LogLimit);
-            NodeProcess process = await driver.BootAsync(guest, user, both.Token);
-            _table.Note(guest, record => record with { Process = process });
-            Watch(guest);
-            Task booted = guest.Channel.WaitForAsync(GuestStage.Booted, both.Token);
-            await _links.KeepWhileAsync(
-                guest,
-                GuestWait.BeforeEndAsync(guest, booted, _options.BootTimeout, "boot", _time),
-                both.Token
-            );
-            _table.Note(guest, record => record with { Stage = GuestStage.Booted });
-        }
-        catch (Exception error)
-        {
-            await DiscardInsideGateAsync(guest);
-            cancellation.ThrowIfCancellationRequested();
-            throw GuestException.Of(guest, error);
-        }
-        finally
-        {
-            guest.Gate.Release();
-        }
-        GuestLog.Booted(_log, guest.Application, guest.Version, guest.Slot, _time.GetElapsedTime(start).TotalMilliseconds);
-        return guest;
-    }
+    public Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation = default) =>
+        _starter.BootAsync(spec, cancellation);
 
     /// <summary>Has the guest see that its release is there and can be started (step 4). Again is no error.</summary>
     /// <exception cref="GuestException">The release cannot be started; nothing is left of the guest.</exception>
-    public Task InstallAsync(Guest guest, CancellationToken cancellation = default) =>
-        StepAsync(guest, GuestCommand.Install(_options.StepTimeout), GuestStage.Installed, "install its release", cancellation);
+    public Task InstallAsync(Guest guest, CancellationToken cancellation = default) => _starter.InstallAsync(guest, cancellation);
 
     /// <summary>Starts the application, and returns when it has run for <see cref="GuestOptions.ObservedStart"/> (step 5). Again
     /// is no error.</summary>
     /// <exception cref="GuestException">The application did not start, or ended at once; nothing is left of the
     /// guest.</exception>
-    public async Task StartAsync(Guest guest, CancellationToken cancellation = default)
-    {
-        await StepAsync(
-            guest,
-            GuestCommand.Start(_options.StepTimeout),
-            GuestStage.Started,
-            "start its application",
-            cancellation
-        );
-        if (_table.TryRun(guest))
-            return;
-        // The guest ended after its agent had said that the application runs.
-        await DiscardAsync(guest);
-        throw new GuestException(ProblemCode.GuestFailed, GuestWait.WhyEnded(guest));
-    }
+    public Task StartAsync(Guest guest, CancellationToken cancellation = default) => _starter.StartAsync(guest, cancellation);
 
     /// <summary>Runs a command line in a guest, as the release's user: a hook.</summary>
     /// <param name="guest">A guest that has booted.</param>
@@ -241,24 +156,8 @@ public sealed class GuestManager : IAsyncDisposable
 
     /// <summary>Stops a guest, whatever it is doing: the application is told to end, and killed when it has not after
     /// <paramref name="grace"/>.</summary>
-    public async Task StopAsync(Guest guest, TimeSpan grace, CancellationToken cancellation = default)
-    {
-        bool running = guest.State != GuestState.Failed && guest.Record.Process?.IsAlive() == true;
-        _table.Note(
-            guest,
-            record => record with { State = record.State == GuestState.Failed ? GuestState.Failed : GuestState.Stopping }
-        );
-        if (running && guest.Channel.Stage >= GuestStage.Booted)
-            await _commands.TellToStopAsync(guest, grace, cancellation);
-        if (running && cancellation.IsCancellationRequested && guest.Spec.Manifest.StopTimeoutSeconds > 0)
-        {
-            FinishStopInBackground(guest, grace);
-            throw new OperationCanceledException(cancellation);
-        }
-        await guest.Stopping.CancelAsync();
-        await DiscardAsync(guest);
-        GuestLog.Stopped(_log, guest.Application, guest.Version, guest.Slot);
-    }
+    public Task StopAsync(Guest guest, TimeSpan grace, CancellationToken cancellation = default) =>
+        _supervisor.StopAsync(guest, grace, cancellation);
 
     /// <summary>Deletes what a version's guests have left on this node: state folders and log.</summary>
     /// <exception cref="GuestException">The version has a guest.</exception>
@@ -280,7 +179,7 @@ public sealed class GuestManager : IAsyncDisposable
     /// <returns>What was put back, each as operators know it; empty where all was well.</returns>
     /// <exception cref="ToolException">A tool refused: it is tried again with the next call.</exception>
     public Task<IReadOnlyList<string>> RepairLinksAsync(CancellationToken cancellation = default) =>
-        _links.RepairAsync(Guests, guest => _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, cancellation), cancellation);
+        _links.RepairAsync(Guests, guest => _supervisor.CleanAsync(guest, cancellation), cancellation);
 
     /// <summary>The file of what a version's application writes to standard output and error; it outlasts the guest.</summary>
     public string LogPath(string application, Version version) => new GuestFolders(_options, application, version, Slot: 0).Log;
@@ -289,111 +188,7 @@ public sealed class GuestManager : IAsyncDisposable
     public void TrimLogs() => GuestLogs.Trim(Guests, _options.LogLimit, _log);
 
     /// <summary>Stops watching the guests, which go on; the next daemon takes them over.</summary>
-    public ValueTask DisposeAsync() => _watches.DisposeAsync();
+    public ValueTask DisposeAsync() => _supervisor.DisposeAsync();
 
-    internal void Report(Guest guest, GuestStage stage)
-    {
-        guest.Channel.Report(stage);
-        if (stage > guest.Stage)
-            _table.Note(guest, record => record with { Stage = stage });
-    }
-
-    // A release's stop timeout can be far longer than a daemon may wait while it starts or shuts down.
-    private void FinishStopInBackground(Guest guest, TimeSpan grace)
-    {
-        // The agent may have missed the stop command. A User-mode Linux kernel would exit at once on the signal.
-        if (guest.Spec.Isolation == Isolation.Namespace)
-            guest.Record.Process!.Terminate();
-        _watches.Run(
-            async cancellation =>
-            {
-                await Task.WhenAny(guest.Ended, Task.Delay(grace, _time, cancellation));
-                cancellation.ThrowIfCancellationRequested();
-                await DiscardAsync(guest);
-            },
-            error => GuestLog.NotCleaned(_log, error, guest.Application, guest.Version, guest.Slot)
-        );
-    }
-
-    private async Task StepAsync(Guest guest, GuestCommand command, GuestStage stage, string what, CancellationToken cancellation)
-    {
-        if (guest.Channel.Stage >= stage)
-            return;
-        try
-        {
-            CommandResult result = await _commands.SendAsync(guest, command, command.Timeout, what, cancellation);
-            if (result.Error is not null)
-                throw new GuestException(
-                    ProblemCode.GuestFailed,
-                    (result.Error + " " + (stage == GuestStage.Started ? guest.LastOutput() : "")).Trim()
-                );
-            Report(guest, stage);
-        }
-        catch (Exception error) when (!cancellation.IsCancellationRequested)
-        {
-            await DiscardAsync(guest);
-            throw GuestException.Of(guest, error);
-        }
-    }
-
-    private async Task<Guest> AddAsync(GuestSpec spec)
-    {
-        if (Find(spec.Application, spec.Version) is { } before)
-        {
-            if (before.State != GuestState.Failed)
-                throw GuestTable.Present(spec);
-            await DiscardAsync(before);
-        }
-        return _table.Add(spec);
-    }
-
-    private void Watch(Guest guest)
-    {
-        Task ended = guest.Record.Process!.WaitAsync();
-        _watches.Run(
-            async cancellation =>
-            {
-                await ended.WaitAsync(cancellation);
-                bool failed = _table.EndedRunning(guest);
-                if (failed)
-                    Fail(guest, GuestWait.WhyEnded(guest));
-                guest.Gone.TrySetResult();
-                if (failed)
-                    await CleanFailedAsync(guest);
-            },
-            error => GuestLog.NotCleaned(_log, error, guest.Application, guest.Version, guest.Slot)
-        );
-    }
-
-    // A failure is logged by the watch that calls this.
-    private Task CleanFailedAsync(Guest guest) =>
-        guest.AloneAsync(() => _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, CancellationToken.None));
-
-    private void Fail(Guest guest, string reason)
-    {
-        guest.EndReason ??= reason;
-        _table.Note(guest, record => record with { State = GuestState.Failed, Reason = reason, Process = null });
-        guest.Gone.TrySetResult();
-        GuestLog.Failed(_log, guest.Application, guest.Version, guest.Slot, reason);
-        Failed?.Invoke(guest);
-    }
-
-    private Task DiscardAsync(Guest guest) => guest.AloneAsync(() => DiscardInsideGateAsync(guest));
-
-    private async Task DiscardInsideGateAsync(Guest guest)
-    {
-        // Somebody else has removed the guest; its slot may be another guest's by now.
-        if (!Guests.Contains(guest))
-            return;
-        _table.Note(guest, record => record.State == GuestState.Failed ? record : record with { State = GuestState.Stopping });
-        await _drivers[guest.Spec.Isolation].CleanAsync(guest.Folders, CancellationToken.None);
-        Remove(guest);
-    }
-
-    private void Remove(Guest guest)
-    {
-        _table.Remove(guest);
-        if (guest.Record.Process is null)
-            guest.Gone.TrySetResult();
-    }
+    internal void Report(Guest guest, GuestStage stage) => _starter.Report(guest, stage);
 }
