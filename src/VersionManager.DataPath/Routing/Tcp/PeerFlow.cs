@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
@@ -21,21 +20,13 @@ internal sealed unsafe class PeerFlow : TcpFlow
     // The answer waits for the guest's first bytes, which saves a packet and a wake-up at each end, but only so long.
     private const long AnswerMilliseconds = 50;
 
-    private readonly uint _peer;
+    private PeerOpening _opening;
+    private HeaderBuffer _buffer;
     private Phase _phase;
-    private byte* _block;
-    private int _filled;
-    private int _headerLength;
-    private ushort _sourcePort;
-    private ushort _port;
-    private string _application = "";
-    private ulong _applicationId;
-    private ulong _version;
-    private bool _isEphemeral;
     private CancellationTokenSource? _waiting;
 
     private PeerFlow(TcpLoop loop, uint peer)
-        : base(loop) => _peer = peer;
+        : base(loop) => _opening = new PeerOpening(peer);
 
     private enum Phase
     {
@@ -48,9 +39,8 @@ internal sealed unsafe class PeerFlow : TcpFlow
     }
 
     /// <summary>Begins a flow for a connection that the overlay's listener accepted.</summary>
-    public static void Accept(TcpLoop loop, int descriptor, uint peer, ushort port)
+    public static void Accept(TcpLoop loop, int descriptor, uint peer)
     {
-        _ = port;
         PeerFlow flow = new(loop, peer)
         {
             Deadline = loop.Events.Now + (long)loop.Context.Options.HeaderTimeout.TotalMilliseconds,
@@ -60,7 +50,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
             flow.Abort();
     }
 
-    private RouteApplication? Application => Loop.Context.Table.ApplicationOf(_applicationId);
+    private RouterContext Context => Loop.Context;
 
     /// <inheritdoc/>
     public override void Tick(long now)
@@ -104,15 +94,13 @@ internal sealed unsafe class PeerFlow : TcpFlow
     protected override void Breaking()
     {
         if (_phase == Phase.Answering && !Relaying)
-            Tell(StreamStatus.Accepted);
+            _opening.Respond(Context, Peer, StreamStatus.Accepted);
     }
 
     /// <inheritdoc/>
     protected override void ReleaseOpening()
     {
-        if (_block != null)
-            Loop.Blocks.Return(_block);
-        _block = null;
+        _buffer.Release(Loop.Blocks);
         _waiting?.Cancel();
         _waiting?.Dispose();
         _waiting = null;
@@ -120,41 +108,19 @@ internal sealed unsafe class PeerFlow : TcpFlow
 
     private void ReadHeader()
     {
-        while (Peer.Readable)
-        {
-            if (_block == null)
-                _block = Loop.Blocks.Rent();
-            nint count = LibC.Receive(Peer.Descriptor, _block + _filled, (nuint)(TcpLoop.BlockSize - _filled), MSG_DONTWAIT);
-            if (count < 0 && LibC.ShouldRetry)
-            {
-                Peer.Readable = false;
-                return;
-            }
-
-            if (count <= 0)
-            {
-                Abort();
-                return;
-            }
-
-            _filled += (int)count;
-            HeaderResult result = StreamHeader.TryRead(
-                new ReadOnlySpan<byte>(_block, _filled),
-                out StreamHeader header,
-                out _headerLength
-            );
-            if (result == HeaderResult.Incomplete)
-                continue;
-            if (result == HeaderResult.Complete && header.Command == StreamCommand.Local)
-                HandOver(header);
-            else if (result == HeaderResult.Complete)
-                Begin(header);
-            else if (*_block == PeerStreamServer.FirstOfTls && Loop.Context.Options.Authentication.Certificate is { } own)
-                new PeerStreamServer(Loop.Context).BeginSecured(Release(out byte[] already), already, Ipv4.ToAddress(_peer), own);
-            else
-                Refuse(StreamStatus.Malformed, DropReason.Malformed);
+        HeaderResult? result = _buffer.Receive(Peer, Loop.Blocks, out StreamHeader header);
+        if (result == HeaderResult.Incomplete)
             return;
-        }
+        if (result is null)
+            Abort();
+        else if (result == HeaderResult.Complete && header.Command == StreamCommand.Local)
+            HandOver(header);
+        else if (result == HeaderResult.Complete)
+            Begin(header);
+        else if (_buffer.IsTls && Context.Options.Authentication.Certificate is { } own)
+            new PeerStreamServer(Context).BeginSecured(Release(out byte[] already), already, Ipv4.ToAddress(_opening.Peer), own);
+        else
+            Refuse(StreamStatus.Malformed, DropReason.Malformed);
     }
 
     /// <summary>Begins the stream again once the peer has proved to be a node of the fleet.</summary>
@@ -163,8 +129,8 @@ internal sealed unsafe class PeerFlow : TcpFlow
         if (Closed || _phase != Phase.Proving)
             return;
         _phase = Phase.Header;
-        StreamHeader.TryRead(new ReadOnlySpan<byte>(_block, _filled), out StreamHeader header, out _);
-        if (Loop.Context.Peers.IsNode(_peer))
+        _buffer.Parse(out StreamHeader header);
+        if (Context.Peers.IsNode(_opening.Peer))
             Begin(header);
         else
             Refuse(StreamStatus.Unauthorized, DropReason.UnknownNode);
@@ -172,36 +138,21 @@ internal sealed unsafe class PeerFlow : TcpFlow
 
     private void Begin(StreamHeader header)
     {
-        if (!OpeningHeader.IsValid(Loop.Context, header, _peer))
+        if (!OpeningHeader.IsValid(Context, header, _opening.Peer))
         {
             Refuse(StreamStatus.Malformed, DropReason.Malformed);
             return;
         }
 
-        if (!Loop.Context.Peers.IsNode(_peer) && Loop.Context.Options.Authentication.IsRequiredOf(_peer))
+        if (!Context.Peers.IsNode(_opening.Peer) && Context.Options.Authentication.IsRequiredOf(_opening.Peer))
         {
             _phase = Phase.Proving;
-            Loop.Context.Inquiries.Ask(_peer, isWanted: false, () => Loop.Events.Post(Proved));
+            Context.Inquiries.Ask(_opening.Peer, isWanted: false, () => Loop.Events.Post(Proved));
             return;
         }
 
-        RouteApplication? application = Loop.Context.Table.ApplicationNamed(header.Application);
-        _application = application?.Name ?? Encoding.UTF8.GetString(header.Application);
-        _applicationId = application?.Id ?? ApplicationHash.Of(_application);
-        _version = header.SenderVersion;
-        (_sourcePort, _port) = (header.SourcePort, header.DestinationPort);
-        _isEphemeral = header.Purpose.SequenceEqual(EphemeralPort.Purpose);
-        Loop.Context.Peers.Spoke(_peer);
-        Loop.Context.Announcer.SeenInHeader(
-            _peer,
-            _application,
-            _applicationId,
-            header.MaximalVersion,
-            header.Marks,
-            application?.Marks ?? 0,
-            Loop.Events.Now
-        );
-        if (Loop.Context.HostPrograms.Serve(_applicationId, TransportProtocol.Tcp, _port))
+        _opening = PeerOpening.Accept(Context, _opening.Peer, header, Loop.Events.Now);
+        if (Context.HostPrograms.Serve(_opening.ApplicationId, TransportProtocol.Tcp, _opening.Port))
             Refuse(StreamStatus.HostProgram, DropReason.NotManaged);
         else if (!TryConnect())
             Wait();
@@ -210,27 +161,27 @@ internal sealed unsafe class PeerFlow : TcpFlow
     /// <summary>Connects to the version's guest; false when the version does not run.</summary>
     private bool TryConnect()
     {
-        RouteTable table = Loop.Context.Table;
-        RouteApplication? owner = table.OwnerOf(TransportProtocol.Tcp, _port, _applicationId);
-        RouteGuest? guest = table.GuestOf(_applicationId, _version);
-        if (guest is not { TakesPeers: true } && !_isEphemeral)
+        RouteTable table = Context.Table;
+        RouteApplication? owner = table.OwnerOf(TransportProtocol.Tcp, _opening.Port, _opening.ApplicationId);
+        RouteGuest? guest = table.GuestOf(_opening.ApplicationId, _opening.Version);
+        if (guest is not { TakesPeers: true } && !_opening.IsEphemeral)
             return false;
-        if (guest is null || !(owner is null ? _isEphemeral : owner.Id == _applicationId))
+        if (guest is null || !(owner is null ? _opening.IsEphemeral : owner.Id == _opening.ApplicationId))
         {
             Refuse(StreamStatus.NotManaged, DropReason.NotManaged);
             return true;
         }
 
         _phase = Phase.Connecting;
-        Deadline = Loop.Events.Now + (long)Loop.Context.Options.ConnectTimeout.TotalMilliseconds;
-        int descriptor = FlowSockets.StreamFrom(_peer, _sourcePort, guest.Address, _port, out int error);
+        Deadline = Loop.Events.Now + (long)Context.Options.ConnectTimeout.TotalMilliseconds;
+        int descriptor = FlowSockets.StreamFrom(_opening.Peer, _opening.SourcePort, guest.Address, _opening.Port, out int error);
         if (descriptor < 0)
         {
             RefuseAfter(error);
             return true;
         }
 
-        Charge(guest, _port, _peer, _sourcePort);
+        Charge(guest, _opening.Port, _opening.Peer, _opening.SourcePort);
         if (!Guest.Open(Loop.Events, descriptor))
             Abort();
         return true;
@@ -239,14 +190,14 @@ internal sealed unsafe class PeerFlow : TcpFlow
     private void Wait()
     {
         _phase = Phase.Waiting;
-        _waiting = CancellationTokenSource.CreateLinkedTokenSource(Loop.Context.Stopping.Token);
+        _waiting = CancellationTokenSource.CreateLinkedTokenSource(Context.Stopping.Token);
         if (
             VersionHold.TryBegin(
-                Loop.Context,
-                _peer,
+                Context,
+                _opening.Peer,
                 TcpLoop.BlockSize + VersionHold.Cost,
-                _application,
-                VersionCode.Decode(_version)!,
+                _opening.Application,
+                VersionCode.Decode(_opening.Version)!,
                 decision => Loop.Events.Post(() => Waited(decision)),
                 _waiting.Token
             )
@@ -260,7 +211,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
     /// client of a version that is upgrading may have half-closed, and waits for its answer.</summary>
     private void EndHopeless()
     {
-        if (Peer.HungUp && Application is null)
+        if (Peer.HungUp && Context.Table.ApplicationOf(_opening.ApplicationId) is null)
             Refuse(StreamStatus.NoSuchVersion, DropReason.NoSuchVersion);
     }
 
@@ -284,14 +235,12 @@ internal sealed unsafe class PeerFlow : TcpFlow
             return;
         }
 
-        byte* block = _block;
-        _block = null;
-        In.Adopt(block, _headerLength, _filled - _headerLength);
+        _buffer.MoveTo(In);
         _phase = Phase.Answering;
         Deadline = Loop.Events.Now + AnswerMilliseconds;
         Guest.Writable = true;
         // The other daemon sends the guest's first bytes only after the answer.
-        if (_isEphemeral)
+        if (_opening.IsEphemeral)
             SendAnswer();
         else
             Carry();
@@ -308,7 +257,10 @@ internal sealed unsafe class PeerFlow : TcpFlow
     private void SendAnswer()
     {
         Span<byte> answer = stackalloc byte[StreamHeader.MaximalLength];
-        if (!Answer(StreamStatus.Accepted).TryWrite(answer, out int written) || !Out.PumpBehind(answer[..written]))
+        if (
+            !_opening.Response(Context, StreamStatus.Accepted).TryWrite(answer, out int written)
+            || !Out.PumpBehind(answer[..written])
+        )
             Abort();
         else
             BeginRelaying();
@@ -316,7 +268,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
 
     private void RefuseAfter(int error)
     {
-        StreamStatus refusal = _isEphemeral ? StreamStatus.NotManaged : StreamStatus.ConnectionRefused;
+        StreamStatus refusal = _opening.IsEphemeral ? StreamStatus.NotManaged : StreamStatus.ConnectionRefused;
         Refuse(error == ECONNREFUSED ? refusal : StreamStatus.Unreachable, DropReason.Unreachable);
     }
 
@@ -324,37 +276,14 @@ internal sealed unsafe class PeerFlow : TcpFlow
     /// answer.</summary>
     private void Refuse(StreamStatus status, DropReason reason)
     {
-        Loop.Context.Usage.Dropped(reason);
-        Loop.Context.Log.Refused(Ipv4.ToAddress(_peer), _port, status);
+        Context.Usage.Dropped(reason);
+        Context.Log.Refused(Ipv4.ToAddress(_opening.Peer), _opening.Port, status);
         _phase = Phase.Refusing;
         Deadline = Loop.Events.Now + RefusalMilliseconds;
-        Tell(status);
+        _opening.Respond(Context, Peer, status);
         LibC.Shutdown(Peer.Descriptor, SHUT_WR);
         Drain();
     }
-
-    private void Tell(StreamStatus status)
-    {
-        Span<byte> answer = stackalloc byte[StreamHeader.MaximalLength];
-        fixed (byte* bytes = answer)
-            if (Answer(status).TryWrite(answer, out int written))
-                LibC.Send(Peer.Descriptor, bytes, (nuint)written, MSG_DONTWAIT | MSG_NOSIGNAL);
-    }
-
-    private StreamHeader Answer(StreamStatus status) =>
-        new()
-        {
-            Command = StreamCommand.Proxy,
-            SourceAddress = Loop.Context.Addresses.Own,
-            AdvertisedAddress = Loop.Context.Addresses.Advertised,
-            DestinationAddress = _peer,
-            SourcePort = _port,
-            DestinationPort = _sourcePort,
-            SenderVersion = _version,
-            MaximalVersion = Application?.MaximalCode ?? VersionCode.None,
-            Marks = Application?.Marks ?? 0,
-            Status = status,
-        };
 
     private void Drain()
     {
@@ -375,20 +304,20 @@ internal sealed unsafe class PeerFlow : TcpFlow
 
     private void HandOver(StreamHeader header)
     {
-        PeerRequest request = PeerStreamServer.RequestOf(Ipv4.ToAddress(_peer), header);
+        PeerRequest request = PeerStreamServer.RequestOf(Ipv4.ToAddress(_opening.Peer), header);
         bool isTrusted =
-            !Loop.Context.Options.Authentication.IsRequiredOf(_peer)
-            && (header.AdvertisedAddress == 0 || header.AdvertisedAddress == _peer);
+            !Context.Options.Authentication.IsRequiredOf(_opening.Peer)
+            && (header.AdvertisedAddress == 0 || header.AdvertisedAddress == _opening.Peer);
         if (isTrusted)
-            Loop.Context.Peers.Spoke(_peer);
-        new PeerStreamServer(Loop.Context).Begin(Release(out byte[] already), already, request, isTrusted);
+            Context.Peers.Spoke(_opening.Peer);
+        new PeerStreamServer(Context).Begin(Release(out byte[] already), already, request, isTrusted);
     }
 
     /// <summary>Ends the flow, and gives its connection away.</summary>
     /// <param name="already">What was received behind the header.</param>
     private Socket Release(out byte[] already)
     {
-        already = new ReadOnlySpan<byte>(_block + _headerLength, _filled - _headerLength).ToArray();
+        already = _buffer.Rest.ToArray();
         int descriptor = Peer.Release(Loop.Events);
         // .NET's sockets set what they need themselves.
         LibC.FileControl(descriptor, F_SETFL, 0);

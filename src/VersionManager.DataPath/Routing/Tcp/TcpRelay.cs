@@ -33,7 +33,7 @@ internal sealed class TcpRelay
             new StreamListener(
                 loop,
                 Kept(FlowSockets.Listen(_context.NodeAddress, options.OverlayPort, transparent: false, options.PeerSilence)),
-                (descriptor, address, port) => PeerFlow.Accept(loop, descriptor, address, port)
+                (descriptor, address, _) => PeerFlow.Accept(loop, descriptor, address)
             ).Listen();
             new StreamListener(
                 loop,
