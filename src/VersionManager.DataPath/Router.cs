@@ -56,11 +56,12 @@ public sealed class Router : IAsyncDisposable
         _usage = new UsageTable(options.Threads + 2, options.Time);
         _context = new RouterContext(options, _peers, _usage, _sets, _log);
         if (options.Offload)
-            _context.Offload = _offload = new OffloadPlane(
+            _offload = new OffloadPlane(
                 _context,
                 _rules,
                 new SharedRefresh<RuleChange>(_turn, also => RenderAsync(also, _context.Stopping.Token)).RunAsync
             );
+        _context.Offload = _offload?.Sessions;
         Tracer = new RelayTracer(_context, _rules, _offload);
         _tcp = new TcpRelay(_context);
         _context.DisconnectRelayedPeers = _tcp.DisconnectPeers;

@@ -44,7 +44,7 @@ internal static class FlowPaths
             return (PathReason.PeerUnauthenticated, []);
         if (peer.State == PeerState.Unknown)
             return (PathReason.PeerUnknown, []);
-        Agreement agreement = offload.AgreementWith(Ipv4.ToUInt32(peer.Address));
+        Agreement agreement = offload.Sessions.AgreementWith(Ipv4.ToUInt32(peer.Address));
         if (agreement.Reason != PathReason.Offloaded)
             return (agreement.Reason, []);
         string[] ports =

@@ -2,7 +2,6 @@ using System.Collections.Immutable;
 using System.Net.Sockets;
 using VersionManager.Contracts;
 using VersionManager.DataPath.Peers;
-using VersionManager.Storage;
 using static Tmds.Linux.LibC;
 
 namespace VersionManager.DataPath.Routing.Offload;
@@ -12,8 +11,10 @@ namespace VersionManager.DataPath.Routing.Offload;
 /// takes the other's offers unless another session brings them. So both ends of the stream run the same code, whoever opened it.
 /// </summary>
 internal sealed class OffloadSession(
-    OffloadPlane plane,
-    ChangeFeed<ImmutableArray<VersionOffer>> offers,
+    OffloadSessions sessions,
+    OwnOffers offers,
+    SessionRules kernel,
+    RouterContext context,
     PeerSubscription subscription
 )
 {
@@ -42,7 +43,7 @@ internal sealed class OffloadSession(
     {
         NoticeTheEndOf(stream.Socket);
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using OffloadStream messages = new(stream, plane.Time);
+        using OffloadStream messages = new(stream, context.Options.Time);
         bool takesOffers = subscription.TryJoin(this);
         try
         {
@@ -50,7 +51,7 @@ internal sealed class OffloadSession(
             [
                 OfferAsync(messages, isOpener && takesOffers, ended.Token),
                 ReceiveAsync(messages, isOpener, takesOffers, ended.Token),
-                plane.BeatAsync(messages, ended.Token),
+                offers.BeatAsync(messages, ended.Token),
                 ProbeAsync(ended.Token),
             ];
             Task first = await Task.WhenAny(all);
@@ -80,14 +81,14 @@ internal sealed class OffloadSession(
     private async Task OfferAsync(OffloadStream messages, bool peerFirst, CancellationToken cancellation)
     {
         if (peerFirst)
-            await Task.WhenAny(_opened.Task, Task.Delay(OwnTurn, plane.Time, cancellation));
-        await offers.WaitAsync(known => !known.IsDefault, cancellation);
+            await Task.WhenAny(_opened.Task, Task.Delay(OwnTurn, context.Options.Time, cancellation));
+        await offers.Feed.WaitAsync(known => !known.IsDefault, cancellation);
         long sent = -1;
         while (true)
         {
-            (ImmutableArray<VersionOffer> now, long number) = await offers.WaitAsync(sent, LongWait, cancellation);
+            (ImmutableArray<VersionOffer> now, long number) = await offers.Feed.WaitAsync(sent, LongWait, cancellation);
             if (number != sent)
-                await messages.SendAsync(plane.OffersOf(number, now), cancellation);
+                await messages.SendAsync(offers.MessageOf(number, now), cancellation);
             sent = number;
         }
     }
@@ -109,14 +110,14 @@ internal sealed class OffloadSession(
             {
                 case OffloadMessageKind.Offers when takesOffers:
                     await subscription.OfferedAsync(message, cancellation);
-                    await plane.MetAsync(Peer, message, cancellation);
+                    await sessions.MetAsync(Peer, message, cancellation);
                     await messages.SendAsync(new OffloadMessage(OffloadMessageKind.Ready, message.Number), cancellation);
                     break;
                 case OffloadMessageKind.Ready:
                     if (!IsOpen)
-                        await plane.SubscribedAsync(Peer, cancellation);
+                        await kernel.SubscribedAsync(Peer, cancellation);
                     IsOpen = true;
-                    await plane.OpenIp6Async(cancellation, Peer);
+                    await sessions.OpenIp6Async(cancellation, Peer);
                     await messages.SendAsync(
                         new OffloadMessage(OffloadMessageKind.Open, message.Number, ProbePort: WellKnown.ProbePort),
                         cancellation
@@ -129,7 +130,7 @@ internal sealed class OffloadSession(
                 // Only a daemon of release 904ad65 sends heartbeats without releases. It makes offers only on a connection that
                 // it accepted, so the subscription must move to a session that this node opens.
                 case OffloadMessageKind.Beat when message.Releases is null:
-                    plane.Heard(Peer, message);
+                    OffloadBeat.Heard(context, Peer, message);
                     if (isOpener && !takesOffers)
                         return;
                     if (!isOpener && takesOffers)
@@ -139,10 +140,10 @@ internal sealed class OffloadSession(
                         _ended.SetResult();
                     }
                     // It times out after 6 s, before the next regular heartbeat.
-                    await messages.SendAsync(plane.Heartbeat, cancellation);
+                    await messages.SendAsync(offers.Heartbeat, cancellation);
                     break;
                 default:
-                    plane.Heard(Peer, message);
+                    OffloadBeat.Heard(context, Peer, message);
                     break;
             }
         }

@@ -12,7 +12,7 @@ namespace VersionManager.DataPath.Routing.Offload;
 /// What is agreed on flows to a peer: takes its offers from a session, and makes the kernel send flows by them as long as the
 /// session lasts. As long as flows go to the peer, it opens a session where there is none.
 /// </summary>
-internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context, uint peer)
+internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, RouterContext context, OffloadLog log, uint peer)
 {
     private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
@@ -39,7 +39,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     /// <summary>The state of the agreement.</summary>
     public Agreement Agreement => Volatile.Read(ref _agreement);
 
-    /// <summary>Whether <see cref="KeepAsync"/> runs. Set by the plane, under its lock.</summary>
+    /// <summary>Whether <see cref="KeepAsync"/> runs. Set by <see cref="OffloadSessions"/>, under its lock.</summary>
     public bool IsKept { get; set; }
 
     /// <summary>Whether a session brings the peer's offers.</summary>
@@ -65,9 +65,9 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
         Volatile.Write(ref _agreement, Agreement.None(PathReason.PeerDown));
         Volatile.Write(ref _session, null);
         if (opened)
-            await plane.LostAsync(peer, why);
+            await kernel.LostAsync(peer, why);
         else
-            plane.Log.NotAgreed(Ipv4.ToAddress(peer), why.Message);
+            log.NotAgreed(Ipv4.ToAddress(peer), why.Message);
     }
 
     /// <summary>Has a session as long as flows go to the peer.</summary>
@@ -101,10 +101,10 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
         if (!_confirmed.IsDefault && _confirmed.Except(_offers).Any())
         {
             Update(() => _confirmed = [.. _confirmed.Intersect(_offers)]);
-            await plane.RefreshAsync([], cancellation);
+            await kernel.RefreshAsync([], cancellation);
         }
 
-        await plane.ForgetContradictionsAsync(peer, _offers, cancellation);
+        await kernel.ForgetContradictionsAsync(peer, _offers, cancellation);
     }
 
     /// <summary>The peer's kernel takes flows by the offers of that number.</summary>
@@ -134,7 +134,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
                 Update(() => _blocked = blocked);
                 await ApplyAsync(cancellation);
                 // Tracked UDP flows would keep going to a blocked port.
-                await plane.ForgetContradictionsAsync(
+                await kernel.ForgetContradictionsAsync(
                     peer,
                     [.. _offers.Where(offer => !blocked.Contains(offer.Protocol))],
                     cancellation
@@ -165,7 +165,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
         if (Agreement is not { Reason: PathReason.Offloaded } agreement)
             return;
         _opened = true;
-        await plane.OpenedAsync(peer, agreement, cancellation);
+        await kernel.OpenedAsync(peer, agreement, cancellation);
     }
 
     /// <summary>Opens a session and has it to its end.</summary>
@@ -185,7 +185,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
             );
             context.Peers.Spoke(peer);
             using (stream)
-                await plane.ServeAsync(stream, peer, isOpener: true, cancellation);
+                await sessions.ServeAsync(stream, peer, isOpener: true, cancellation);
             return Backoff.First;
         }
         catch (PeerConnectException error) when (error.Status is not StreamStatus.None)
@@ -204,7 +204,7 @@ internal sealed class PeerSubscription(OffloadPlane plane, RouterContext context
     {
         if (!HasSession)
             Volatile.Write(ref _agreement, Agreement.None(reason));
-        plane.Log.NotAgreed(Ipv4.ToAddress(peer), why.Message);
+        log.NotAgreed(Ipv4.ToAddress(peer), why.Message);
     }
 
     private static bool IsValid(VersionOffer offer) =>
