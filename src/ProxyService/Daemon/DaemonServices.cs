@@ -78,7 +78,7 @@ internal static class DaemonServices
                     parts.Network.Uplink,
                     provider.GetRequiredService<DaemonFacts>().Version,
                     provider.GetRequiredService<DaemonFacts>().Started,
-                    ProcessMemory.ResidentBytes(),
+                    Environment.WorkingSet,
                     parts.Isolations,
                     WarningsOf(parts, provider),
                     provider.GetRequiredService<TrustedPublishers>().AreRequired,

@@ -7,27 +7,22 @@ namespace VersionManager.ProxyService.Metrics;
 internal sealed class PrometheusText
 {
     private readonly StringBuilder _text = new();
+    private string _name = "";
 
-    /// <summary>Begins a metric: its name, <c>gauge</c> or <c>counter</c>, and its help text.</summary>
-    public PrometheusText Begin(string name, string type, string help)
-    {
-        _text
-            .Append("# HELP ")
-            .Append(name)
-            .Append(' ')
-            .Append(help)
-            .Append("\n# TYPE ")
-            .Append(name)
-            .Append(' ')
-            .Append(type)
-            .Append('\n');
-        return this;
-    }
+    /// <summary>Begins a gauge. The values that are added next belong to it.</summary>
+    public PrometheusText Gauge(string name, string help) => Begin(name, "gauge", help);
 
-    /// <summary>One value, with labels.</summary>
-    public PrometheusText Add(string name, double value, params ReadOnlySpan<(string Name, string Value)> labels)
+    /// <summary>Begins a counter, likewise.</summary>
+    public PrometheusText Counter(string name, string help) => Begin(name, "counter", help);
+
+    /// <summary>Adds a value of a version, with further labels.</summary>
+    public PrometheusText Add(double value, string application, Version version, params ReadOnlySpan<(string, string)> labels) =>
+        Add(value, [("application", application), ("version", version.ToString()), .. labels]);
+
+    /// <summary>Adds a value with labels.</summary>
+    public PrometheusText Add(double value, params ReadOnlySpan<(string Name, string Value)> labels)
     {
-        _text.Append(name);
+        _text.Append(_name);
         for (int i = 0; i < labels.Length; i++)
             _text.Append(i == 0 ? '{' : ',').Append(labels[i].Name).Append("=\"").Append(Escape(labels[i].Value)).Append('"');
         if (labels.Length > 0)
@@ -38,6 +33,13 @@ internal sealed class PrometheusText
 
     /// <inheritdoc/>
     public override string ToString() => _text.ToString();
+
+    private PrometheusText Begin(string name, string type, string help)
+    {
+        _name = name;
+        _text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {help}\n# TYPE {name} {type}\n");
+        return this;
+    }
 
     private static string Escape(string value) =>
         value

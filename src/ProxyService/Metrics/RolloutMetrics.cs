@@ -11,14 +11,14 @@ internal sealed class RolloutMetrics(RolloutTable rollouts, VersionTable version
     public void Write(PrometheusText text)
     {
         RolloutRecord[] all = [.. rollouts.All];
-        text.Begin("vmproxy_rollout_state", "gauge", "1 for the state of the latest rollout.");
+        text.Gauge("vmproxy_rollout_state", "1 for the state of the latest rollout.");
         foreach (RolloutRecord record in all)
-            text.Add("vmproxy_rollout_state", 1, [.. Labels(record), ("state", record.State.ToString())]);
-        text.Begin("vmproxy_rollout_stage", "gauge", "1 for this node's stage in an open rollout.");
+            text.Add(1, record.Application, record.Version, ("state", record.State.ToString()));
+        text.Gauge("vmproxy_rollout_stage", "1 for this node's stage in an open rollout.");
         foreach (RolloutRecord record in all)
         {
             if (HoldOf(record) is { } hold)
-                text.Add("vmproxy_rollout_stage", 1, [.. Labels(record), ("stage", hold.Stage.ToString())]);
+                text.Add(1, record.Application, record.Version, ("stage", hold.Stage.ToString()));
         }
 
         Gauge("vmproxy_rollout_step", "The step of the latest rollout.", record => record.Step);
@@ -35,14 +35,11 @@ internal sealed class RolloutMetrics(RolloutTable rollouts, VersionTable version
 
         void Gauge(string name, string help, Func<RolloutRecord, double> read)
         {
-            text.Begin(name, "gauge", help);
+            text.Gauge(name, help);
             foreach (RolloutRecord record in all)
-                text.Add(name, read(record), Labels(record));
+                text.Add(read(record), record.Application, record.Version);
         }
     }
-
-    private static (string, string)[] Labels(RolloutRecord record) =>
-        [("application", record.Application), ("version", record.Version.ToString())];
 
     private RolloutHold? HoldOf(RolloutRecord record) =>
         record.IsOpen ? versions.View.TrafficOf(record.Application).Rollout : null;

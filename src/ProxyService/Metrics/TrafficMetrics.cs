@@ -20,11 +20,11 @@ internal sealed class TrafficMetrics(TrafficReport report)
 
         void Gauge(string name, string help, Func<TrafficInfo, double?> read)
         {
-            text.Begin(name, "gauge", help);
+            text.Gauge(name, help);
             foreach (TrafficInfo traffic in all)
             {
                 if (read(traffic) is { } value)
-                    text.Add(name, value, ("application", traffic.Application));
+                    text.Add(value, ("application", traffic.Application));
             }
         }
     }
