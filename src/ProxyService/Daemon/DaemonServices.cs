@@ -173,28 +173,14 @@ internal static class DaemonServices
     /// <summary>Adds the services that start with the daemon, in this order, and stop in reverse.</summary>
     private static IServiceCollection AddLife(IServiceCollection services, DaemonParts parts)
     {
-        services.AddHostedService(provider => new DataFolderGuard(
-            parts,
-            provider.GetRequiredService<IHostApplicationLifetime>(),
-            provider.GetRequiredService<ILogger<DataFolderGuard>>()
-        ));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DataFolderGuard>(provider, parts));
         services.AddSingleton<IVersionPortStore, VersionPortStore>().AddSingleton<LostState>();
-        services.AddHostedService(provider => new Recovery(
-            parts.RecoverGuests,
-            parts.Guests,
-            provider.GetRequiredService<VersionTable>(),
-            provider.GetRequiredService<LostState>()
-        ));
+        services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Recovery>(provider, parts.RecoverGuests));
         services.AddEvents();
         services.AddHostedService<Carrying>();
-        services.AddHostedService(provider => new NetworkReconciler(
-            parts.NextNetworkRemoval,
-            provider.GetRequiredService<IDataPath>(),
-            parts.Guests,
-            provider.GetRequiredService<NetworkHealth>(),
-            parts.Clock,
-            provider.GetRequiredService<ILogger<NetworkReconciler>>()
-        ));
+        services.AddHostedService(provider =>
+            ActivatorUtilities.CreateInstance<NetworkReconciler>(provider, parts.NextNetworkRemoval)
+        );
         if (parts.MetricsListen is { } metrics)
         {
             services.AddSingleton(provider => ActivatorUtilities.CreateInstance<MetricsListener>(provider, metrics));

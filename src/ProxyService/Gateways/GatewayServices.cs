@@ -1,4 +1,3 @@
-using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
@@ -46,13 +45,9 @@ internal static class GatewayServices
             provider.GetRequiredService<GatewayStore>().First,
             provider.GetRequiredService<TimeProvider>()
         ));
-        services.AddSingleton(provider => new GatewayCertificates(
-            provider.GetRequiredService<SettingStore>(),
-            provider.GetRequiredService<GatewayFolders>(),
-            options?.User ?? Contracts.WellKnown.GatewayUser,
-            provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<GatewayCertificates>>()
-        ));
+        services.AddSingleton(provider =>
+            ActivatorUtilities.CreateInstance<GatewayCertificates>(provider, options?.User ?? Contracts.WellKnown.GatewayUser)
+        );
         services.AddSingleton<GatewayConfigurator>();
         services.AddSingleton<GatewayPolls>();
         services.AddSingleton<GatewayFence>();
@@ -64,15 +59,7 @@ internal static class GatewayServices
     private static GatewayParts Parts(IServiceProvider provider, GatewayProcessOptions options, string nodeAddress) =>
         new(
             options,
-            new GatewayStarter(
-                options,
-                provider.GetRequiredService<GatewayFolders>(),
-                provider.GetRequiredService<ReleaseStore>(),
-                provider.GetRequiredService<GatewayCertificates>(),
-                nodeAddress,
-                provider.GetRequiredService<ToolRunner>(),
-                provider.GetRequiredService<TimeProvider>()
-            ),
+            ActivatorUtilities.CreateInstance<GatewayStarter>(provider, options, nodeAddress),
             provider.GetRequiredService<GatewayStore>(),
             provider.GetRequiredService<GatewayFolders>(),
             provider.GetRequiredService<GatewayCertificates>(),

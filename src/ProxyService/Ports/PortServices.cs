@@ -1,5 +1,4 @@
 using System.Net;
-using VersionManager.ProxyService.State;
 
 namespace VersionManager.ProxyService.Ports;
 
@@ -10,10 +9,5 @@ internal static class PortServices
     /// <param name="services">The daemon's services.</param>
     /// <param name="address">The node's address.</param>
     public static IServiceCollection AddPorts(this IServiceCollection services, IPAddress address) =>
-        services.AddSingleton(provider => new PortRegistry(
-            provider.GetRequiredService<DataFolder>(),
-            address,
-            provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ILogger<PortRegistry>>()
-        ));
+        services.AddSingleton(provider => ActivatorUtilities.CreateInstance<PortRegistry>(provider, address));
 }

@@ -48,16 +48,6 @@ internal static class ReleaseServices
             provider.GetRequiredService<SourceConnector>(),
             provider.GetRequiredService<TimeProvider>()
         ));
-        return services.AddSingleton(provider => new SyncServer(
-            provider.GetRequiredService<ReleaseStore>(),
-            provider.GetRequiredService<IReleaseVerdicts>(),
-            provider.GetRequiredService<SyncSlots>(),
-            provider.GetRequiredService<SyncOptions>(),
-            provider.GetRequiredService<TimeProvider>(),
-            provider.GetRequiredService<ReleaseSources>(),
-            provider.GetRequiredService<ToolRunner>(),
-            runFolder,
-            provider.GetRequiredService<ILogger<SyncServer>>()
-        ));
+        return services.AddSingleton(provider => ActivatorUtilities.CreateInstance<SyncServer>(provider, runFolder));
     }
 }
