@@ -11,13 +11,8 @@ namespace VersionManager.ProxyService.Cli;
 /// <summary><c>vmproxy check</c>: tests whether this binary can take over the node. It is safe while a daemon runs.</summary>
 internal static class CheckCommand
 {
-    public static Command Build()
-    {
-        var command = new Command("check", "Checks the configuration, address and stored state, and changes nothing.");
-        ServeOptions.AddTo(command);
-        command.SetAction((parsed, cancellation) => Guard.RunAsync(() => RunAsync(ServeOptions.Of(parsed), cancellation)));
-        return command;
-    }
+    public static Command Build() =>
+        ServeOptions.NewCommand("check", "Checks the configuration, address and stored state, and changes nothing.", RunAsync);
 
     private static async Task<int> RunAsync(ServeOptions options, CancellationToken cancellation)
     {

@@ -73,30 +73,25 @@ internal static class CommandLine
         {
             socket,
         };
-        command.SetAction(
-            (parsed, cancellation) =>
-                Guard.RunAsync(async () =>
-                {
-                    using Socket connection = await ControlClient.ConnectAsync(parsed.GetValue(socket)!, cancellation);
-                    await using var stream = new NetworkStream(connection, ownsSocket: false);
-                    await StreamBridge.RunAsync(stream, () => connection.Shutdown(SocketShutdown.Send), cancellation);
-                    return 0;
-                })
+        return command.Running(
+            async (parsed, cancellation) =>
+            {
+                using Socket connection = await ControlClient.ConnectAsync(parsed.GetValue(socket)!, cancellation);
+                await using var stream = new NetworkStream(connection, ownsSocket: false);
+                await StreamBridge.RunAsync(stream, () => connection.Shutdown(SocketShutdown.Send), cancellation);
+                return 0;
+            }
         );
-        return command;
     }
 
     private static Command Register(string name, string description)
     {
         var ports = new Argument<string[]>("port") { Description = "Such as tcp/7000.", Arity = ArgumentArity.OneOrMore };
         var command = new Command(name, description) { ports };
-        command.SetAction(
+        return command.Running(
             (parsed, cancellation) =>
-                Guard.RunAsync(() =>
-                    RegisterCommand.RunAsync(parsed.GetValue(ports)!, name == "unregister", Console.Error, cancellation)
-                )
+                RegisterCommand.RunAsync(parsed.GetValue(ports)!, name == "unregister", Console.Error, cancellation)
         );
-        return command;
     }
 
     private static Command Call(Option<string> socket)
@@ -114,19 +109,16 @@ internal static class CommandLine
             data,
             socket,
         };
-        command.SetAction(
-            (parsed, cancellation) =>
-                Guard.RunAsync(async () =>
-                    await SendAsync(
-                        parsed.GetValue(socket)!,
-                        parsed.GetValue(method)!,
-                        parsed.GetValue(path)!,
-                        await BodyAsync(parsed.GetValue(data), cancellation),
-                        cancellation
-                    )
+        return command.Running(
+            async (parsed, cancellation) =>
+                await SendAsync(
+                    parsed.GetValue(socket)!,
+                    parsed.GetValue(method)!,
+                    parsed.GetValue(path)!,
+                    await BodyAsync(parsed.GetValue(data), cancellation),
+                    cancellation
                 )
         );
-        return command;
     }
 
     private static Command Forget(Option<string> socket)
@@ -137,19 +129,16 @@ internal static class CommandLine
             address,
             socket,
         };
-        command.SetAction(
+        return command.Running(
             (parsed, cancellation) =>
-                Guard.RunAsync(() =>
-                    SendAsync(
-                        parsed.GetValue(socket)!,
-                        "DELETE",
-                        "/v1/peers/" + Uri.EscapeDataString(parsed.GetValue(address)!),
-                        null,
-                        cancellation
-                    )
+                SendAsync(
+                    parsed.GetValue(socket)!,
+                    "DELETE",
+                    "/v1/peers/" + Uri.EscapeDataString(parsed.GetValue(address)!),
+                    null,
+                    cancellation
                 )
         );
-        return command;
     }
 
     /// <summary>Sends one request and prints the answer.</summary>
@@ -204,16 +193,14 @@ internal static class CommandLine
     private static Command Status(Option<string> socket)
     {
         var command = new Command("status", "Shows what runs on this node.") { socket };
-        command.SetAction(
-            (parsed, cancellation) =>
-                Guard.RunAsync(async () =>
-                {
-                    using var client = new ControlClient(parsed.GetValue(socket)!);
-                    await StatusText.WriteAsync(client, Console.Out, cancellation);
-                    return 0;
-                })
+        return command.Running(
+            async (parsed, cancellation) =>
+            {
+                using var client = new ControlClient(parsed.GetValue(socket)!);
+                await StatusText.WriteAsync(client, Console.Out, cancellation);
+                return 0;
+            }
         );
-        return command;
     }
 
     private static Command Version()

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using VersionManager.Contracts;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Tools;
@@ -7,6 +8,13 @@ namespace VersionManager.ProxyService.Cli;
 /// <summary>Reports expected failures in one line.</summary>
 internal static class Guard
 {
+    /// <summary>Sets the action of a command, guarded like <see cref="RunAsync"/>.</summary>
+    public static Command Running(this Command command, Func<ParseResult, CancellationToken, Task<int>> action)
+    {
+        command.SetAction((parsed, cancellation) => RunAsync(() => action(parsed, cancellation)));
+        return command;
+    }
+
     /// <summary>Runs a command; returns its exit status, or 1 when it failed.</summary>
     public static async Task<int> RunAsync(Func<Task<int>> command)
     {

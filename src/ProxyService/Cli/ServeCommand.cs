@@ -29,13 +29,7 @@ internal static class ServeCommand
     // Each other tool is needed only for some isolation, which is refused where the tool is missing.
     private static readonly string[] Tools = ["ip", "nft", "rsync"];
 
-    public static Command Build()
-    {
-        var command = new Command("serve", "Runs the daemon.");
-        ServeOptions.AddTo(command);
-        command.SetAction((parsed, cancellation) => Guard.RunAsync(() => RunAsync(ServeOptions.Of(parsed), cancellation)));
-        return command;
-    }
+    public static Command Build() => ServeOptions.NewCommand("serve", "Runs the daemon.", RunAsync);
 
     private static async Task<int> RunAsync(ServeOptions options, CancellationToken cancellation)
     {

@@ -41,17 +41,13 @@ internal sealed record ServeOptions(
     };
     private static readonly Option<bool> Talkative = new("--verbose") { Description = "Log more." };
 
-    public static void AddTo(Command command)
-    {
-        command.Options.Add(Data);
-        command.Options.Add(Run);
-        command.Options.Add(Configuration);
-        command.Options.Add(GatewayProgram);
-        command.Options.Add(Log);
-        command.Options.Add(Talkative);
-    }
+    /// <summary>A command that takes these options.</summary>
+    public static Command NewCommand(string name, string description, Func<ServeOptions, CancellationToken, Task<int>> run) =>
+        new Command(name, description) { Data, Run, Configuration, GatewayProgram, Log, Talkative }.Running(
+            (parsed, cancellation) => run(Of(parsed), cancellation)
+        );
 
-    public static ServeOptions Of(ParseResult parsed) =>
+    private static ServeOptions Of(ParseResult parsed) =>
         new(
             Path.GetFullPath(parsed.GetValue(Data)!),
             Path.GetFullPath(parsed.GetValue(Run)!),

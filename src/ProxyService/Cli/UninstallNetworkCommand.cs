@@ -10,16 +10,12 @@ namespace VersionManager.ProxyService.Cli;
 /// ended.</summary>
 internal static class UninstallNetworkCommand
 {
-    public static Command Build()
-    {
-        var command = new Command(
+    public static Command Build() =>
+        ServeOptions.NewCommand(
             "uninstall-network",
-            "Stops every guest and removes every rule, link and mount of the daemon, which must not be running."
+            "Stops every guest and removes every rule, link and mount of the daemon, which must not be running.",
+            RunAsync
         );
-        ServeOptions.AddTo(command);
-        command.SetAction((parsed, cancellation) => Guard.RunAsync(() => RunAsync(ServeOptions.Of(parsed), cancellation)));
-        return command;
-    }
 
     private static async Task<int> RunAsync(ServeOptions options, CancellationToken cancellation)
     {

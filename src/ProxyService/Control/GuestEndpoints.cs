@@ -29,7 +29,7 @@ internal sealed class GuestEndpoints(IGuestHost guests, UpgradeRunner upgrades, 
     private async Task StopAsync(HttpContext http)
     {
         ReleaseKey key = Requests.Key(http);
-        if (!guests.All.Any(guest => guest.Application == key.Application && guest.Version == key.Version))
+        if (guests.All.Of(key) is null)
             throw NoGuest(key);
         // The operator names this guest, even if it is the last one of its application.
         await stops.StopAsync(key, new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: true));

@@ -12,7 +12,13 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Control;
 
 /// <summary>A look inside: what a version's application writes, and commands in its guest.</summary>
-internal sealed class InsideEndpoints(IGuestHost guests, HookRunner runner, ShadowTable shadows, SettingStore settings, VersionTable versions) : Endpoints
+internal sealed class InsideEndpoints(
+    IGuestHost guests,
+    HookRunner runner,
+    ShadowTable shadows,
+    SettingStore settings,
+    VersionTable versions
+) : Endpoints
 {
     private const int LongestCommand = 86_400,
         Killed = 137;
@@ -61,10 +67,7 @@ internal sealed class InsideEndpoints(IGuestHost guests, HookRunner runner, Shad
         if (line.TimeoutSeconds is not (>= 1 and <= LongestCommand))
             throw Requests.Invalid($"timeoutSeconds: write a number from 1 to {LongestCommand}.");
         ReleaseKey inside = shadows.GuestOf(key);
-        if (
-            !guests.All.Concat(guests.Shadows).Any(guest =>
-                guest.Application == inside.Application && guest.Version == key.Version && guest.State == GuestState.Running)
-        )
+        if (guests.All.Concat(guests.Shadows).Of(inside) is not { State: GuestState.Running })
             throw GuestEndpoints.NoGuest(key);
         using var answer = new GuestCommandAnswer(http);
         CommandResult? result = null;
@@ -93,8 +96,7 @@ internal sealed class InsideEndpoints(IGuestHost guests, HookRunner runner, Shad
     }
 
     private string? WarningIfStale(ReleaseKey key) =>
-        versions.View.TrafficOf(key.Application) is { Active: { } active } traffic
-        && traffic.Stale.Contains(key.Version)
+        versions.View.TrafficOf(key.Application) is { Active: { } active } traffic && traffic.Stale.Contains(key.Version)
             ? $"{key} is stale. It lacks the writes of the active version, {active}, and nothing written to it reaches clients."
             : null;
 }

@@ -18,7 +18,13 @@ internal sealed class GatewayCertificates : SupervisedLoop
     private readonly ChangeFeed<ImmutableDictionary<string, CertificateCopy>> _copies;
     private readonly Lock _lock = new();
 
-    public GatewayCertificates(SettingStore settings, GatewayFolders folders, string user, TimeProvider clock, ILogger log)
+    public GatewayCertificates(
+        SettingStore settings,
+        GatewayFolders folders,
+        string user,
+        TimeProvider clock,
+        ILogger<GatewayCertificates> log
+    )
         : base(clock)
     {
         (_settings, _folders, _user, _log) = (settings, folders, user, log);

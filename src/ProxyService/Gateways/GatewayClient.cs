@@ -60,31 +60,16 @@ internal sealed class GatewayClient : IDisposable
         GetAsync("comparison", ContractsJson.Default.ComparisonInfo, cancellation);
 
     /// <summary>Starts a new comparison; false when it cannot be asked or has no shadow.</summary>
-    public async Task<bool> RestartComparisonAsync(ComparisonRules rules, CancellationToken cancellation)
-    {
-        try
-        {
-            using HttpResponseMessage response = await _http.PutAsJsonAsync(
-                "comparison",
-                rules,
-                ContractsJson.Default.ComparisonRules,
-                cancellation
-            );
-            return response.IsSuccessStatusCode;
-        }
-        catch (Exception e) when (IsAway(e, cancellation))
-        {
-            return false;
-        }
-    }
+    public Task<bool> RestartComparisonAsync(ComparisonRules rules, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Put, "comparison", JsonContent.Create(rules, ContractsJson.Default.ComparisonRules), cancellation);
 
     /// <summary>Tells it that a migration made good what a version missed; false when it did not hear it.</summary>
     public Task<bool> CaughtUpAsync(Version version, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Post, $"versions/{version}/caught-up", cancellation);
+        SendAsync(HttpMethod.Post, $"versions/{version}/caught-up", content: null, cancellation);
 
     /// <summary>Tells it that a version never comes back; false when it did not hear it, or the version runs.</summary>
     public Task<bool> ForgetAsync(Version version, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Delete, $"versions/{version}", cancellation);
+        SendAsync(HttpMethod.Delete, $"versions/{version}", content: null, cancellation);
 
     /// <inheritdoc/>
     public void Dispose() => _http.Dispose();
@@ -106,11 +91,11 @@ internal sealed class GatewayClient : IDisposable
         }
     }
 
-    private async Task<bool> SendAsync(HttpMethod method, string path, CancellationToken cancellation)
+    private async Task<bool> SendAsync(HttpMethod method, string path, HttpContent? content, CancellationToken cancellation)
     {
         try
         {
-            using var request = new HttpRequestMessage(method, path);
+            using var request = new HttpRequestMessage(method, path) { Content = content };
             using HttpResponseMessage response = await _http.SendAsync(request, cancellation);
             return response.IsSuccessStatusCode;
         }

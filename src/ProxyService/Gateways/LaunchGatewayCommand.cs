@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Text.Json;
 using VersionManager.Guests.Drivers.Namespace;
@@ -84,15 +83,7 @@ internal static class LaunchGatewayCommand
             );
             return 1;
         }
-        catch (Exception error)
-            when (error
-                    is IOException
-                        or Win32Exception
-                        or JsonException
-                        or UnauthorizedAccessException
-                        or InvalidDataException
-                        or DllNotFoundException
-            )
+        catch (Exception error) when (LaunchCommand.IsExpected(error))
         {
             ProcessCalls.WriteLine(errors, error.Message);
             return 1;

@@ -1,4 +1,3 @@
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.ProxyService.Hosting;
@@ -35,7 +34,7 @@ internal sealed class HealthReport(
     private AppHealthInfo Describe(VersionHealth health, bool history)
     {
         (Reading from, Reading to) = (health.History.Before(table.Now - Window), health.History.Latest);
-        GuestInfo? guest = guests.All.FirstOrDefault(guest => new ReleaseKey(guest.Application, guest.Version) == health.Key);
+        GuestInfo? guest = guests.All.Of(health.Key);
         return new(
             health.Key.Application,
             health.Key.Version,

@@ -43,13 +43,9 @@ internal sealed class MigrationOperation(
             parts.Table.Report(Key, null, $"waiting until {Key.Version} runs");
         await parts.Versions.WaitAsync(view => view.Running.Contains(Key), cancellation);
         // A guest may have ended although its version's state does not say so yet.
-        _guest =
-            parts
-                .Guests.All.FirstOrDefault(g =>
-                    g.Application == Key.Application && g.Version == Key.Version && g.State == GuestState.Running
-                )
-                ?.Started
-            ?? throw new RefusalException(
+        _guest = parts.Guests.All.Of(Key) is { State: GuestState.Running } running
+            ? running.Started
+            : throw new RefusalException(
                 ProblemCode.GuestFailed,
                 $"The guest of {Key} is gone.",
                 "See the application's log on the node."

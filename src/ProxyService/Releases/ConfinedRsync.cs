@@ -25,7 +25,14 @@ internal sealed class ConfinedRsync : IAsyncDisposable
     private readonly string _plan;
     private readonly string _mountPoint;
 
-    private ConfinedRsync(
+    /// <summary>Starts an rsync.</summary>
+    /// <param name="options">How the node runs it.</param>
+    /// <param name="target">The folder that it may write to. Nothing in it may be of others.</param>
+    /// <param name="basis">A folder that it may read; null for none.</param>
+    /// <param name="socket">The socket by which its command reaches the daemon, in the options' folder.</param>
+    /// <param name="arguments">Its arguments.</param>
+    /// <exception cref="ToolMissingException">The node has no rsync.</exception>
+    public ConfinedRsync(
         ConfinedRsyncOptions options,
         string target,
         string? basis,
@@ -72,21 +79,6 @@ internal sealed class ConfinedRsync : IAsyncDisposable
 
     /// <summary>The process that ends with rsync, and has its streams and its exit status.</summary>
     public Process Process { get; }
-
-    /// <summary>Starts an rsync.</summary>
-    /// <param name="options">How the node runs it.</param>
-    /// <param name="target">The folder that it may write to. Nothing in it may be of others.</param>
-    /// <param name="basis">A folder that it may read; null for none.</param>
-    /// <param name="socket">The socket by which its command reaches the daemon, in the options' folder.</param>
-    /// <param name="arguments">Its arguments.</param>
-    /// <exception cref="ToolMissingException">The node has no rsync.</exception>
-    public static ConfinedRsync Start(
-        ConfinedRsyncOptions options,
-        string target,
-        string? basis,
-        string socket,
-        IReadOnlyList<string> arguments
-    ) => new(options, target, basis, socket, arguments);
 
     /// <summary>Ends it, and everything that it has started. The folder is root's again.</summary>
     public async ValueTask DisposeAsync()

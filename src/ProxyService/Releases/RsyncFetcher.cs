@@ -94,7 +94,7 @@ internal sealed class RsyncFetcher(
         arguments.Add(request.Target + "/");
         try
         {
-            return ConfinedRsync.Start(confined, request.Target, request.Basis, socket, arguments);
+            return new ConfinedRsync(confined, request.Target, request.Basis, socket, arguments);
         }
         catch (ToolMissingException e)
         {

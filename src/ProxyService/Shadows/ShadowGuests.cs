@@ -23,8 +23,7 @@ internal sealed class ShadowGuests(
 {
     public IReadOnlyList<GuestInfo> All => guests.Shadows;
 
-    public GuestInfo? Of(ShadowRecord shadow) =>
-        guests.Shadows.FirstOrDefault(guest => new ReleaseKey(guest.Application, guest.Version) == shadow.Guest);
+    public GuestInfo? Of(ShadowRecord shadow) => guests.Shadows.Of(shadow.Guest);
 
     /// <summary>Boots a guest in which hooks can run. The application is not started.</summary>
     public async Task BootAsync(ShadowRecord shadow, CancellationToken cancellation)

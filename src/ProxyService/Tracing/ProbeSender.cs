@@ -83,13 +83,7 @@ internal sealed class ProbeSender(IGuestHost guests, HookRunner runner)
     }
 
     private IPAddress AddressOf(ReleaseKey key) =>
-        IPAddress.TryParse(
-            guests
-                .All.Concat(guests.Shadows)
-                .FirstOrDefault(guest => guest.Application == key.Application && guest.Version == key.Version)
-                ?.PrivateAddress,
-            out IPAddress? address
-        )
+        IPAddress.TryParse(guests.All.Concat(guests.Shadows).Of(key)?.PrivateAddress, out IPAddress? address)
             ? address
             : throw new RefusalException(ProblemCode.GuestNotFound, $"The guest of version {key.Version} has stopped.");
 }

@@ -48,10 +48,7 @@ internal sealed class RegisterStep(
                 cancellation
             );
         }
-        if (
-            guests.All.FirstOrDefault(g => g.Application == context.Key.Application && g.Version == context.Key.Version)
-            is not { State: GuestState.Running }
-        )
+        if (guests.All.Of(context.Key) is not { State: GuestState.Running })
         {
             throw new RefusalException(
                 ProblemCode.GuestFailed,

@@ -65,18 +65,20 @@ public static class LaunchCommand
             ProcessCalls.Execute(plan.Program, plan.Arguments, plan.Environment);
             return 1;
         }
-        catch (Exception error)
-            when (error
-                    is IOException
-                        or Win32Exception
-                        or JsonException
-                        or UnauthorizedAccessException
-                        or InvalidDataException
-                        or DllNotFoundException
-            )
+        catch (Exception error) when (IsExpected(error))
         {
             ProcessCalls.WriteLine(errors < 0 ? 2 : errors, error.Message);
             return 1;
         }
     }
+
+    /// <summary>Whether a launcher reports an error in one line, instead of crashing.</summary>
+    public static bool IsExpected(Exception error) =>
+        error
+            is IOException
+                or Win32Exception
+                or JsonException
+                or UnauthorizedAccessException
+                or InvalidDataException
+                or DllNotFoundException;
 }
