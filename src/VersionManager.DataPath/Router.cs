@@ -14,6 +14,7 @@ using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
+using VersionManager.Storage;
 
 namespace VersionManager.DataPath;
 
@@ -161,28 +162,21 @@ public sealed class Router : IAsyncDisposable
     /// <exception cref="ToolException">nft failed; the kernel's rules are as before.</exception>
     public async Task ApplyAsync(RouteTable table, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
-        try
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        // These readings take milliseconds, which a pause cannot spare.
+        if (!table.HasSameGuestsAndPorts(_applied))
         {
-            // These readings take milliseconds, which a pause cannot spare.
-            if (!table.HasSameGuestsAndPorts(_applied))
-            {
-                // What the kernel counted so far is of the guests of before.
-                if (_offload is { IsUsed: true } offload)
-                    await offload.Usage.ReadAsync(_context.Table, cancellation);
-                _held = RouteElements.FindHeld(table, _options.NodeAddress);
-            }
-            await _hold.PauseAsync(table, cancellation);
-            Publish(table);
-            _udp?.Follow();
-            await RenderAsync([], cancellation);
-            _tcp.ServeOverIp6();
-            await _hold.ResumeAsync(table, cancellation);
+            // What the kernel counted so far is of the guests of before.
+            if (_offload is { IsUsed: true } offload)
+                await offload.Usage.ReadAsync(_context.Table, cancellation);
+            _held = RouteElements.FindHeld(table, _options.NodeAddress);
         }
-        finally
-        {
-            _turn.Release();
-        }
+        await _hold.PauseAsync(table, cancellation);
+        Publish(table);
+        _udp?.Follow();
+        await RenderAsync([], cancellation);
+        _tcp.ServeOverIp6();
+        await _hold.ResumeAsync(table, cancellation);
     }
 
     /// <summary>Reads the kernel's rules back, and what they need of the node. What another program removed or changed is put

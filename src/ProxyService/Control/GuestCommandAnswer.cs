@@ -1,6 +1,7 @@
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Control;
 
@@ -14,22 +15,15 @@ internal sealed class GuestCommandAnswer(HttpContext http) : IDisposable
     /// <exception cref="OperationCanceledException">The client has left, or the answer has ended.</exception>
     public async Task WriteAsync(GuestCommandOutput part)
     {
-        await _turn.WaitAsync(http.RequestAborted);
-        try
-        {
-            if (_ended)
-                throw new OperationCanceledException("The answer has ended.");
-            _ended = part.ExitStatus is not null;
-            if (!http.Response.HasStarted)
-                http.Response.ContentType = "application/x-ndjson";
-            byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(part, ContractsJson.Default.GuestCommandOutput), (byte)'\n'];
-            await http.Response.Body.WriteAsync(line, http.RequestAborted);
-            await http.Response.Body.FlushAsync(http.RequestAborted);
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, http.RequestAborted);
+        if (_ended)
+            throw new OperationCanceledException("The answer has ended.");
+        _ended = part.ExitStatus is not null;
+        if (!http.Response.HasStarted)
+            http.Response.ContentType = "application/x-ndjson";
+        byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(part, ContractsJson.Default.GuestCommandOutput), (byte)'\n'];
+        await http.Response.Body.WriteAsync(line, http.RequestAborted);
+        await http.Response.Body.FlushAsync(http.RequestAborted);
     }
 
     /// <summary>Ends the answer: the guest's agent may still bring output when nobody waits for it.</summary>

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Signing;
+using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Signing;
 
@@ -89,22 +90,15 @@ internal sealed class TrustedOperators(string? file, SignatureVerifier verifier,
         byte[] text = Encoding.UTF8.GetBytes(statement.Text);
         string signature = statement.Signature!.ReplaceLineEndings("\n");
         string id = $"{statement.Application} {Hash(keys)} {Hash(text)} {Hash(Encoding.ASCII.GetBytes(signature))}";
-        await _lock.WaitAsync(cancellation);
-        try
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_lock, cancellation);
+        if (_verdicts.Count >= MaximalVerdicts || clock.GetElapsedTime(_cleared) >= VerdictLifetime)
         {
-            if (_verdicts.Count >= MaximalVerdicts || clock.GetElapsedTime(_cleared) >= VerdictLifetime)
-            {
-                _verdicts.Clear();
-                _cleared = clock.GetTimestamp();
-            }
-            if (!_verdicts.TryGetValue(id, out (SignatureVerdict, string) verdict))
-                _verdicts[id] = verdict = await verifier.VerifyAsync(statement.Application, text, signature, keys, cancellation);
-            return verdict;
+            _verdicts.Clear();
+            _cleared = clock.GetTimestamp();
         }
-        finally
-        {
-            _lock.Release();
-        }
+        if (!_verdicts.TryGetValue(id, out (SignatureVerdict, string) verdict))
+            _verdicts[id] = verdict = await verifier.VerifyAsync(statement.Application, text, signature, keys, cancellation);
+        return verdict;
     }
 
     private static string Hash(byte[] bytes) => Convert.ToBase64String(SHA256.HashData(bytes));

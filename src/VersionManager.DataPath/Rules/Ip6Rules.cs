@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Tools;
+using VersionManager.Storage;
 using static VersionManager.DataPath.Rules.Ip6RuleScript;
 
 namespace VersionManager.DataPath.Rules;
@@ -28,54 +29,48 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
     /// <param name="nodes">The known nodes.</param>
     /// <param name="cancellation">Gives up.</param>
     /// <exception cref="ToolException">nft failed; the rules are as before.</exception>
-    public Task ApplyAsync(
+    public async Task ApplyAsync(
         IReadOnlyList<Ip6Guest> guests,
         IReadOnlyList<ManagedPort> registered,
         IEnumerable<IPAddress> nodes,
         CancellationToken cancellation
-    ) =>
-        InTurnAsync(
-            async () =>
-            {
-                (_guests, _registered) = (guests, registered);
-                _forwarding.Set();
-                string script = Script();
-                if (script == _script && await TrySetDefaultsAsync(cancellation))
-                    return;
-                if (_script.Length == 0)
-                {
-                    await ClearAsync(cancellation);
-                    await _policy.EnsureAsync(cancellation);
-                }
-                await PutUpAsync(script, nodes, cancellation);
-            },
-            cancellation
-        );
+    )
+    {
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        (_guests, _registered) = (guests, registered);
+        _forwarding.Set();
+        string script = Script();
+        if (script == _script && await TrySetDefaultsAsync(cancellation))
+            return;
+        if (_script.Length == 0)
+        {
+            await ClearAsync(cancellation);
+            await _policy.EnsureAsync(cancellation);
+        }
+        await PutUpAsync(script, nodes, cancellation);
+    }
 
     /// <summary>Changes the sets.</summary>
-    public Task UpdateAsync(string changes, CancellationToken cancellation) =>
-        InTurnAsync(() => tools.Nft.CheckAsync(changes, cancellation: cancellation), cancellation);
+    public async Task UpdateAsync(string changes, CancellationToken cancellation)
+    {
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        await tools.Nft.CheckAsync(changes, cancellation: cancellation);
+    }
 
     /// <summary>Reads the rules back, and puts back what another program removed or changed.</summary>
     /// <returns>Whether there was something.</returns>
     public async Task<bool> RepairAsync(IEnumerable<IPAddress> nodes, CancellationToken cancellation)
     {
-        bool damaged = false;
-        await InTurnAsync(
-            async () =>
-            {
-                if (_script.Length == 0)
-                    return;
-                _forwarding.Set();
-                string script = Script();
-                ToolResult listed = await tools.Nft.RunAsync(Listing, NftFormat.WithoutElements, cancellation);
-                damaged = listed.Output != _listing || !await HasDefaultsAsync(cancellation);
-                if (damaged || script != _script)
-                    await PutUpAsync(script, nodes, cancellation);
-                await _policy.EnsureAsync(cancellation);
-            },
-            cancellation
-        );
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        if (_script.Length == 0)
+            return false;
+        _forwarding.Set();
+        string script = Script();
+        ToolResult listed = await tools.Nft.RunAsync(Listing, NftFormat.WithoutElements, cancellation);
+        bool damaged = listed.Output != _listing || !await HasDefaultsAsync(cancellation);
+        if (damaged || script != _script)
+            await PutUpAsync(script, nodes, cancellation);
+        await _policy.EnsureAsync(cancellation);
         return damaged;
     }
 
@@ -135,18 +130,5 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
         );
         (_script, _defaults) = (script, SetDefaults(_guests));
         _listing = await tools.Nft.CheckAsync(Listing, NftFormat.WithoutElements, cancellation);
-    }
-
-    private async Task InTurnAsync(Func<Task> work, CancellationToken cancellation)
-    {
-        await _turn.WaitAsync(cancellation);
-        try
-        {
-            await work();
-        }
-        finally
-        {
-            _turn.Release();
-        }
     }
 }

@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using VersionManager.Kernel.Tools;
+using VersionManager.Storage;
 using static VersionManager.DataPath.Rules.NodeRuleScript;
 
 namespace VersionManager.DataPath.Rules;
@@ -35,40 +36,40 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
 
     /// <summary>Puts everything up, in place of what an earlier daemon left, or changes what differs; and <paramref name="also"/>
     /// with it.</summary>
-    internal Task ApplyAsync(
+    internal async Task ApplyAsync(
         NodeElements elements,
         CancellationToken cancellation,
         IReadOnlyCollection<RuleChange>? also = null
-    ) =>
-        InTurnAsync(
-            async () =>
-            {
-                // A port that guests serve is guarded all the time.
-                IReadOnlySet<RulePort> served = elements.Served;
-                if (!served.IsSubsetOf(_guarded))
-                    await GuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
-                if (_current is { } current)
-                    await TransactAsync(Change(current, elements) + ScriptOf(also ?? []), cancellation);
-                else
-                {
-                    await _routing.PrepareAsync(cancellation);
-                    await _policy.EnsureAsync(cancellation);
-                    await PutUpTableAsync(elements, also ?? [], cancellation);
-                }
-                if (_current is null || !served.SetEquals(_guarded))
-                    await GuardAsync(served, cancellation);
-                NodeElements? before = _current;
-                _current = elements;
-                if (before is not null && before.Canaries != elements.Canaries)
-                    _listing = await tools.Nft.CheckAsync(Listing, NftFormat.WithoutElements, cancellation);
-                EarlierDatagrams.Forget(elements.Defaults.Except(before?.Defaults ?? FrozenSet<DefaultGuest>.Empty));
-            },
-            cancellation
-        );
+    )
+    {
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        // A port that guests serve is guarded all the time.
+        IReadOnlySet<RulePort> served = elements.Served;
+        if (!served.IsSubsetOf(_guarded))
+            await GuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
+        if (_current is { } current)
+            await TransactAsync(Change(current, elements) + ScriptOf(also ?? []), cancellation);
+        else
+        {
+            await _routing.PrepareAsync(cancellation);
+            await _policy.EnsureAsync(cancellation);
+            await PutUpTableAsync(elements, also ?? [], cancellation);
+        }
+        if (_current is null || !served.SetEquals(_guarded))
+            await GuardAsync(served, cancellation);
+        NodeElements? before = _current;
+        _current = elements;
+        if (before is not null && before.Canaries != elements.Canaries)
+            _listing = await tools.Nft.CheckAsync(Listing, NftFormat.WithoutElements, cancellation);
+        EarlierDatagrams.Forget(elements.Defaults.Except(before?.Defaults ?? FrozenSet<DefaultGuest>.Empty));
+    }
 
     /// <summary>Makes changes of the sets that traffic and agreements fill, in their order, as one transaction.</summary>
-    internal Task UpdateAsync(IReadOnlyCollection<RuleChange> changes, CancellationToken cancellation) =>
-        InTurnAsync(() => TransactAsync(ScriptOf(changes), cancellation), cancellation);
+    internal async Task UpdateAsync(IReadOnlyCollection<RuleChange> changes, CancellationToken cancellation)
+    {
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        await TransactAsync(ScriptOf(changes), cancellation);
+    }
 
     /// <summary>Reads the rules back, and puts back what another program removed or changed. Flows that the kernel carries go
     /// on.</summary>
@@ -82,33 +83,27 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
         CancellationToken cancellation
     )
     {
-        List<string> damage = [];
-        await InTurnAsync(
-            async () =>
-            {
-                if (_current is not { } current)
-                    return;
-                if (!await IsGuardUpAsync(cancellation))
-                    await GuardAsync(_guarded, cancellation);
-                // The table first: until it is back, the host itself answers what is meant for guests, and refuses it. What is
-                // diverted without the routing rule is dropped.
-                damage.AddRange(await FindDamageAsync(current, thorough, cancellation));
-                if (damage.Count > 0)
-                {
-                    await PutUpTableAsync(current, live(), cancellation);
-                    // Kernels before 5.12 let datagrams through meanwhile.
-                    EarlierDatagrams.Forget(current.Defaults);
-                }
-                IReadOnlyList<string> routing = await _routing.FindDamageAsync(cancellation);
-                if (routing.Count > 0)
-                    await _routing.PrepareAsync(cancellation);
-                damage.AddRange(routing);
-                damage.AddRange(await _policy.EnsureAsync(cancellation));
-                if (_routing.Settings.HostRoutes != _hostRoutes)
-                    await PutUpTableAsync(current, live(), cancellation);
-            },
-            cancellation
-        );
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        if (_current is not { } current)
+            return [];
+        if (!await IsGuardUpAsync(cancellation))
+            await GuardAsync(_guarded, cancellation);
+        // The table first: until it is back, the host itself answers what is meant for guests, and refuses it. What is
+        // diverted without the routing rule is dropped.
+        List<string> damage = [.. await FindDamageAsync(current, thorough, cancellation)];
+        if (damage.Count > 0)
+        {
+            await PutUpTableAsync(current, live(), cancellation);
+            // Kernels before 5.12 let datagrams through meanwhile.
+            EarlierDatagrams.Forget(current.Defaults);
+        }
+        IReadOnlyList<string> routing = await _routing.FindDamageAsync(cancellation);
+        if (routing.Count > 0)
+            await _routing.PrepareAsync(cancellation);
+        damage.AddRange(routing);
+        damage.AddRange(await _policy.EnsureAsync(cancellation));
+        if (_routing.Settings.HostRoutes != _hostRoutes)
+            await PutUpTableAsync(current, live(), cancellation);
         return damage;
     }
 
@@ -122,34 +117,18 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
 
     /// <summary>Removes the rules, the route and the daemon's address, and puts back the kernel's settings.</summary>
     /// <exception cref="ToolException">nft failed; the rules stay.</exception>
-    public Task RemoveAsync(CancellationToken cancellation) =>
-        InTurnAsync(
-            async () =>
-            {
-                await TransactAsync($"table ip {Table} {{}}\ndelete table ip {Table}\n", cancellation);
-                await tools.Nft.RunAsync($"delete table ip {GuardScript.Table}", cancellation: cancellation);
-                _current = null;
-                await _policy.RemoveAsync(cancellation);
-                await _routing.RemoveAsync(cancellation);
-            },
-            cancellation
-        );
+    public async Task RemoveAsync(CancellationToken cancellation)
+    {
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        await TransactAsync($"table ip {Table} {{}}\ndelete table ip {Table}\n", cancellation);
+        await tools.Nft.RunAsync($"delete table ip {GuardScript.Table}", cancellation: cancellation);
+        _current = null;
+        await _policy.RemoveAsync(cancellation);
+        await _routing.RemoveAsync(cancellation);
+    }
 
     /// <inheritdoc/>
     public void Dispose() => _turn.Dispose();
-
-    private async Task InTurnAsync(Func<Task> work, CancellationToken cancellation)
-    {
-        await _turn.WaitAsync(cancellation);
-        try
-        {
-            await work();
-        }
-        finally
-        {
-            _turn.Release();
-        }
-    }
 
     private static string ScriptOf(IEnumerable<RuleChange> changes) => string.Concat(changes.Select(change => change.Script));
 

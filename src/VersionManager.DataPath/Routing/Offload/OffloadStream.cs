@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Text.Json;
+using VersionManager.Storage;
 
 namespace VersionManager.DataPath.Routing.Offload;
 
@@ -24,18 +25,11 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
         byte[] framed = new byte[4 + json.Length];
         BinaryPrimitives.WriteInt32BigEndian(framed, json.Length);
         json.CopyTo(framed, 4);
-        await _turn.WaitAsync(cancellation);
-        try
-        {
-            // The stream's buffers hold far more than one message: a peer that reads nothing for so long is gone.
-            using CancellationTokenSource late = new(Patience, time);
-            using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-            await stream.WriteAsync(framed, both.Token);
-        }
-        finally
-        {
-            _turn.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
+        // The stream's buffers hold far more than one message: a peer that reads nothing for so long is gone.
+        using CancellationTokenSource late = new(Patience, time);
+        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        await stream.WriteAsync(framed, both.Token);
     }
 
     /// <summary>Waits for the next message.</summary>
