@@ -17,7 +17,7 @@ public abstract class SupervisedLoop(TimeProvider clock) : BackgroundService
     protected virtual TimeSpan LongestPause => TimeSpan.FromSeconds(5);
 
     /// <summary>The loop's name, for operators.</summary>
-    public string Name => GetType().Name;
+    public virtual string Name => GetType().Name;
 
     /// <summary>How many turns have failed since the loop began.</summary>
     public long Failures => Volatile.Read(ref _failures);

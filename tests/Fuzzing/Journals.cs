@@ -23,7 +23,7 @@ internal static class Journals
     private static readonly Lazy<Scan[]> Expected = new(() => Read(Intact.Value));
 
     // Routes that are never started are empty, and use none of their sources.
-    private static readonly PublishedRoutes NoRoutes = new(null!, null!, null!, null!, null!, 0, TimeProvider.System);
+    private static readonly PublishedRoutes NoRoutes = new(null!, null!, null!, null!, 0, TimeProvider.System);
 
     /// <summary>Damages a real journal. An edit has five bytes: its kind, the file, the position (two) and a value.</summary>
     public static void ReadDamaged(byte[] input)

@@ -104,8 +104,7 @@ internal sealed class ReadAgreement(
     }
 
     private bool IsOpen(string application) =>
-        versions.View.TrafficOf(application) is { IsExclusive: false, IsSingle: false }
-        && (Next(application) is not null || Untold(application).Any());
+        versions.View.TrafficOf(application).ReplicatesWrites && (Next(application) is not null || Untold(application).Any());
 
     /// <summary>The nodes that must hear what this node writes to: it may be less than they have agreed on.</summary>
     private IEnumerable<IPAddress> Untold(string application)
@@ -174,7 +173,7 @@ internal sealed class ReadAgreement(
                     !view.Serves(key)
                     || view.IsClosed(key)
                     || view.NeedsCutover(key)
-                    || view.TrafficOf(key.Application).IsSingle
+                    || !view.TrafficOf(key.Application).ReplicatesWrites
                     || view.TrafficOf(key.Application).ReadWatermark < before,
                 over.Token
             );

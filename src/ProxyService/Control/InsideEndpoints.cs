@@ -3,7 +3,6 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.ShadowRecords;

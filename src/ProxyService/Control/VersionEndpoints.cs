@@ -15,7 +15,7 @@ internal sealed class VersionEndpoints(
     TombstoneAdmission tombstones,
     VersionRollback rollback,
     StopRunner stops,
-    ClientFence fence
+    VersionDrain drain
 ) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
@@ -48,7 +48,7 @@ internal sealed class VersionEndpoints(
     private async Task DisconnectAsync(HttpContext http)
     {
         ReleaseKey key = store.Require(Requests.Key(http)).Key;
-        if (!await fence.TryCloseAsync(key, http.RequestAborted))
+        if (!await drain.TryFenceAsync(key, http.RequestAborted))
             throw new RefusalException(
                 ProblemCode.VersionInUse,
                 $"{key} is the default version, so its clients would reconnect to it.",

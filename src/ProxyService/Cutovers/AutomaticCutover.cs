@@ -1,7 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -61,7 +61,7 @@ internal sealed class AutomaticCutover(
             blocker =
                 refusal.Code == ProblemCode.CutoverInProgress ? null : $"The cutover to {target} is waiting. {refusal.Message}";
             if (blocker is not null && blocker != board.Of(application).Blocker)
-                CutoverLog.Problem(log, application, blocker);
+                TrafficLog.Problem(log, application, blocker);
         }
         board.Update(application, status => status with { Blocker = blocker });
     }

@@ -3,7 +3,9 @@ using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Cutovers;
@@ -16,15 +18,16 @@ internal sealed class CutoverOperation(
     LocalMember local,
     IReadOnlyList<ICutoverMember> remotes,
     RecordExchange exchange,
-    MemberParts parts
+    VersionTable versions,
+    CutoverHooks hooks,
+    SharedDecisions decisions,
+    StatusBoard board,
+    TimeProvider clock,
+    ILogger<LocalMember> log
 ) : UnsavedOperation
 {
     private static readonly TimeSpan CommitTimeout = TimeSpan.FromSeconds(1);
-    private static readonly RetryPolicy Polling = new(int.MaxValue)
-    {
-        FirstBackOff = TimeSpan.FromMilliseconds(50),
-        MaximalBackOff = TimeSpan.FromSeconds(1),
-    };
+    private static readonly Backoff Polling = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(1));
 
     /// <inheritdoc/>
     public override string ToString() => $"The cutover of {application} to {cutover.To}";
@@ -65,17 +68,14 @@ internal sealed class CutoverOperation(
         {
             // After a commit, polling would compete with the clients that are resuming.
             if (end == OperationState.Succeeded)
-                await parts.Board.WaitUntilFinishedAsync(application, cancellation);
+                await board.WaitUntilFinishedAsync(application, cancellation);
             await local.DisposeAsync();
             await Task.WhenAll(remotes.Select(remote => FollowAsync(remote.Address, cancellation)));
         }
         finally
         {
             await CloseAsync();
-            parts.Board.Update(
-                application,
-                status => status.Coordinating == cutover.Id ? status with { Coordinating = null } : status
-            );
+            board.Update(application, status => status.Coordinating == cutover.Id ? status with { Coordinating = null } : status);
         }
     }
 
@@ -90,7 +90,7 @@ internal sealed class CutoverOperation(
             _ => true,
         };
 
-    private bool HasHook(string hook) => cutover.CopiesData && parts.Hooks.Has(new ReleaseKey(application, cutover.Newer), hook);
+    private bool HasHook(string hook) => cutover.CopiesData && hooks.Has(new ReleaseKey(application, cutover.Newer), hook);
 
     private async Task RunAsync(CutoverPhase phase, CancellationToken cancellation)
     {
@@ -102,7 +102,7 @@ internal sealed class CutoverOperation(
         // Test etcd's quorum before clients wait, and again at the last point where members can abort without it.
         CutoverPhase pausing = IsNeeded(CutoverPhase.Pause) ? CutoverPhase.Pause : CutoverPhase.Fence;
         if (cutover.Store is not null && (phase == pausing || phase == CutoverPhase.Prepare))
-            await RunWhileProceedingAsync(token => parts.Decisions.OpenAsync(application, cutover, token), cancellation);
+            await RunWhileProceedingAsync(token => decisions.OpenAsync(application, cutover, token), cancellation);
         // The coordinator prepares before anyone else, so that after a crash it knows that others may be in doubt.
         if (phase == CutoverPhase.Prepare)
             await local.RunAsync(phase, cancellation);
@@ -118,8 +118,8 @@ internal sealed class CutoverOperation(
 
     private async Task RunWhileProceedingAsync(Func<CancellationToken, Task> work, CancellationToken cancellation)
     {
-        await parts.Versions.RunWhileAsync(local.IsProceeding, work, cancellation);
-        if (!local.IsProceeding(parts.Versions.View))
+        await versions.RunWhileAsync(local.IsProceeding, work, cancellation);
+        if (!local.IsProceeding(versions.View))
             throw new RefusalException(ProblemCode.CutoverAborted, "It was aborted.");
     }
 
@@ -139,9 +139,9 @@ internal sealed class CutoverOperation(
     private async Task CommitAsync(CancellationToken cancellation)
     {
         while (!await TryDecideAsync(cancellation))
-            await Task.Delay(CommitTimeout, parts.Clock, cancellation);
+            await Task.Delay(CommitTimeout, clock, cancellation);
         // A member that misses this asks for the decision.
-        using var deadline = new Deadline(CommitTimeout, parts.Clock, cancellation);
+        using var deadline = new Deadline(CommitTimeout, clock, cancellation);
         await Task.WhenAll(remotes.Select(remote => remote.RunAsync(CutoverPhase.Commit, deadline.Token)))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -156,7 +156,7 @@ internal sealed class CutoverOperation(
         catch (IOException error) when (!DiskErrors.IsDiskFull(error))
         {
             // The commit may be on the disk in spite of the error, so aborting is no longer safe.
-            CutoverLog.Problem(parts.Log, application, $"The commit cannot be saved: {error.Message}");
+            TrafficLog.Problem(log, application, $"The commit cannot be saved: {error.Message}");
             return false;
         }
     }
@@ -166,7 +166,7 @@ internal sealed class CutoverOperation(
     {
         for (int attempt = 1; (await exchange.AskAsync(application, address, cancellation)).Traffic is { } peer; attempt++)
         {
-            CutoverProgress? progress = parts.Board.Of(application).Peers.GetValueOrDefault(address);
+            CutoverProgress? progress = board.Of(application).Peers.GetValueOrDefault(address);
             if (
                 peer.Last?.Cutover.Id != cutover.Id
                 || peer.Pending is not null
@@ -174,16 +174,16 @@ internal sealed class CutoverOperation(
                 || (progress?.Id == cutover.Id && progress.IsFinished)
             )
                 return;
-            await Task.Delay(Polling.BackOff(attempt), parts.Clock, cancellation);
+            await Task.Delay(Polling.After(attempt), clock, cancellation);
         }
         var unknown = new CutoverProgress(
             cutover.Id,
             Problem: "It is unreachable. Its clients wait until it learns the decision."
         );
-        parts.Board.Update(application, status => status with { Peers = status.Peers.SetItem(address, unknown) });
+        board.Update(application, status => status with { Peers = status.Peers.SetItem(address, unknown) });
     }
 
-    private void Abort(string reason) => parts.Versions.Apply(application, new TrafficEvent.Aborted(cutover.Id, reason));
+    private void Abort(string reason) => versions.Apply(application, new TrafficEvent.Aborted(cutover.Id, reason));
 
     private async Task CloseAsync()
     {

@@ -4,6 +4,7 @@ using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -15,10 +16,18 @@ internal sealed class CutoverRunner(
     CutoverAdmission admission,
     RecordExchange exchange,
     TrafficConnect connect,
-    MemberParts parts
+    CreateMember createMember,
+    OwnAddress self,
+    VersionTable versions,
+    CutoverChecks checks,
+    CutoverHooks hooks,
+    SharedDecisions decisions,
+    StatusBoard board,
+    TimeProvider clock,
+    ILogger<LocalMember> log
 ) : IAsyncDisposable
 {
-    private readonly OperationRunner<string, CutoverOperation> _runner = new(parts.Clock, parts.Log);
+    private readonly OperationRunner<string, CutoverOperation> _runner = new(clock, log);
 
     /// <summary>Plans a cutover and runs its checks on every member, without changing anything.</summary>
     /// <exception cref="RefusalException">It could not start, or a check failed.</exception>
@@ -30,7 +39,7 @@ internal sealed class CutoverRunner(
             plan.IsTakeover || !plan.IsNeeded
                 ? []
                 : await Task.WhenAll(cutover.Members.Select(member => CheckAsync(application, member, cutover, cancellation)));
-        return cutover.ToPlan(parts.Versions.View.TrafficOf(application)) with
+        return cutover.ToPlan(versions.View.TrafficOf(application)) with
         {
             IsNeeded = plan.IsNeeded,
             Notes =
@@ -52,7 +61,7 @@ internal sealed class CutoverRunner(
             await admission.AdmitAsync(application, signed, cancellation);
         if (plan.IsTakeover)
         {
-            parts.Versions.Apply(application, new TrafficEvent.CommitDecided(plan.Cutover.Id));
+            versions.Apply(application, new TrafficEvent.CommitDecided(plan.Cutover.Id));
             await exchange.AskAsync(application, plan.Cutover.Members.Except(request.Exclude ?? []), cancellation);
         }
         else if (plan.IsNeeded)
@@ -63,16 +72,19 @@ internal sealed class CutoverRunner(
     /// <summary>Starts a planned cutover.</summary>
     public async Task StartAsync(string application, Cutover cutover, CancellationToken cancellation)
     {
-        var local = new LocalMember(application, cutover, parts);
+        LocalMember local = createMember(application, cutover);
         await local.JoinAsync(cancellation);
-        parts.Board.Update(application, status => status with { Coordinating = cutover.Id, Blocker = null });
+        board.Update(application, status => status with { Coordinating = cutover.Id, Blocker = null });
         ICutoverMember[] remotes =
         [
             .. cutover
                 .Members.Except([local.Address])
                 .Select(address => new RemoteMember(address, application, cutover, connect)),
         ];
-        _runner.Start(cutover.Id, new CutoverOperation(application, cutover, local, remotes, exchange, parts));
+        _runner.Start(
+            cutover.Id,
+            new CutoverOperation(application, cutover, local, remotes, exchange, versions, hooks, decisions, board, clock, log)
+        );
     }
 
     /// <summary>Aborts the running cutover, or keeps an automatic one from starting. Any member can do so.</summary>
@@ -82,12 +94,12 @@ internal sealed class CutoverRunner(
     /// <exception cref="RefusalException">This node has prepared.</exception>
     public bool TryCancel(string application, Version? target = null)
     {
-        VersionView view = parts.Versions.View;
+        VersionView view = versions.View;
         TrafficRecord record = view.TrafficOf(application);
         if (record.Pending?.Cutover is { } cutover && cutover.To == (target ?? cutover.To))
         {
             return
-                parts.Versions.Apply(application, new TrafficEvent.GaveUp(cutover.Id, CutoverRules.Cancelled))
+                versions.Apply(application, new TrafficEvent.GaveUp(cutover.Id, CutoverRules.Cancelled))
                     is { Pending: null, Last.Failure: not null }
                 ? true
                 : throw new RefusalException(
@@ -98,7 +110,7 @@ internal sealed class CutoverRunner(
         }
         if (target is null || !record.Awaits(target) || !view.Serves(new ReleaseKey(application, target)))
             return false;
-        parts.Versions.Apply(application, new TrafficEvent.LeftToOperator(target));
+        versions.Apply(application, new TrafficEvent.LeftToOperator(target));
         return true;
     }
 
@@ -107,11 +119,11 @@ internal sealed class CutoverRunner(
 
     private async Task<CheckReport> CheckAsync(string application, string member, Cutover cutover, CancellationToken cancellation)
     {
-        using var deadline = new Deadline(CutoverHooks.Timeout + TimeSpan.FromMinutes(1), parts.Clock, cancellation);
+        using var deadline = new Deadline(TrafficHooks.Timeout + TimeSpan.FromMinutes(1), clock, cancellation);
         try
         {
-            if (member == parts.Self.Value)
-                return await parts.Checks.RunAsync(application, cutover, deadline.Token);
+            if (member == self.Value)
+                return await checks.RunAsync(application, cutover, deadline.Token);
             await using var connection = new TrafficConnection(member, application, connect);
             TrafficMessage response = await connection.SendAsync(new TrafficMessage(Cutover: cutover), deadline.Token);
             return new CheckReport(response.Note, response.Warnings ?? []);

@@ -1,7 +1,7 @@
 using System.Net;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
-using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Cutovers;
 
@@ -11,15 +11,15 @@ internal static class CutoverServices
     public static IServiceCollection AddCutovers(this IServiceCollection services, IPAddress own) =>
         services
             .AddSingleton(new OwnAddress(own.ToString()))
-            .AddSingleton<Func<IDataPath>>(provider => provider.GetRequiredService<IDataPath>)
             .AddSingleton<StatusBoard>()
             .AddSingleton<CutoverHooks>()
             .AddSingleton<CutoverChecks>()
             .AddSingleton<CoordinatorChecks>()
             .AddSingleton<SharedDecisions>()
-            .AddSingleton<VersionRoles>()
             .AddSingleton<CutoverCleanup>()
-            .AddSingleton<MemberParts>()
+            .AddSingleton<CreateMember>(provider =>
+                (application, cutover) => ActivatorUtilities.CreateInstance<LocalMember>(provider, application, cutover)
+            )
             // Resolved late: automatic cutovers depend on the admission.
             .AddSingleton<SwitchesAutomatically>(provider =>
                 (target, record) => provider.GetRequiredService<AutomaticCutover>().FindObstacle(target, record) is null

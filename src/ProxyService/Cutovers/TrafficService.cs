@@ -2,6 +2,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -12,7 +13,7 @@ namespace VersionManager.ProxyService.Cutovers;
 internal sealed class TrafficService(
     VersionTable versions,
     ReleaseStore store,
-    VersionRoles roles,
+    TrafficReconciler reconciler,
     TrafficWatch watch,
     CutoverCleanup cleanup,
     CutoverRunner runner,
@@ -29,8 +30,9 @@ internal sealed class TrafficService(
     /// <inheritdoc/>
     public async Task StartAsync(CancellationToken cancellationToken)
     {
-        versions.Changed += Reconcile;
-        Reconcile();
+        reconciler.StartSteps();
+        versions.Changed += Follow;
+        Follow();
         // A member that was down during its cluster's first cutover has no record of it. It asks before its guests start.
         VersionView view = versions.View;
         IEnumerable<string> unaware = view
@@ -53,17 +55,15 @@ internal sealed class TrafficService(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await runner.DisposeAsync();
-        versions.Changed -= Reconcile;
+        versions.Changed -= Follow;
         await DisposeAsync();
-        await roles.DisposeAsync();
     }
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _tasks.DisposeAsync();
 
-    private void Reconcile()
+    private void Follow()
     {
-        roles.Reconcile();
         lock (_watched)
         {
             foreach ((string application, TrafficRecord record) in versions.View.Traffic)
@@ -83,5 +83,5 @@ internal sealed class TrafficService(
     }
 
     private void Run(string application, Func<CancellationToken, Task> work) =>
-        _tasks.Run(work, error => CutoverLog.Crashed(log, application, error));
+        _tasks.Run(work, error => TrafficLog.Crashed(log, application, error));
 }

@@ -1,6 +1,7 @@
+using VersionManager.Contracts;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
-using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -19,11 +20,7 @@ internal sealed class TrafficWatch(
     ILogger<TrafficWatch> log
 )
 {
-    private static readonly RetryPolicy Polling = new(int.MaxValue)
-    {
-        FirstBackOff = TimeSpan.FromMilliseconds(200),
-        MaximalBackOff = TimeSpan.FromSeconds(2),
-    };
+    private static readonly Backoff Polling = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(2));
     private static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
@@ -45,7 +42,7 @@ internal sealed class TrafficWatch(
             }
             catch (Exception error) when (!cancellation.IsCancellationRequested)
             {
-                CutoverLog.Crashed(log, application, error);
+                TrafficLog.Crashed(log, application, error);
                 await Task.Delay(RetryDelay, clock, cancellation);
             }
         }
@@ -126,7 +123,7 @@ internal sealed class TrafficWatch(
         for (int attempt = 1; ; attempt++)
         {
             await poll();
-            await Task.Delay(Polling.BackOff(attempt), clock, cancellation);
+            await Task.Delay(Polling.After(attempt), clock, cancellation);
         }
     }
 

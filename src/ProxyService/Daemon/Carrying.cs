@@ -1,20 +1,30 @@
-using VersionManager.ProxyService.Gateways;
-using VersionManager.ProxyService.Routes;
+using VersionManager.Contracts.Wire;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Daemon;
 
-/// <summary>Starts the data path, and publishes routes to it at the start and after every change.</summary>
-internal sealed class Carrying(IDataPath dataPath, RoutePublisher routes, PublishedRoutes gateways) : IHostedService
+/// <summary>Gives the data path its servers for peers, and starts the reconciler, which starts the data path.</summary>
+internal sealed class Carrying(
+    PeerPurposes purposes,
+    SyncServer syncs,
+    MarkServer tombstones,
+    TrafficServer traffic,
+    TrafficReconciler reconciler
+) : IHostedService
 {
     /// <inheritdoc/>
-    public async Task StartAsync(CancellationToken cancellationToken)
+    public Task StartAsync(CancellationToken cancellationToken)
     {
-        gateways.Start();
-        await dataPath.StartAsync(routes.Build(), cancellationToken);
-        await routes.StartAsync(cancellationToken);
-        await routes.FlushAsync(cancellationToken);
+        purposes.Handlers[SyncServer.Purpose] = syncs;
+        purposes.Handlers[SyncNotice.Purpose] = syncs;
+        purposes.Handlers[MarkMessage.Purpose] = tombstones;
+        purposes.Handlers[TrafficMessage.Purpose] = traffic;
+        return reconciler.StartAsync(cancellationToken);
     }
 
     /// <inheritdoc/>
-    public Task StopAsync(CancellationToken cancellationToken) => routes.StopAsync(cancellationToken);
+    public Task StopAsync(CancellationToken cancellationToken) => reconciler.StopAsync(cancellationToken);
 }

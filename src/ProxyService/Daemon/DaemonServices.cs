@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
-using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routing;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Agreements;
@@ -17,6 +16,7 @@ using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Repairs;
 using VersionManager.ProxyService.Reporting;
@@ -54,6 +54,9 @@ internal static class DaemonServices
             .AddUpgrades()
             .AddShadows(parts.Network.KnownAs)
             .AddRoutes()
+            .AddSingleton<ClientCloser>()
+            .AddSingleton<TrafficHooks>()
+            .AddSingleton<TrafficReconciler>()
             .AddCutovers(parts.Network.KnownAs)
             .AddRepairs()
             .AddReporting()
@@ -102,7 +105,7 @@ internal static class DaemonServices
                 provider
                     .GetServices<IHostedService>()
                     .OfType<SupervisedLoop>()
-                    .Append(provider.GetRequiredService<RoutePublisher>())
+                    .Append(provider.GetRequiredService<TrafficReconciler>())
         );
         return AddLife(services, parts);
     }
@@ -151,15 +154,7 @@ internal static class DaemonServices
     private static void AddDataPath(IServiceCollection services, DaemonParts parts)
     {
         services.AddSingleton<DaemonEvents>();
-        services.AddSingleton(provider => new PeerPurposes(
-            new Dictionary<string, IPeerStreamHandler>
-            {
-                [SyncServer.Purpose] = provider.GetRequiredService<SyncServer>(),
-                [SyncNotice.Purpose] = provider.GetRequiredService<SyncServer>(),
-                [MarkMessage.Purpose] = provider.GetRequiredService<MarkServer>(),
-                [TrafficMessage.Purpose] = provider.GetRequiredService<TrafficServer>(),
-            }
-        ));
+        services.AddSingleton<PeerPurposes>();
         services.AddSingleton(provider =>
             parts.DataPath(
                 provider.GetRequiredService<DaemonEvents>(),

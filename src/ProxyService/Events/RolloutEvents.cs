@@ -1,7 +1,7 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Rollouts;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Events;
 

@@ -40,7 +40,7 @@ internal sealed class RolloutSampler(
     }
 
     private static double WriteExcess(TrafficRecord traffic, VersionHealth? candidate, VersionHealth? old) =>
-        traffic is { IsSingle: false, IsExclusive: false } && candidate?.WriteShare > old?.WriteShare + NegligibleShare
+        traffic.ReplicatesWrites && candidate?.WriteShare > old?.WriteShare + NegligibleShare
             ? candidate.WriteShare / Math.Max(old!.WriteShare, SmallestShare)
             : 1;
 

@@ -45,7 +45,7 @@ internal sealed class GatewayConfigurator(
     {
         lock (_lock)
             Save(application, change, managed);
-        routes.SettingsChanged();
+        routes.Refresh();
         processes.Look();
         long started = clock.GetTimestamp();
         while (processes.IsBeingReplaced(application) && clock.GetElapsedTime(started) < ReplacementTimeout)

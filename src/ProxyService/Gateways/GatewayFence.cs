@@ -23,17 +23,23 @@ internal sealed class GatewayFence(
     // How long after the grace period a replaced process may take to confirm.
     private static readonly TimeSpan ReplacedTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <inheritdoc cref="IGateways.FenceAsync"/>
-    public async Task RunAsync(string application, TimeSpan grace, CancellationToken cancellation)
+    /// <summary>Waits until the gateway uses the fenced routes and has nothing in flight. It does not return while that cannot be
+    /// confirmed.</summary>
+    /// <exception cref="RefusalException">The routes have no fence, or the gateway cannot be inspected.</exception>
+    public async Task WaitAsync(string application, CancellationToken cancellation)
     {
         // A process that starts from now on gets the paused routes first.
         GatewayRecord[] gateways = [.. store.All.Where(record => record.Spec.Application == application)];
         if (gateways.Length == 0)
             return;
-        var fence = new Fence(routes.Fence(application, grace).Sequence, clock.GetTimestamp(), grace);
-        await Task.WhenAll(gateways.Select(gateway => FenceProcessAsync(gateway, fence, cancellation)));
-        if (routes.Of(application).FenceMilliseconds is null)
-            throw new RefusalException(ProblemCode.CutoverBlocked, $"The gateway of '{application}' is not paused.");
+        if (routes.Of(application) is { FenceMilliseconds: { } grace, Sequence: var sequence })
+        {
+            var fence = new Fence(sequence, clock.GetTimestamp(), TimeSpan.FromMilliseconds(grace));
+            await Task.WhenAll(gateways.Select(gateway => FenceProcessAsync(gateway, fence, cancellation)));
+            if (routes.Of(application).FenceMilliseconds is not null)
+                return;
+        }
+        throw new RefusalException(ProblemCode.CutoverBlocked, $"The gateway of '{application}' is not paused.");
     }
 
     private async Task FenceProcessAsync(GatewayRecord gateway, Fence fence, CancellationToken cancellation)

@@ -1,7 +1,5 @@
-using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
-using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Versions;
 
@@ -36,15 +34,9 @@ internal static class GatewayServices
             provider.GetRequiredService<TimeProvider>(),
             provider.GetRequiredService<ILogger<GatewayProcesses>>()
         ));
-        services.AddSingleton(provider => new PublishedRoutes(
-            provider.GetRequiredService<VersionTable>(),
-            provider.GetRequiredService<ReleaseStore>(),
-            provider.GetRequiredService<IGuestHost>(),
-            provider.GetRequiredService<ShadowTable>(),
-            provider.GetRequiredService<SettingStore>(),
-            provider.GetRequiredService<GatewayStore>().First,
-            provider.GetRequiredService<TimeProvider>()
-        ));
+        services.AddSingleton(provider =>
+            ActivatorUtilities.CreateInstance<PublishedRoutes>(provider, provider.GetRequiredService<GatewayStore>().First)
+        );
         services.AddSingleton(provider =>
             ActivatorUtilities.CreateInstance<GatewayCertificates>(provider, options?.User ?? Contracts.WellKnown.GatewayUser)
         );

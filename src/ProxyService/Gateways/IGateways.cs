@@ -14,19 +14,10 @@ internal interface IGateways
     /// <summary>Waits for a few seconds at most until the application's gateway uses the latest routes.</summary>
     Task WaitUntilCurrentAsync(string application, CancellationToken cancellation);
 
-    /// <summary>The version is no longer given requests; returns when none is in flight or the deadline is over.</summary>
-    /// <returns>How many were under way at the deadline.</returns>
-    Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation);
-
-    /// <summary>
-    /// Waits until the gateway uses the paused routes and has nothing in flight. Call it after pausing the application's clients.
-    /// It does not return while that cannot be confirmed.
-    /// </summary>
-    /// <param name="application">The application's name.</param>
-    /// <param name="grace">How long requests in flight may take before they are cut off.</param>
-    /// <param name="cancellation">Stops waiting.</param>
-    /// <exception cref="RefusalException">Clients are not paused, or the gateway cannot be inspected.</exception>
-    Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation);
+    /// <summary>Waits until the gateway uses the latest routes and has no request in flight at the version, or until the
+    /// deadline.</summary>
+    /// <returns>How many were in flight at the deadline.</returns>
+    Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation);
 
     /// <summary>A migration has made good what the version missed.</summary>
     Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation);

@@ -8,13 +8,9 @@ using VersionManager.ProxyService.Releases;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>The node's gateways, for the parts of the daemon that must go step by step with them.</summary>
-internal sealed class NodeGateways(
-    PublishedRoutes table,
-    ReleaseStore store,
-    GatewayProcesses fleet,
-    GatewayFence fence,
-    TimeProvider clock
-) : IGateways, IDisposable
+internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, GatewayProcesses fleet, TimeProvider clock)
+    : IGateways,
+        IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -43,9 +39,9 @@ internal sealed class NodeGateways(
         WaitForAsync(application, table.Of(application).Sequence, Patience, cancellation);
 
     /// <inheritdoc/>
-    public async Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation)
+    public async Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation)
     {
-        GatewayRoutes routes = table.Drain(key);
+        GatewayRoutes routes = table.Of(key.Application);
         if (store.Find(key)?.Manifest.Gateway is null)
             return 0;
         long started = clock.GetTimestamp();
@@ -68,10 +64,6 @@ internal sealed class NodeGateways(
         }
         return 0;
     }
-
-    /// <inheritdoc/>
-    public Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation) =>
-        fence.RunAsync(application, grace, cancellation);
 
     /// <inheritdoc/>
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation) =>

@@ -3,7 +3,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
 using VersionManager.ProxyService.Cutovers;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;

@@ -2,14 +2,14 @@ using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Gateways;
-using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Rollouts;
 
 /// <summary>Lets a status wait until the kernel and the gateway route clients as it says.</summary>
-internal sealed class AppliedRoutes(IRoutePublisher routes, IGateways gateways, TimeProvider clock)
+internal sealed class AppliedRoutes(TrafficReconciler reconciler, IGateways gateways, TimeProvider clock)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -24,7 +24,7 @@ internal sealed class AppliedRoutes(IRoutePublisher routes, IGateways gateways, 
         await Deadline.TryWaitAsync(
             async token =>
             {
-                await routes.FlushAsync(token);
+                await reconciler.WaitForRoutesAsync(token);
                 await gateways.WaitUntilUsedAsync(new ReleaseKey(application, wanted.Active), token);
             },
             Timeout,

@@ -1,5 +1,5 @@
-using VersionManager.ProxyService.Cutovers.Local;
-using VersionManager.ProxyService.Operations;
+using VersionManager.Contracts;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Rollouts;
@@ -17,11 +17,7 @@ internal sealed class RolloutGossip(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
-    private static readonly RetryPolicy Telling = new(int.MaxValue)
-    {
-        FirstBackOff = Interval,
-        MaximalBackOff = TimeSpan.FromMinutes(1),
-    };
+    private static readonly Backoff Telling = new(Interval, TimeSpan.FromMinutes(1));
 
     /// <summary>Compares records with random members while the rollout is open. Then tells the next member how it ended, since
     /// one that has never heard of it does not ask.</summary>
@@ -37,7 +33,7 @@ internal sealed class RolloutGossip(
 
         for (int attempt = 1; OthersOf(application) is [var next, ..]; attempt++)
         {
-            await Task.Delay(Telling.BackOff(attempt), clock, cancellation);
+            await Task.Delay(Telling.After(attempt), clock, cancellation);
             if (await exchange.AskAsync(application, next, cancellation) is not null)
                 return;
         }

@@ -1,7 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;

@@ -1,8 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
-using VersionManager.ProxyService.Cutovers.Local;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
@@ -25,11 +23,7 @@ internal sealed class RolloutPlacement(
 {
     private const int SourcesPerAttempt = 3;
 
-    private static readonly RetryPolicy Searching = new(int.MaxValue)
-    {
-        FirstBackOff = TimeSpan.FromMilliseconds(50),
-        MaximalBackOff = TimeSpan.FromSeconds(2),
-    };
+    private static readonly Backoff Searching = new(TimeSpan.FromMilliseconds(50), TimeSpan.FromSeconds(2));
 
     /// <summary>Runs until the version has failed, or the node has carried out the rollout's outcome.</summary>
     public async Task RunAsync(RolloutRecord record, CancellationToken cancellation)
@@ -69,7 +63,7 @@ internal sealed class RolloutPlacement(
                     return upgrade.Info.Reason ?? $"{key} did not start.";
             }
 
-            await Task.Delay(Searching.BackOff(attempt), clock, cancellation);
+            await Task.Delay(Searching.After(attempt), clock, cancellation);
         }
 
         await versions.WaitAsync(view => !view.StateOf(key).ShallRun, cancellation);

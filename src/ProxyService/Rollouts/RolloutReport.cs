@@ -48,8 +48,8 @@ internal sealed class RolloutReport
         table.Changed += Publish;
     }
 
-    public Task<RolloutStatus[]> ListAsync(CancellationToken cancellation) =>
-        Task.WhenAll(_table.All.Select(record => WatchAsync(record.Application, after: 0, TimeSpan.Zero, cancellation)));
+    public async Task<IReadOnlyList<RolloutStatus>> ListAsync(CancellationToken cancellation) =>
+        await Task.WhenAll(_table.All.Select(record => WatchAsync(record.Application, after: 0, TimeSpan.Zero, cancellation)));
 
     /// <summary>Returns when something has changed since the sequence <paramref name="after"/>, or the wait is over.</summary>
     public async Task<RolloutStatus> WatchAsync(string application, long after, TimeSpan wait, CancellationToken cancellation)

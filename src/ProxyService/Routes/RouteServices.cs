@@ -1,9 +1,5 @@
 using VersionManager.DataPath;
 using VersionManager.ProxyService.Hosting;
-using VersionManager.ProxyService.Ports;
-using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.ShadowRecords;
-using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Routes;
 
@@ -17,18 +13,8 @@ internal static class RouteServices
             .AddSingleton<NetworkHealth>()
             .AddSingleton<IPeerVersions, PeerVersions>()
             .AddSingleton<IRouterUsage>(provider => provider.GetRequiredService<IDataPath>())
-            .AddSingleton<IRoutePublisher>(provider => provider.GetRequiredService<RoutePublisher>())
             .AddSingleton<PredecessorRoutes>()
-            .AddSingleton(provider => new RoutePublisher(
-                provider.GetRequiredService<IGuestHost>(),
-                provider.GetRequiredService<PortRegistry>(),
-                provider.GetRequiredService<VersionTable>(),
-                provider.GetRequiredService<PredecessorRoutes>().Of,
-                provider.GetRequiredService<ReleaseStore>(),
-                provider.GetRequiredService<ShadowTable>(),
-                // The data path holds streams until the routes have their version, so each needs the other.
-                (table, cancellation) => provider.GetRequiredService<IDataPath>().ApplyAsync(table, cancellation),
-                provider.GetRequiredService<TimeProvider>(),
-                provider.GetRequiredService<ILogger<RoutePublisher>>()
-            ));
+            .AddSingleton<RouteTableBuilder>()
+            .AddSingleton<RouteGenerations>()
+            .AddSingleton<IRoutePublisher>(provider => provider.GetRequiredService<RouteGenerations>());
 }

@@ -1,11 +1,12 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
+using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Stopping;
 
@@ -17,8 +18,8 @@ internal sealed class FinalMigration(
     VersionTable versions,
     MigrationRunner runner,
     ReleaseStore store,
-    ClientFence fence,
-    IGateways gateways,
+    VersionDrain drain,
+    FleetReads reads,
     UpgradeOptions options,
     TimeProvider clock
 )
@@ -50,9 +51,23 @@ internal sealed class FinalMigration(
     public bool LosesGateway(ReleaseKey key, Version successor) =>
         store.Find(key)?.Manifest.Gateway is not null
         && (
-            versions.View.TrafficOf(key.Application).IsSingle
+            !versions.View.TrafficOf(key.Application).ReplicatesWrites
             || store.Find(key with { Version = successor })?.Manifest.Gateway is null
         );
+
+    /// <summary>Waits until gateways read from the successor on every node: through one that still reads from this version,
+    /// clients would miss what only the successor gets from now on. A node that is off is not waited for long.</summary>
+    public async Task WaitForReadsAsync(ReleaseKey key, Version successor, CancellationToken cancellation)
+    {
+        if (store.Find(key)?.Manifest.Gateway is not null)
+            await Deadline.TryWaitAsync(UntilReadAsync, options.ReadPatience, clock, cancellation);
+
+        async Task UntilReadAsync(CancellationToken token)
+        {
+            await versions.WaitAsync(view => view.TrafficOf(key.Application).ReadWatermark >= successor, token);
+            await reads.WaitAsync(key with { Version = successor }, token);
+        }
+    }
 
     /// <summary>Fences the version and runs its pending migration, or joins the one that an earlier daemon started. Returns when
     /// it has succeeded, or when an operator skips it.</summary>
@@ -95,12 +110,12 @@ internal sealed class FinalMigration(
         long start = clock.GetTimestamp();
         TimeSpan timeout = options.MarkedDrain;
         var end = new DrainEnd(clock);
-        await fence.DrainAsync(key, () => IsWanted() && HasTimeLeft(), cancellation);
+        await drain.WaitForClientsAsync(key, () => IsWanted() && HasTimeLeft(), cancellation);
         if (!IsWanted())
             return false;
         if (versions.View.StateOf(key) is VersionState.Stopping && LosesGateway(key, successor.Version))
-            await gateways.DrainAsync(key, timeout, cancellation);
-        return await fence.TryCloseAsync(key, cancellation);
+            await drain.DrainGatewayAsync(key, timeout, cancellation);
+        return await drain.TryFenceAsync(key, cancellation);
 
         bool IsWanted() => versions.View.StateOf(key).PendingMigration is not null && CanFence(key, successor);
 

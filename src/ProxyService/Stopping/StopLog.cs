@@ -34,9 +34,6 @@ internal static partial class StopLog
     )]
     public static partial void Kept(ILogger log, string version);
 
-    [LoggerMessage(EventIds.ClientsDisconnected, LogLevel.Information, "Reset {Connections} client connections of {Version}")]
-    public static partial void ClientsDisconnected(ILogger log, string version, int connections);
-
     [LoggerMessage(EventIds.VersionStopFailed, LogLevel.Error, "{Version} could not be stopped yet; it is tried again")]
     public static partial void StopFailed(ILogger log, string version, Exception error);
 

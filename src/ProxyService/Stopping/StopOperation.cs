@@ -11,12 +11,18 @@ namespace VersionManager.ProxyService.Stopping;
 /// Every step can be repeated. A stop is retried until it succeeds, unless the final migration fails before the version has a
 /// tombstone.
 /// </summary>
-/// <param name="key">The version.</param>
-/// <param name="parts">What stops work with.</param>
-internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOperation
+internal sealed class StopOperation(
+    ReleaseKey key,
+    VersionTable versions,
+    UpgradeRunner upgrades,
+    FinalMigration finalMigration,
+    VersionDrain drain,
+    VersionRemoval removal,
+    UpgradeOptions options,
+    TimeProvider clock,
+    ILogger<StopRunner> log
+) : UnsavedOperation
 {
-    private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(5);
-
     private long _cut;
 
     /// <inheritdoc/>
@@ -25,13 +31,13 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
     /// <inheritdoc/>
     public override Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation)
     {
-        IReadOnlyList<OperationStep> steps = !parts.IsToBeStopped(key)
+        IReadOnlyList<OperationStep> steps = !versions.View.StateOf(key).IsBeingStopped
             ? []
             :
             [
                 Step("Migrate", MigrateAsync),
-                Step("CancelUpgrade", _ => parts.Upgrades.TryCancelAsync(key, UpgradeRunner.Stopped)),
-                Step("Drain", async token => _cut = await parts.Drain.RunAsync(key, token)),
+                Step("CancelUpgrade", _ => upgrades.TryCancelAsync(key, UpgradeRunner.Stopped)),
+                Step("Drain", async token => _cut = await drain.RunAsync(key, token)),
                 // A newer version to migrate to may have come up while the version drained.
                 Step("MigrateAgain", MigrateAsync),
                 Step("End", EndAsync),
@@ -43,10 +49,10 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
     public override Retry? Next(RefusalException? failure)
     {
         // A stop that was refused has left the version as it was, and is given up.
-        if (failure is null || parts.Versions.View.StateOf(key) is VersionState.Wanted)
+        if (failure is null || versions.View.StateOf(key) is VersionState.Wanted)
             return null;
-        StopLog.StopFailed(parts.Log, key.ToString(), failure);
-        return new Retry(parts.Options.Retry.BackOff(Status.Attempt));
+        StopLog.StopFailed(log, key.ToString(), failure);
+        return new Retry(options.Retry.BackOff(Status.Attempt));
     }
 
     /// <summary>
@@ -55,13 +61,13 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
     /// </summary>
     private async Task MigrateAsync(CancellationToken cancellation)
     {
-        await parts.Versions.WaitAsync(view => !AwaitsCutover(view), cancellation);
+        await versions.WaitAsync(view => !AwaitsCutover(view), cancellation);
         if (Migration() is not { } migrate)
             return;
-        await WaitForReadsAsync(migrate.Version, cancellation);
+        await finalMigration.WaitForReadsAsync(key, migrate.Version, cancellation);
         try
         {
-            await parts.FinalMigration.RunAsync(key, cancellation);
+            await finalMigration.RunAsync(key, cancellation);
         }
         catch (RefusalException e)
         {
@@ -69,20 +75,24 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
                 $"{key} was not stopped: its state could not be migrated to {migrate.Version} once more. {e.Message} "
                 + "It keeps running with its data. Fix the cause and stop it again, or use Stop-AppVersion -SkipMigration "
                 + "to stop it without copying its last writes.";
-            parts.Versions.Apply(key, new VersionEvent.EndRefused(reason));
-            StopLog.GoesOn(parts.Log, key.ToString(), e.Message);
+            versions.Apply(key, new VersionEvent.EndRefused(reason));
+            StopLog.GoesOn(log, key.ToString(), e.Message);
             throw;
         }
-        if (parts.Versions.View.StateOf(key) is VersionState.Ending { Request: var request })
+        if (versions.View.StateOf(key) is VersionState.Ending { Request: var request })
         {
             // The gateway is drained only once the stop is certain.
-            FinalMigrationNeed need = parts.FinalMigration.LosesGateway(key, migrate.Version)
+            FinalMigrationNeed need = finalMigration.LosesGateway(key, migrate.Version)
                 ? FinalMigrationNeed.Required
                 : FinalMigrationNeed.Completed;
-            parts.SetStopping(key, request, request.Obsolete ? MarkKind.Obsolete : null, need);
+            versions.Apply(
+                key,
+                VersionEvent.StopAsked.Of(request, request.Obsolete ? MarkKind.Obsolete : null, need, clock.GetUtcNow())
+            );
+            StopLog.Stopping(log, key.ToString(), request.DrainSeconds);
         }
         else
-            parts.Versions.Apply(key, new VersionEvent.Migrated(parts.Clock.GetUtcNow() + parts.Options.MarkedDrain));
+            versions.Apply(key, new VersionEvent.Migrated(clock.GetUtcNow() + options.MarkedDrain));
     }
 
     /// <summary>Whether a peer retired the version before this node could cut over from it.</summary>
@@ -91,28 +101,10 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
         && view.StateOf(key).IsMarked
         && view.Wanted(key.Application) is not null;
 
-    /// <summary>Waits until gateways read from the successor on every node: through one that still reads from this version,
-    /// clients would miss what only the successor gets from now on. A node that is off is not waited for long.</summary>
-    private async Task WaitForReadsAsync(Version successor, CancellationToken cancellation)
-    {
-        if (parts.Store.Find(key)?.Manifest.Gateway is null)
-            return;
-        using var late = new CancellationTokenSource(parts.Options.ReadPatience, parts.Clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        await UntilReadAsync(both.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellation.ThrowIfCancellationRequested();
-
-        async Task UntilReadAsync(CancellationToken token)
-        {
-            await parts.Versions.WaitAsync(view => view.TrafficOf(key.Application).ReadWatermark >= successor, token);
-            await parts.Reads.WaitAsync(key with { Version = successor }, token);
-        }
-    }
-
     /// <summary>The migration that has to succeed before the version is stopped; null for none.</summary>
     private FinalMigrationTarget? Migration()
     {
-        switch (parts.Versions.View.StateOf(key))
+        switch (versions.View.StateOf(key))
         {
             case VersionState.Ending ending:
                 return ending.Migrate;
@@ -121,9 +113,9 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
             // A version that does not run cannot be asked by the newer one's hook, as on a node that was off when the version
             // ended elsewhere: its state folders stay.
             case VersionState.Stopping { Migrated: false, IsMarked: true }
-                when parts.Versions.View.Running.Contains(key) && parts.FinalMigration.SuccessorOf(key) is { } successor:
-                FinalMigrationTarget migrate = parts.FinalMigration.To(key with { Version = successor });
-                parts.Versions.Apply(key, new VersionEvent.MigrationChosen(migrate));
+                when versions.View.Running.Contains(key) && finalMigration.SuccessorOf(key) is { } successor:
+                FinalMigrationTarget migrate = finalMigration.To(key with { Version = successor });
+                versions.Apply(key, new VersionEvent.MigrationChosen(migrate));
                 return migrate;
             default:
                 return null;
@@ -132,42 +124,7 @@ internal sealed class StopOperation(ReleaseKey key, StopParts parts) : UnsavedOp
 
     private async Task EndAsync(CancellationToken cancellation)
     {
-        await parts.Shadows.RemoveAsync(key, cancellation);
-        await parts.Guests.StopAsync(key, parts.Options.StopTimeout(parts.Store.Find(key)), cancellation);
-        VersionState state = parts.Versions.View.StateOf(key);
-        if (state.LosesState)
-        {
-            await parts.Guests.RemoveStateAsync(key, cancellation);
-            // What was migrated is gone too.
-            parts.Migrations.Remove([key]);
-        }
-        parts.Ports.ReleaseAll(key);
-        // The release goes also where the version was published anew elsewhere meanwhile: it comes from there again, as it is
-        // now.
-        if (state is { IsMarked: true } or VersionState.Stopping { Then: StopOutcome.Replaced })
-        {
-            parts.Store.Remove(key);
-            await ForgetAsync(cancellation);
-        }
-        // Last, so that after a crash every step before is run again.
-        parts.Versions.SetStopped(key);
-        await parts.Routes.FlushAsync(cancellation);
-        StopLog.Stopped(parts.Log, key.ToString(), _cut);
-    }
-
-    /// <summary>Tells the gateway that the version is gone for good. A gateway that does not answer is not waited for.</summary>
-    private async Task ForgetAsync(CancellationToken cancellation)
-    {
-        await parts.Requests.CollectAsync(key.Application, cancellation);
-        using var late = new CancellationTokenSource(GatewayPatience, parts.Clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
-        {
-            await parts.Gateways.ForgetAsync(key, both.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            StopLog.GatewayNotTold(parts.Log, key.ToString());
-        }
+        await removal.RunAsync(key, cancellation);
+        StopLog.Stopped(log, key.ToString(), _cut);
     }
 }

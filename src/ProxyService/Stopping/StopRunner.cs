@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -9,11 +10,19 @@ namespace VersionManager.ProxyService.Stopping;
 
 /// <summary>Begins to stop versions (paper, section 4.5): when an operator asks for it, when another node's mark says so, and
 /// when a daemon starts. The version's state is what remembers a stop.</summary>
-internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
+internal sealed class StopRunner(
+    VersionTable versions,
+    UpgradeRunner upgrades,
+    VersionPresence presence,
+    FinalMigration finalMigration,
+    Func<ReleaseKey, StopOperation> createOperation,
+    TimeProvider clock,
+    ILogger<StopRunner> log
+) : IAsyncDisposable
 {
     private const int LongestDrainSeconds = 3600;
 
-    private readonly OperationRunner<ReleaseKey, StopOperation> _runner = new(parts.Clock, parts.Log);
+    private readonly OperationRunner<ReleaseKey, StopOperation> _runner = new(clock, log);
 
     /// <summary>Begins to stop a version. Returns once that is on disk: if this daemon ends, the next one goes on with
     /// it.</summary>
@@ -28,7 +37,7 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
     /// <param name="mark">The mark; null for none.</param>
     public async Task StopAsync(ReleaseKey key, StopVersionRequest request, MarkKind? mark)
     {
-        VersionView view = parts.Versions.View;
+        VersionView view = versions.View;
         Check(key, request, mark, view);
         VersionState state = view.StateOf(key);
         bool isLast = view.TakesClients(key) && !view.IsServedBesides(key) && (view.IsDefault(key) || !view.NeedsCutover(key));
@@ -43,30 +52,32 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
         if (
             request is { Obsolete: true, SkipMigration: false }
             && view.Serves(key)
-            && parts.FinalMigration.SuccessorOf(key) is { } successor
+            && finalMigration.SuccessorOf(key) is { } successor
         )
         {
             // Asked for a second time, it is the same migration still.
             FinalMigrationTarget migrate =
-                (state as VersionState.Ending)?.Migrate ?? parts.FinalMigration.To(key with { Version = successor });
-            parts.Versions.Apply(key, new VersionEvent.EndAsked(request, migrate));
-            StopLog.Ending(parts.Log, key.ToString(), successor.ToString());
+                (state as VersionState.Ending)?.Migrate ?? finalMigration.To(key with { Version = successor });
+            versions.Apply(key, new VersionEvent.EndAsked(request, migrate));
+            StopLog.Ending(log, key.ToString(), successor.ToString());
             Begin(key);
             return;
         }
         bool endsApplication = isLast && request.Force;
         // A peer's tombstone may arrive before the operator's request, which must not cancel the migration that it started.
         bool migrates = !request.SkipMigration && (request.Obsolete || state.IsMarked);
-        parts.SetStopping(
+        FinalMigrationNeed need = migrates ? FinalMigrationNeed.Required : FinalMigrationNeed.Skipped;
+        versions.Apply(
             key,
-            request,
-            mark,
-            migrates ? FinalMigrationNeed.Required : FinalMigrationNeed.Skipped,
-            endsApplication
+            VersionEvent.StopAsked.Of(request, mark, need, clock.GetUtcNow()) with
+            {
+                EndsApplication = endsApplication,
+            }
         );
+        StopLog.Stopping(log, key.ToString(), request.DrainSeconds);
         if (endsApplication)
-            parts.Versions.SetLeft(key.Application);
-        await parts.Upgrades.TryCancelAsync(key, UpgradeRunner.Stopped);
+            versions.SetLeft(key.Application);
+        await upgrades.TryCancelAsync(key, UpgradeRunner.Stopped);
         Begin(key);
     }
 
@@ -80,7 +91,7 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
     /// <summary>Goes on with the stops that an earlier daemon did not finish.</summary>
     public void Resume()
     {
-        foreach (ReleaseKey key in parts.Versions.View.States.Keys.Where(parts.IsToBeStopped))
+        foreach (ReleaseKey key in versions.View.States.Keys.Where(key => versions.View.StateOf(key).IsBeingStopped))
             Begin(key);
     }
 
@@ -91,7 +102,7 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
     /// <summary>Pauses all stops; the next daemon goes on with them.</summary>
     public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
-    private void Begin(ReleaseKey key) => _runner.Start(key, new StopOperation(key, parts));
+    private void Begin(ReleaseKey key) => _runner.Start(key, createOperation(key));
 
     private void Check(ReleaseKey key, StopVersionRequest request, MarkKind? mark, VersionView view)
     {
@@ -103,7 +114,7 @@ internal sealed class StopRunner(StopParts parts) : IAsyncDisposable
             );
         VersionState state = view.StateOf(key);
         // A version can be marked obsolete before it was ever here, which keeps it away.
-        if (!parts.Presence.Has(key) && !state.IsRemembered && !request.Obsolete)
+        if (!presence.Has(key) && !state.IsRemembered && !request.Obsolete)
             throw new RefusalException(
                 ProblemCode.VersionNotFound,
                 $"{key} is not on this node.",

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Stopping;
@@ -8,10 +9,12 @@ internal static class StoppingServices
     /// <summary>How versions end, and uploads, which wait for the end of the version that they replace.</summary>
     public static IServiceCollection AddStopping(this IServiceCollection services) =>
         services
-            .AddSingleton<ClientFence>()
             .AddSingleton<FinalMigration>()
             .AddSingleton<VersionDrain>()
-            .AddSingleton<StopParts>()
+            .AddSingleton<VersionRemoval>()
+            .AddSingleton<Func<ReleaseKey, StopOperation>>(provider =>
+                key => ActivatorUtilities.CreateInstance<StopOperation>(provider, key)
+            )
             .AddSingleton<StopRunner>()
             .AddSingleton<VersionRollback>()
             .AddSingleton<IReplacedVersion, ReplacedVersion>()

@@ -1,21 +1,26 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.DataPath;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Reporting;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Stopping;
 
-/// <summary>Waits for the end of what uses a version that is being stopped: flows between guests, requests in the gateway, a
-/// migration that reads the version's state.</summary>
+/// <summary>Asks for the drain and the fence of a version that is being stopped, and waits for the end of what uses it: clients,
+/// flows between guests, requests in the gateway, a migration that reads its state.</summary>
 internal sealed class VersionDrain(
     VersionTable versions,
     UpgradeTable upgrades,
     MigrationTable migrations,
     MigrationRunner migrationRunner,
+    TrafficReconciler reconciler,
     IGateways gateways,
+    IRouterUsage router,
     OpenFlows openFlows,
     UpgradeOptions options,
     TimeProvider clock,
@@ -38,7 +43,7 @@ internal sealed class VersionDrain(
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var end = new DrainEnd(clock);
         long began = clock.GetTimestamp();
-        Task<long> requests = gateways.DrainAsync(key, Left(), ended.Token);
+        Task<long> requests = DrainGatewayAsync(key, Left(), ended.Token);
         try
         {
             bool isInUse;
@@ -59,6 +64,31 @@ internal sealed class VersionDrain(
                 kept = least - clock.GetElapsedTime(began);
             return asked > kept ? asked : kept;
         }
+    }
+
+    /// <summary>Takes the version's share of requests away, and returns how many are in flight at the timeout.</summary>
+    public Task<long> DrainGatewayAsync(ReleaseKey key, TimeSpan timeout, CancellationToken cancellation)
+    {
+        versions.Apply(key.Application, new TrafficEvent.DrainRequested(key.Version));
+        return gateways.WaitUntilIdleAsync(key, timeout, cancellation);
+    }
+
+    /// <summary>Waits until clients have closed their connections, or <paramref name="keepWaiting"/> returns false.</summary>
+    public async Task WaitForClientsAsync(ReleaseKey key, Func<bool> keepWaiting, CancellationToken cancellation)
+    {
+        await reconciler.WaitForRoutesAsync(cancellation);
+        while (keepWaiting() && router.Clients().Any(IsConnected))
+            await Task.Delay(Interval, clock, cancellation);
+
+        bool IsConnected(ClientFlows client) => new ReleaseKey(client.Application, client.Version) == key && client.OpenFlows > 0;
+    }
+
+    /// <summary>Disconnects the clients of a version. Peers, the gateway and migration hooks still reach it.</summary>
+    /// <returns>False if the version is the default, so that clients still reach it.</returns>
+    public async Task<bool> TryFenceAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        versions.Apply(key.Application, new TrafficEvent.FenceRequested(key.Version));
+        return await reconciler.WaitForAdmissionAsync(key, cancellation) == Admission.Fenced && !versions.View.IsDefault(key);
     }
 
     private bool IsInUse(ReleaseKey key, Task requests) =>

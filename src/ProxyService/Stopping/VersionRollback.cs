@@ -10,7 +10,7 @@ namespace VersionManager.ProxyService.Stopping;
 /// drains.</summary>
 internal sealed class VersionRollback(VersionTable versions, StopRunner stops, IGateways gateways, TimeProvider clock)
 {
-    private const int SingleDrainSeconds = 10;
+    private const int DrainSeconds = 10;
     private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(2);
 
     /// <summary>
@@ -43,7 +43,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
         {
             var stop = new StopVersionRequest(
                 // No other version has these requests, so they get time to finish.
-                DrainSeconds: view.TrafficOf(from.Application).IsSingle ? SingleDrainSeconds : 0,
+                DrainSeconds: view.TrafficOf(from.Application).FinishesRequests ? DrainSeconds : 0,
                 Obsolete: true,
                 RemoveState: false,
                 Force: false,

@@ -58,6 +58,10 @@ internal sealed record Cutover(
     [JsonIgnore]
     public TimeSpan MaxPause => TimeSpan.FromMilliseconds(MaxPauseMilliseconds);
 
+    /// <summary>How long requests in flight may take once clients are paused: a quarter of the limit, at most 1 s.</summary>
+    [JsonIgnore]
+    public TimeSpan Grace => TimeSpan.FromMilliseconds(Math.Min(MaxPauseMilliseconds / 4.0, 1000));
+
     /// <summary>The plan that an operator sees and signs.</summary>
     /// <param name="record">The node's record before the commit.</param>
     public SwitchPlan ToPlan(TrafficRecord record) =>
@@ -102,6 +106,10 @@ internal sealed record PendingCutover(Cutover Cutover, CutoverStage Stage, bool 
     /// <summary>Whether it is in doubt, and etcd decides. Then not even the coordinating node may abort by itself.</summary>
     [JsonIgnore]
     public bool AwaitsStore => IsInDoubt && Cutover.Store is not null;
+
+    /// <summary>Whether the pre-copy has ended on this node, so that the pause is near. Not stored.</summary>
+    [JsonIgnore]
+    public bool IsCopied { get; init; }
 
     /// <summary>Why this node proposes an abort to etcd; null while it expects a commit. Not stored.</summary>
     [JsonIgnore]

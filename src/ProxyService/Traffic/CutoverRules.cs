@@ -67,6 +67,7 @@ internal static class CutoverRules
         Cutover cutover = pending.Cutover;
         return (happened, IsPrepared: pending.Stage == CutoverStage.Prepared) switch
         {
+            (TrafficEvent.Copied e, false) when e.Id == cutover.Id => record with { Pending = pending with { IsCopied = true } },
             (TrafficEvent.Advanced e, false) when e.Id == cutover.Id && (e.Stage == pending.Stage + 1 || !cutover.MovesClients) =>
                 record with
                 {

@@ -73,6 +73,7 @@ internal static class RolloutRules
         record is { IsExclusive: false, Rollout: { Stage: MemberStage.Canary, IsRejected: false, IsCaughtUp: true } hold }
         && hold.Version != record.Active
         && versions.Serving.Contains(hold.Version)
+        && !record.Fenced.Contains(hold.Version)
             ? new CanaryRoute(hold.Version, hold.Canary ?? new CanaryRule())
             : null;
 

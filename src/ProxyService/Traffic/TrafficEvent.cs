@@ -30,6 +30,12 @@ internal abstract record TrafficEvent
     /// <summary>A version's data will not be used again.</summary>
     internal sealed record DataDiscarded(Version Version) : TrafficEvent;
 
+    /// <summary>A stop wants the gateway to send a version no new requests.</summary>
+    internal sealed record DrainRequested(Version Version) : TrafficEvent;
+
+    /// <summary>A stop wants the clients of a version disconnected. The active version keeps them.</summary>
+    internal sealed record FenceRequested(Version Version) : TrafficEvent;
+
     /// <summary>A version has been migrated, or needs no migration.</summary>
     internal sealed record CaughtUp(Version Version) : TrafficEvent;
 
@@ -57,6 +63,9 @@ internal abstract record TrafficEvent
     {
         public override bool MustBeSaved => true;
     }
+
+    /// <summary>The pre-copy of a cutover has ended on this node.</summary>
+    internal sealed record Copied(string Id) : TrafficEvent;
 
     /// <summary>The node reaches the next stage of a cutover.</summary>
     internal sealed record Advanced(string Id, CutoverStage Stage) : TrafficEvent

@@ -37,6 +37,12 @@ internal sealed record TrafficRecord
     /// <summary>The versions whose health hooks fail. Not stored.</summary>
     public ImmutableHashSet<Version> Unhealthy { get; init; } = [];
 
+    /// <summary>The versions to which a stop lets the gateway send no new requests. Not stored.</summary>
+    public ImmutableHashSet<Version> Draining { get; init; } = [];
+
+    /// <summary>The versions whose clients a stop has disconnected, until they get clients again. Not stored.</summary>
+    public ImmutableHashSet<Version> Fenced { get; init; } = [];
+
     /// <summary>The version that lost its clients because it is unhealthy, and gets them back when it recovers.</summary>
     public Version? Demoted { get; init; }
 
@@ -74,6 +80,16 @@ internal sealed record TrafficRecord
     /// that goes to all would reach its database twice.</summary>
     public bool IsSingle => !SingleVersions.IsEmpty && !IsExclusive;
 
+    /// <summary>Whether the gateway sends each write to all versions.</summary>
+    public bool ReplicatesWrites => !IsExclusive && !IsSingle;
+
+    /// <summary>Whether requests in flight at a version that loses its clients must run to their end: no other version has
+    /// them, and no fence cuts them off.</summary>
+    public bool FinishesRequests => IsSingle;
+
+    /// <summary>Whether clients move by cutover, and each node switches by itself.</summary>
+    public bool IsStandalone => IsExclusive && !IsClustered;
+
     /// <summary>Whether all members switch together.</summary>
     public bool IsClustered => CutoverVersions.ContainsValue(true) || Standing is Standing.Suspended or Standing.Excluded;
 
@@ -90,6 +106,9 @@ internal sealed record TrafficRecord
 
     /// <summary>Whether a cutover is taking the clients from a version.</summary>
     public bool IsFencing(Version version) => version == Active && HasReached(CutoverStage.Paused);
+
+    /// <summary>Whether only a cutover may copy data into or out of a version.</summary>
+    public bool NeedsCutover(Version version) => IsExclusive || Stale.Contains(version);
 
     /// <summary>Whether stopping a version could discard acknowledged writes.</summary>
     public bool Protects(Version version) =>
@@ -127,13 +146,15 @@ internal sealed record TrafficRecord
         {
             Epoch = 0,
             Unhealthy = [],
+            Draining = [],
+            Fenced = [],
             IsActivated = false,
             Standing = NeedsOperator ? Standing : Standing.Confirmed,
             Pending = Pending switch
             {
                 null => null,
-                { IsInDoubt: true } => Pending with { AbortProposal = null },
-                _ => Pending with { Stage = CutoverStage.Copying },
+                { IsInDoubt: true } => Pending with { AbortProposal = null, IsCopied = false },
+                _ => Pending with { Stage = CutoverStage.Copying, IsCopied = false },
             },
         };
 

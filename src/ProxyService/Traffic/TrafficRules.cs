@@ -31,6 +31,7 @@ internal static class TrafficRules
             next = OverlapRules.Next(next, happened, eligible);
         next = HealthRules.Next(next, happened, eligible);
         next = RolloutRules.Enforce(next, versions);
+        next = DrainRules.Next(next, happened);
         if (next.IsSingle)
             next = next with { ReadWatermark = next.Active };
         bool ownerExited = happened is TrafficEvent.VersionExited exited && exited.Version == record.Owner;

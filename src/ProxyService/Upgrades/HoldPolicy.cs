@@ -47,8 +47,7 @@ internal sealed class HoldPolicy(
 
     // A cluster's stale guests still reach each other, so that it can go back.
     private static bool IsStale(VersionView view, ReleaseKey key) =>
-        view.TrafficOf(key.Application) is { IsExclusive: true, IsClustered: false } traffic
-        && traffic.Stale.Contains(key.Version);
+        view.TrafficOf(key.Application) is { IsStandalone: true } traffic && traffic.Stale.Contains(key.Version);
 
     private RouteDecision? Refusal(ReleaseKey key)
     {

@@ -42,7 +42,7 @@ internal sealed class MigrateStep(
     {
         string? detail = await RunAsync(context.Key, context, cancellation);
         // A script that sees the upgrade succeed expects its next request to reach the new version.
-        if (versions.View.TrafficOf(context.Key.Application).IsSingle)
+        if (versions.View.TrafficOf(context.Key.Application).FinishesRequests)
             await Deadline.TryWaitAsync(
                 token => gateways.WaitUntilUsedAsync(context.Key, token),
                 GatewayTimeout,

@@ -59,6 +59,26 @@ internal abstract record VersionEvent
 
         /// <summary>The operator's signature of the mark; null for none.</summary>
         public TombstoneSignature? Signature { get; init; }
+
+        /// <summary>The event of an operator's request.</summary>
+        public static StopAsked Of(
+            StopVersionRequest request,
+            MarkKind? mark,
+            FinalMigrationNeed migration,
+            DateTimeOffset now
+        ) =>
+            new(
+                mark,
+                request.RemoveState,
+                now + TimeSpan.FromSeconds(request.DrainSeconds),
+                mark is not null ? request.Reason ?? "an operator stopped it for good." : null,
+                now
+            )
+            {
+                Migration = migration,
+                IsForced = request.Force,
+                Signature = request.Signature,
+            };
     }
 
     /// <summary>During a stop: the migration that must succeed before; null to choose again later.</summary>

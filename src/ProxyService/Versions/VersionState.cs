@@ -58,6 +58,10 @@ internal abstract record VersionState
     [JsonIgnore]
     public bool ShallRun => this is Wanted or Ending;
 
+    /// <summary>Whether a stop is under way.</summary>
+    [JsonIgnore]
+    public bool IsBeingStopped => this is Stopping or Ending;
+
     /// <summary>Whether the state must be remembered.</summary>
     [JsonIgnore]
     public bool IsRemembered => this is not Idle { Turn: 0 };

@@ -39,9 +39,8 @@ internal sealed record VersionView(
     /// <summary>Whether a version has every write that clients sent to older ones.</summary>
     public bool IsInSync(ReleaseKey key) => TrafficOf(key.Application).InSync.Contains(key.Version);
 
-    /// <summary>Whether only a cutover may copy data into or out of a version.</summary>
-    public bool NeedsCutover(ReleaseKey key) =>
-        TrafficOf(key.Application) is var traffic && (traffic.IsExclusive || traffic.Stale.Contains(key.Version));
+    /// <inheritdoc cref="TrafficRecord.NeedsCutover"/>
+    public bool NeedsCutover(ReleaseKey key) => TrafficOf(key.Application).NeedsCutover(key.Version);
 
     /// <summary>Whether new client connections go to this version.</summary>
     public bool IsDefault(ReleaseKey key) => TrafficOf(key.Application).Active == key.Version;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
-using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Tests.Fakes;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
@@ -133,10 +132,7 @@ public sealed class ClusterTests : IAsyncLifetime
     [Fact]
     public async Task Member_WithAnOlderDaemon_BlocksBeforeAnythingChanges()
     {
-        _peers.Join(
-            _nodes[2].Address,
-            new PeerPurposes(new Dictionary<string, IPeerStreamHandler> { [MarkMessage.Purpose] = _nodes[2].DataPath.Streams })
-        );
+        _peers.Join(_nodes[2].Address, new PeerPurposes { Handlers = { [MarkMessage.Purpose] = _nodes[2].DataPath.Streams } });
         Assert.Contains(
             "10.0.0.3 does not support",
             (await _nodes[0].RefusalAsync("POST", SwitchPath, To(Two))).Title,

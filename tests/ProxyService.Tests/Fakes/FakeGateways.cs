@@ -21,9 +21,8 @@ internal sealed class FakeGateways(Action<string> note) : IGateways
 
     public Task WaitUntilCurrentAsync(string application, CancellationToken cancellation) => Task.CompletedTask;
 
-    public Task<long> DrainAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation) => Task.FromResult(0L);
-
-    public Task FenceAsync(string application, TimeSpan grace, CancellationToken cancellation) => Task.CompletedTask;
+    public Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation) =>
+        Task.FromResult(0L);
 
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation)
     {

@@ -92,10 +92,12 @@ public sealed class GatewayFenceTests : IAsyncLifetime
         );
         if (isStopped)
             ProcessCalls.Kill(replaced.Id, StopSignal);
-        Pause();
-        long paused = _node.Daemon.Get<PublishedRoutes>().Of("store").Sequence;
-        await Wait.UntilAsync(() => isStopped || polls.LastOf(replaced)?.Sequence >= paused);
+        // A replaced process still follows the routes.
+        _node.Daemon.Get<VersionTable>().Apply("store", new TrafficEvent.DrainRequested(new Version(1, 0)));
+        long drained = _node.Daemon.Get<PublishedRoutes>().Of("store").Sequence;
+        await Wait.UntilAsync(() => isStopped || polls.LastOf(replaced)?.Sequence >= drained);
 
+        Pause();
         await FenceAsync();
 
         await AssertCutOffAsync(stream);
@@ -140,10 +142,7 @@ public sealed class GatewayFenceTests : IAsyncLifetime
     private void Pause() => _node.Daemon.Get<VersionTable>().Apply("store", new TrafficEvent.RecordLost());
 
     private Task FenceAsync() =>
-        _node
-            .Daemon.Get<IGateways>()
-            .FenceAsync("store", TimeSpan.FromMilliseconds(20), Cancellation)
-            .WaitAsync(NodeHarness.Patience, Cancellation);
+        _node.Daemon.Get<GatewayFence>().WaitAsync("store", Cancellation).WaitAsync(NodeHarness.Patience, Cancellation);
 
     private async Task<HttpResponseMessage> OpenStreamAsync(FakeVersion version)
     {

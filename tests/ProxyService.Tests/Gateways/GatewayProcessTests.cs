@@ -7,6 +7,7 @@ using VersionManager.GatewayFakes;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Processes;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Tests.Fakes;
 
 namespace VersionManager.ProxyService.Tests.Gateways;
@@ -187,7 +188,7 @@ public sealed class GatewayProcessTests
         await node.StartDaemonAsync();
         await hammer.MoreAsync(200);
         gateways = node.Daemon.Get<NodeGateways>();
-        Assert.Equal(0, await gateways.DrainAsync(oneKey, TimeSpan.FromSeconds(30), Cancellation));
+        Assert.Equal(0, await node.Daemon.Get<VersionDrain>().DrainGatewayAsync(oneKey, TimeSpan.FromSeconds(30), Cancellation));
         Assert.Equal(
             HttpStatusCode.Accepted,
             (

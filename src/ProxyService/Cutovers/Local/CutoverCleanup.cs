@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
-using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -10,16 +10,15 @@ namespace VersionManager.ProxyService.Cutovers.Local;
 /// <summary>Finishes a decided cutover on this member: waits until clients are admitted, then runs resume and cleanup.</summary>
 internal sealed class CutoverCleanup(
     VersionTable versions,
-    VersionRoles roles,
+    TrafficReconciler reconciler,
     CutoverHooks hooks,
-    IRoutePublisher routes,
     StatusBoard board,
     TimeProvider clock,
     ILogger<CutoverCleanup> log
 )
 {
     private const string Work = "cleanup";
-    private static readonly RetryPolicy Retry = new(int.MaxValue) { MaximalBackOff = TimeSpan.FromSeconds(30) };
+    private static readonly Backoff Retry = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private static readonly TimeSpan AdmissionTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Returns when the hooks have succeeded, or the next cutover has started.</summary>
@@ -46,7 +45,7 @@ internal sealed class CutoverCleanup(
             ImmutableHashSet<ReleaseKey> running = versions.View.Running;
             await Deadline.TryWaitAsync(
                 token => versions.WaitAsync(view => view.Running != running, token),
-                Retry.BackOff(attempt),
+                Retry.After(attempt),
                 clock,
                 cancellation
             );
@@ -94,7 +93,7 @@ internal sealed class CutoverCleanup(
         }
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
-            CutoverLog.Problem(log, application, error.Message);
+            TrafficLog.Problem(log, application, error.Message);
             board.SetFailure(application, Work, error.Message);
             problem ??= hasResumed ? null : error.Message;
             return false;
@@ -129,8 +128,8 @@ internal sealed class CutoverCleanup(
             )
         )
             return $"Clients wait until {active} runs and a majority of members is reachable.";
-        string? failure = await roles.WaitAsync(active, cancellation);
-        await routes.FlushAsync(cancellation);
+        string? failure = await reconciler.WaitForRoleAsync(active, cancellation);
+        await reconciler.WaitForRoutesAsync(cancellation);
         return failure;
     }
 }

@@ -3,9 +3,9 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
-using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
 
@@ -13,19 +13,13 @@ namespace VersionManager.ProxyService.Cutovers.Local;
 internal sealed class CutoverHooks(
     OwnAddress self,
     ReleaseStore store,
-    IGuestHost guests,
     HookRunner runner,
+    TrafficHooks hooks,
     StatusBoard board,
-    MigrationOptions migrations,
-    TimeProvider clock
+    MigrationOptions migrations
 )
 {
-    /// <summary>How long a hook may take, unless it copies data or is within the pause limit.</summary>
-    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
-
     private const string CutoverCommand = "cutover";
-    private const string RoleCommand = "role";
-    private readonly KeyedLock<(ReleaseKey, string)> _running = new();
 
     /// <summary>Whether a release has a hook.</summary>
     public bool Has(ReleaseKey key, string hook) => store.Find(key)?.Manifest.Hooks.Find(hook) is not null;
@@ -37,7 +31,7 @@ internal sealed class CutoverHooks(
     /// <summary>Runs a hook of a cutover, if the release has it and it is meant for this member.</summary>
     public Task RunAsync(ReleaseKey key, Cutover cutover, string hook, string phase, CancellationToken cancellation)
     {
-        return RunNamedAsync(HookOf(key, cutover, hook, phase) with { Progress = Report }, CutoverCommand, cancellation);
+        return hooks.RunAsync(HookOf(key, cutover, hook, phase) with { Progress = Report }, CutoverCommand, cancellation);
 
         void Report(CommandProgress said) => board.Report(key.Application, cutover.Id, progress => progress with { Hook = said });
     }
@@ -46,30 +40,11 @@ internal sealed class CutoverHooks(
     public Task RunAfterAsync(ReleaseKey key, CutoverResult result, string hook, CancellationToken cancellation)
     {
         string outcome = result.Failure is null ? "committed" : "aborted";
-        return RunNamedAsync(HookOf(key, result.Cutover, hook, hook, outcome), CutoverCommand, cancellation);
-    }
-
-    /// <summary>Runs the activate or deactivate hook.</summary>
-    public Task RunRoleAsync(ReleaseKey key, string hook, TrafficRecord traffic, CancellationToken cancellation)
-    {
-        IReadOnlyList<string> members = traffic.IsClustered
-            ? Cluster.Sort([self.Value, .. traffic.Cluster.Members])
-            : [self.Value];
-        var role = new Hook(key, hook, Timeout) { Variables = CutoverVariables.OfRole(hook, members) };
-        return RunNamedAsync(role, RoleCommand, cancellation);
+        return hooks.RunAsync(HookOf(key, result.Cutover, hook, hook, outcome), CutoverCommand, cancellation);
     }
 
     /// <summary>Kills the hook that an aborted cutover left running.</summary>
-    public Task KillAsync(ReleaseKey key, CancellationToken cancellation) =>
-        guests.EndCommandAsync(key, CutoverCommand, TimeSpan.Zero, cancellation);
-
-    /// <summary>Kills an activate or deactivate hook that is still running.</summary>
-    public Task KillRoleAsync(ReleaseKey key, CancellationToken cancellation) =>
-        guests.EndCommandAsync(key, RoleCommand, TimeSpan.Zero, cancellation);
-
-    /// <summary>Kills the commands that operators run in a guest, which reach the application past the network fence.</summary>
-    public Task KillOperatorCommandsAsync(ReleaseKey key, CancellationToken cancellation) =>
-        guests.EndCommandAsync(key, GuestCommand.Streamed, TimeSpan.Zero, cancellation);
+    public Task KillAsync(ReleaseKey key, CancellationToken cancellation) => hooks.KillAsync(key, CutoverCommand, cancellation);
 
     private Hook HookOf(ReleaseKey key, Cutover cutover, string hook, string phase, string? outcome = null)
     {
@@ -79,7 +54,7 @@ internal sealed class CutoverHooks(
             "precopy" or "rejoin" => migrations.DeadlineOf(manifest),
             // The pause limit aborts the cutover first. This only matters if the daemon has died.
             "pause" or "final" or "verify" => cutover.MaxPause + TimeSpan.FromSeconds(1),
-            _ => Timeout,
+            _ => TrafficHooks.Timeout,
         };
         return new Hook(key, hook, timeout)
         {
@@ -87,24 +62,5 @@ internal sealed class CutoverHooks(
             Variables = CutoverVariables.Of(cutover, phase, outcome),
             Predecessor = cutover.Older is { } older && older < key.Version ? older : null,
         };
-    }
-
-    private async Task RunNamedAsync(Hook hook, string name, CancellationToken cancellation)
-    {
-        if (!runner.IsDue(hook))
-            return;
-        using IDisposable running = await _running.EnterAsync((hook.Guest, name), cancellation);
-        long start = clock.GetTimestamp();
-        await runner.RunAsync(hook with { Identity = new CommandIdentity(name, Guid.NewGuid().ToString("N")) }, cancellation);
-        board.Update(
-            hook.Guest.Application,
-            status =>
-                status.Local is { } local && local.PausedAt <= start
-                    ? status with
-                    {
-                        Local = local with { HookTime = local.HookTime + clock.GetElapsedTime(start) },
-                    }
-                    : status
-        );
     }
 }

@@ -17,10 +17,4 @@ internal static partial class CutoverLog
 
     [LoggerMessage(EventIds.CutoverAborted, LogLevel.Warning, "Cutover {Id} of {Application} aborted: {Reason}")]
     public static partial void Aborted(ILogger log, string id, string application, string reason);
-
-    [LoggerMessage(EventIds.TrafficProblem, LogLevel.Warning, "{Application}: {Problem}")]
-    public static partial void Problem(ILogger log, string application, string problem);
-
-    [LoggerMessage(EventIds.TrafficCrashed, LogLevel.Error, "Unexpected error while managing the traffic of {Application}")]
-    public static partial void Crashed(ILogger log, string application, Exception error);
 }

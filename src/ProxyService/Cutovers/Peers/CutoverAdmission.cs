@@ -1,7 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Signing;
 using VersionManager.ProxyService.Traffic;

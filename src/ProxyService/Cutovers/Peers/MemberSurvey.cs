@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using VersionManager.DataPath.Peers;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;

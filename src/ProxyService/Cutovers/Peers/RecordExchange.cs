@@ -1,7 +1,6 @@
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Coordination;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;

@@ -5,7 +5,6 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
-using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.Storage;
 

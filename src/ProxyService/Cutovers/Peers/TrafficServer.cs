@@ -6,7 +6,9 @@ using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Peers;
 
@@ -14,8 +16,13 @@ namespace VersionManager.ProxyService.Cutovers.Peers;
 internal sealed class TrafficServer(
     RecordExchange exchange,
     CutoverAdmission admission,
-    MemberParts parts,
-    RolloutResponder rollouts
+    CreateMember createMember,
+    CutoverChecks checks,
+    RolloutResponder rollouts,
+    OwnAddress self,
+    VersionTable versions,
+    TrafficReconciler reconciler,
+    TimeProvider clock
 ) : IPeerStreamHandler
 {
     private const int MaximalConnectionsOfAPeer = 64;
@@ -53,7 +60,7 @@ internal sealed class TrafficServer(
         await Deadline.TryWaitAsync(
             async token => request = await TrafficMessage.ReadAsync(stream, token),
             RequestTimeout,
-            parts.Clock,
+            clock,
             cancellation
         );
         if (request?.Rollout is { } rollout)
@@ -75,20 +82,21 @@ internal sealed class TrafficServer(
             );
             // The coordinator takes the response as proof that an excluded member has no clients.
             if (record.Standing == Standing.Suspended)
-                await parts.Roles.WaitForInactiveAsync(application, cancellation);
+                await reconciler.WaitForInactiveAsync(application, cancellation);
             await exchange.Message(application).WriteAsync(stream, cancellation);
         }
         else if (
             request?.Cutover is { Generation: not null } cutover
             && cutover.Coordinator == peer
-            && cutover.Members.Contains(parts.Self.Value)
-            && parts.Versions.View.TrafficOf(application).IsClustered
+            && cutover.Members.Contains(self.Value)
+            && versions.View.TrafficOf(application).IsClustered
         )
         {
             if (request.Phase is null)
-                await (
-                    await RespondAsync(async () => await parts.Checks.RunAsync(application, cutover, cancellation))
-                ).WriteAsync(stream, cancellation);
+                await (await RespondAsync(async () => await checks.RunAsync(application, cutover, cancellation))).WriteAsync(
+                    stream,
+                    cancellation
+                );
             else
                 await TakePartAsync(stream, application, cutover, cancellation);
         }
@@ -106,7 +114,7 @@ internal sealed class TrafficServer(
             await verdict.WriteAsync(stream, cancellation);
             return;
         }
-        await using var member = new LocalMember(application, cutover, parts);
+        await using LocalMember member = createMember(application, cutover);
         CutoverPhase? next = CutoverPhase.Check;
         while (next is { } phase)
         {
@@ -118,18 +126,15 @@ internal sealed class TrafficServer(
             if (response.Problem is { } problem)
                 member.GiveUp($"{member.Address}: {problem.Title} {problem.Detail}".TrimEnd());
             await response.WriteAsync(stream, cancellation);
-            // Disposing of the drain blocks nft for a moment, so that waits until clients have resumed.
-            if (phase == CutoverPhase.Commit && response.Problem is null)
-                await parts.Board.WaitUntilFinishedAsync(application, cancellation);
             next = null;
-            await parts.Versions.RunWhileAsync(
+            await versions.RunWhileAsync(
                 member.IsPending,
                 async token => next = (await TrafficMessage.ReadAsync(stream, token))?.Phase,
                 cancellation
             );
         }
         // If this member aborted between two phases, the coordinator reads this as the response to its next request.
-        if (parts.Versions.View.TrafficOf(application).Last is { Failure: { } failure } last && last.Cutover.Id == cutover.Id)
+        if (versions.View.TrafficOf(application).Last is { Failure: { } failure } last && last.Cutover.Id == cutover.Id)
             await new TrafficMessage(Problem: new RefusalException(ProblemCode.CutoverAborted, failure).ToProblem()).WriteAsync(
                 stream,
                 cancellation

@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 
-namespace VersionManager.ProxyService.Cutovers.Local;
+namespace VersionManager.ProxyService.Traffic;
 
 /// <summary>What one member observed of a cutover. It is not stored.</summary>
 /// <param name="Id">The cutover.</param>

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace VersionManager.ProxyService.Cutovers.Local;
+namespace VersionManager.ProxyService.Traffic;
 
 /// <summary>What operators see of an application's traffic, besides its record.</summary>
 internal sealed record TrafficStatus

@@ -1,6 +1,4 @@
-using VersionManager.ProxyService.Versions;
-
-namespace VersionManager.ProxyService.Cutovers.Local;
+namespace VersionManager.ProxyService.Versions;
 
 /// <summary>Ties work to a state of the version table.</summary>
 internal static class VersionTableExtensions

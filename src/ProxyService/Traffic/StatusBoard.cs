@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Storage;
 
-namespace VersionManager.ProxyService.Cutovers.Local;
+namespace VersionManager.ProxyService.Traffic;
 
 /// <summary>The <see cref="TrafficStatus"/> of each application.</summary>
 internal sealed class StatusBoard(TimeProvider clock)

@@ -1,4 +1,4 @@
-namespace VersionManager.ProxyService.Cutovers.Local;
+namespace VersionManager.ProxyService.Traffic;
 
 /// <summary>The address by which other members know this node.</summary>
 internal sealed record OwnAddress(string Value);

@@ -1,0 +1,129 @@
+using System.Collections.Concurrent;
+using VersionManager.Contracts;
+using VersionManager.DataPath.Fencing;
+using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Reconciling;
+
+/// <summary>What must happen to the open connections of a version.</summary>
+internal abstract record Closure
+{
+    /// <summary>They are watched, so that the drain of a cutover can start at once.</summary>
+    internal sealed record Watch(Cutover Cutover) : Closure;
+
+    /// <summary>They are closed between requests, within the cutover's grace period.</summary>
+    internal sealed record Drain(Cutover Cutover) : Closure;
+
+    /// <summary>They are reset. A guest that restarts is fenced again.</summary>
+    internal sealed record Fence(bool IsRunning, bool CutsOffGateway) : Closure;
+
+    /// <summary>The closure that a plan asks for; null if connections stay.</summary>
+    public static Closure? Of(TrafficPlan plan, VersionPlan version, bool isRunning) =>
+        version.Admission == Admission.Fenced ? new Fence(isRunning, CutsOffGateway: plan.Grace == TimeSpan.Zero)
+        : plan.Closing?.From != version.Version ? null
+        : version.Admission == Admission.Draining ? new Drain(plan.Closing)
+        : new Watch(plan.Closing);
+}
+
+/// <summary>The reconciler's step that drains and fences clients, in the kernel and in the gateway.</summary>
+internal sealed class ClientCloser(
+    IDataPath path,
+    RouteGenerations generations,
+    GatewayFence gateway,
+    IGuestHost guests,
+    StatusBoard board,
+    TimeProvider clock,
+    ILogger<ClientCloser> log
+) : IDisposable
+{
+    private readonly ConcurrentDictionary<ReleaseKey, Drain> _drains = new();
+
+    /// <summary>Starts to watch the sources of cutovers, and ends the watches of those that are decided.</summary>
+    /// <param name="traffic">The plans.</param>
+    /// <param name="afterPause">Runs an action once an application's clients have resumed.</param>
+    public void Watch(NodeTraffic traffic, Action<string, Action> afterPause)
+    {
+        foreach ((ReleaseKey key, Drain drain) in _drains)
+        {
+            if (traffic.PlanOf(key.Application).Closing?.Id == drain.Cutover)
+                continue;
+            _drains.TryRemove(key, out _);
+            // Closing the watch blocks nft for a moment, which would delay the rules that admit clients to the target.
+            if (traffic.View.IsDefault(key))
+                drain.Connections.Dispose();
+            else
+                afterPause(key.Application, drain.Connections.Dispose);
+        }
+        foreach ((string application, TrafficPlan plan) in traffic.Plans)
+        {
+            if (plan.Closing is { From: { } from } cutover && traffic.View.TrafficOf(application).Owner == from)
+                _drains.GetOrAdd(new ReleaseKey(application, from), key => new Drain(cutover.Id, path.BeginDrain(key)));
+        }
+    }
+
+    public Task ApplyAsync(VersionStep<Closure> step, CancellationToken cancellation) =>
+        step.Target switch
+        {
+            Closure.Drain drain => DrainAsync(step.Key, drain.Cutover, cancellation),
+            Closure.Fence fence => FenceAsync(step.Key, fence, isDrained: step.Before is Closure.Drain, cancellation),
+            _ => _drains.GetValueOrDefault(step.Key)?.Connections.WaitUntilReadyAsync(cancellation) ?? Task.CompletedTask,
+        };
+
+    /// <inheritdoc/>
+    public void Dispose()
+    {
+        foreach (Drain drain in _drains.Values)
+            drain.Connections.Dispose();
+    }
+
+    private async Task DrainAsync(ReleaseKey key, Cutover cutover, CancellationToken cancellation)
+    {
+        // Operators' commands reach the application past the network fence, and can hand a job to a blocked reader.
+        await Task.WhenAll(
+            generations.WaitAsync(generations.Requested, cancellation),
+            guests.EndCommandAsync(key, GuestCommand.Streamed, TimeSpan.Zero, cancellation)
+        );
+        long start = clock.GetTimestamp();
+        await Task.WhenAll(
+            gateway.WaitAsync(key.Application, cancellation),
+            _drains.GetValueOrDefault(key) is { } drain && drain.Cutover == cutover.Id && drain.TryUse()
+                ? drain.Connections.CloseAsync(cutover.Grace, cancellation)
+                : DisconnectAsync(key, cancellation)
+        );
+        board.Report(key.Application, cutover.Id, progress => progress with { DrainTime = clock.GetElapsedTime(start) });
+        // Without a copy, a source that restarts does not abort the cutover, and the drain knows only its earlier guest.
+        if (!cutover.CopiesData)
+            await DisconnectAsync(key, cancellation);
+    }
+
+    private async Task FenceAsync(ReleaseKey key, Closure.Fence fence, bool isDrained, CancellationToken cancellation)
+    {
+        if (!isDrained)
+        {
+            // Clients reconnect at once, so the kernel must know the new default first.
+            await generations.WaitAsync(generations.Requested, cancellation);
+            await DisconnectAsync(key, cancellation);
+        }
+        if (fence.CutsOffGateway)
+            await gateway.WaitAsync(key.Application, cancellation);
+    }
+
+    private async Task DisconnectAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        if (await path.DisconnectClientsAsync(key, cancellation) is > 0 and var connections)
+            TrafficLog.ClientsDisconnected(log, key.ToString(), connections);
+    }
+
+    private sealed record Drain(string Cutover, IClientDrain Connections)
+    {
+        private int _uses;
+
+        // A drain closes once. After a failure, the remaining connections are reset.
+        public bool TryUse() => Interlocked.Increment(ref _uses) == 1;
+    }
+}

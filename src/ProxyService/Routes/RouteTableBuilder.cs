@@ -1,0 +1,78 @@
+using System.Net;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Wire;
+using VersionManager.DataPath.Routes;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Routes;
+
+/// <summary>Writes traffic plans, guests and ports as the data path's route table.</summary>
+internal sealed class RouteTableBuilder(
+    IGuestHost guests,
+    PortRegistry ports,
+    PredecessorRoutes predecessors,
+    ReleaseStore releases,
+    ShadowTable shadowTable
+)
+{
+    public RouteTable Build(NodeTraffic traffic)
+    {
+        PortEntry[] managed = [.. ports.All];
+        RouteGuest[] routed =
+        [
+            .. from guest in traffic.Guests
+            where guest.State != GuestState.Failed && IPAddress.TryParse(guest.PrivateAddress, out _)
+            let key = new ReleaseKey(guest.Application, guest.Version)
+            select new RouteGuest(
+                guest.Application,
+                guest.Version,
+                IPAddress.Parse(guest.PrivateAddress),
+                // A stopping version keeps its flows, and takes new ones until its guest is told to end.
+                traffic.View.TakesPeers(key)
+                    && guest.State == GuestState.Running,
+                predecessors.Of(key) is { } older ? AddressOf(traffic, key with { Version = older }) : null
+            )
+            {
+                HasIp6 = guest.Ip6Address is not null,
+            },
+        ];
+        // Tombstones are announced even where no version of the application runs any more.
+        IEnumerable<string> names = routed
+            .Select(guest => guest.Application)
+            .Concat(managed.Select(port => port.Application))
+            .Concat(traffic.View.Marked)
+            .Distinct(StringComparer.Ordinal);
+        ShadowRoutes[] shadows = ShadowRoutes.Of(shadowTable.All, guests.Shadows, releases, key => AddressOf(traffic, key));
+        return new RouteTable(
+            [
+                .. names.Select(name => ApplicationOf(name, traffic.View, traffic.PlanOf(name))),
+                .. shadows.Select(shadow => shadow.Application),
+            ],
+            [.. routed, .. shadows.Select(shadow => shadow.Guest)],
+            [
+                .. managed.Select(port => new RoutePort(port.Managed, port.Application)),
+                .. shadows.SelectMany(shadow => shadow.Ports),
+            ]
+        );
+    }
+
+    private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan) =>
+        new(name, view.Announced(name), plan.Default, VersionMark.Digest(view.Marks(name)))
+        {
+            Canary = plan.Canary,
+            HoldsClients = plan.HoldsClients,
+            FencesPeers = plan.FencesPeers,
+            Release = view.Announced(name) is { } maximal ? releases.Find(new ReleaseKey(name, maximal))?.Digest : null,
+        };
+
+    private static IPAddress? AddressOf(NodeTraffic traffic, ReleaseKey key) =>
+        traffic.GuestOf(key) is { State: GuestState.Running or GuestState.Stopping } guest
+            ? IPAddress.Parse(guest.PrivateAddress)
+            : null;
+}
