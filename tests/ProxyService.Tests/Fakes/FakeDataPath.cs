@@ -25,10 +25,14 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
     /// <summary>Flows that are open, by version.</summary>
     public List<VersionUsage> Usage { get; } = [];
 
+    /// <summary>Is told each call that changes something, and throws to make it fail.</summary>
+    public Action<string> Before { get; set; } = _ => { };
+
     public Task StartAsync(RouteTable table, CancellationToken cancellation) => ApplyAsync(table, cancellation);
 
     public Task ApplyAsync(RouteTable table, CancellationToken cancellation)
     {
+        Before("apply");
         Table = table;
         return Task.CompletedTask;
     }
@@ -40,12 +44,17 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
 
     public Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation)
     {
+        Before($"disconnect {key.Version}");
         ClientFlows[] clients = [.. Native.Where(client => new ReleaseKey(client.Application, client.Version) == key)];
         Native = [.. Native.Except(clients)];
         return Task.FromResult(clients.Sum(client => client.OpenFlows));
     }
 
-    public IClientDrain BeginDrain(ReleaseKey key) => new Drain(this, key);
+    public IClientDrain BeginDrain(ReleaseKey key)
+    {
+        Before($"watch {key.Version}");
+        return new Drain(this, key);
+    }
 
     public RouterSnapshot Snapshot()
     {
@@ -92,6 +101,6 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
         public Task<int> CloseAsync(TimeSpan grace, CancellationToken cancellation) =>
             path.DisconnectClientsAsync(key, cancellation);
 
-        public void Dispose() { }
+        public void Dispose() => path.Before($"unwatch {key.Version}");
     }
 }
