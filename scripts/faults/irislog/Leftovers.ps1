@@ -22,6 +22,8 @@ function Get-NodeInventory {
     )
     # A state file that was damaged comes back once there is something to save.
     $lines = $lines -notmatch '^file var/lib/vmproxy/state/\w+\.json'
+    # The gateway starts a new journal file after a torn write. The journal's size limit removes the old ones.
+    $lines = $lines -notmatch '^file var/lib/vmproxy/gateway/irislog/journal-\d+\.log$'
     foreach ($version in $Fleet.Undone) {
         $lines = $lines -notmatch "^file var/lib/vmproxy/guests/irislog/$([regex]::Escape($version))(/|$)"
     }
