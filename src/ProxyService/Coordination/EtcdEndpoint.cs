@@ -1,7 +1,7 @@
 using Grpc.Core;
 using Grpc.Net.Client;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.ProxyService.Operations;
 
 namespace VersionManager.ProxyService.Coordination;
 

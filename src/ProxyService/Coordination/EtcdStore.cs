@@ -3,8 +3,8 @@ using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Etcdserverpb;
 using Google.Protobuf;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.ProxyService.Operations;
 
 namespace VersionManager.ProxyService.Coordination;
 

@@ -1,7 +1,7 @@
+using VersionManager.Contracts;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;

@@ -4,7 +4,6 @@ using VersionManager.DataPath.Routes;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Gateways;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Versions;
 

@@ -1,6 +1,5 @@
 using VersionManager.Contracts;
 using VersionManager.ProxyService.Cutovers.Peers;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Rollouts;

@@ -3,7 +3,6 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Gateways;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 

@@ -3,7 +3,6 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;

@@ -3,7 +3,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Migrations;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Upgrades;

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;

@@ -1,7 +1,7 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
 using VersionManager.ProxyService.Coordination;
-using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;

@@ -1,19 +1,22 @@
-namespace VersionManager.ProxyService.Operations;
+namespace VersionManager.Contracts;
 
 /// <summary>A token that is cancelled after a timeout, or with another token.</summary>
-internal sealed class Deadline : IDisposable
+public sealed class Deadline : IDisposable
 {
     private readonly CancellationTokenSource _timeout;
     private readonly CancellationTokenSource _linked;
 
+    /// <summary>Starts the timeout.</summary>
     public Deadline(TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
     {
         _timeout = new CancellationTokenSource(timeout, clock);
         _linked = CancellationTokenSource.CreateLinkedTokenSource(_timeout.Token, cancellation);
     }
 
+    /// <summary>Cancelled by the timeout or by the other token.</summary>
     public CancellationToken Token => _linked.Token;
 
+    /// <summary>Whether the timeout has passed.</summary>
     public bool HasExpired => _timeout.IsCancellationRequested;
 
     /// <summary>Waits for something, and returns false if the timeout expires first.</summary>
@@ -27,7 +30,7 @@ internal sealed class Deadline : IDisposable
         using var deadline = new Deadline(timeout, clock, cancellation);
         try
         {
-            await wait(deadline.Token);
+            await wait(deadline.Token).ConfigureAwait(false);
             return true;
         }
         catch (OperationCanceledException) when (deadline.HasExpired)
@@ -36,6 +39,7 @@ internal sealed class Deadline : IDisposable
         }
     }
 
+    /// <inheritdoc/>
     public void Dispose()
     {
         _linked.Dispose();
