@@ -7,6 +7,8 @@
       Test     builds, then runs the tests, or with -Tag Unit, Integration or Demo some; the last line counts the results
       Safety   builds, then tests that real servers keep their data (Pester tag DataSafety), or with -Name some files of them;
                -Seed and -Count choose the seeds of the differential tests
+      Coverage builds, then runs the xUnit suites, or those of -Suite and -Class, and reports line and branch coverage by project;
+               -Folder lists what is untested in some folders
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
                with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
@@ -46,7 +48,7 @@
 #>
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
-        'Compat', 'Safety', 'Recipes', 'Pauses', 'Rollouts', 'Scale', 'Spread', 'Status', 'Install', 'Clean')]
+        'Compat', 'Safety', 'Recipes', 'Pauses', 'Rollouts', 'Scale', 'Spread', 'Status', 'Install', 'Clean', 'Coverage')]
     [string] $Task = 'Build',
 
     # Builds the programs as for a package, also for a task that would use a quick build.
@@ -63,6 +65,7 @@ elseif ($Task -in 'Build', 'Demo', 'Test', 'Safety', 'Faults', 'Coverage') { 'Qu
 else { 'Optimized' }
 . (Join-Path $PSScriptRoot 'scripts/build/Steps.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Tests.ps1')
+. (Join-Path $PSScriptRoot 'scripts/build/Coverage.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Package.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Release.ps1')
 
@@ -112,6 +115,36 @@ function Invoke-Test {
     $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Unit', 'Pester.Demo'
     $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
     Write-TestSummary $results
+}
+
+function Invoke-Coverage {
+    [CmdletBinding()]
+    param(
+        # The xUnit suites to run, without .Tests: wildcards, separated by commas.
+        [string[]] $Suite = '*',
+
+        # The test classes to run, as xUnit's patterns such as *TrafficTests, separated by commas. Each suite must have one.
+        [string[]] $Class = @(),
+
+        # The folders or files whose untested lines are listed, separated by commas.
+        [string[]] $Folder = @(),
+
+        # Uses the last build of the programs and the suites.
+        [switch] $NoBuild
+    )
+    $names = foreach ($pattern in $Suite -split ',') {
+        (Get-ChildItem tests -Directory -Filter "$pattern.Tests" -Name) ?? $(throw "No folder in tests/ matches $pattern.Tests.")
+    }
+    $folders = @($Folder -split ',' -ne '' | ForEach-Object { Convert-Path -LiteralPath $_ })
+    if (-not $NoBuild) {
+        Build-Project 'the tests' VersionManager.slnx
+        Invoke-Build
+    }
+    $report = Join-Path $out 'coverage.cobertura.xml'
+    Measure-Coverage -Suite ($names | Select-Object -Unique) -Class $Class -Path $report
+    $status = $LASTEXITCODE
+    if (Test-Path -LiteralPath $report) { Write-CoverageReport -Path $report -Folder $folders }
+    if ($status -ne 0) { throw "The tests exited with status $status, so the coverage is incomplete." }
 }
 
 function Invoke-Recipes {

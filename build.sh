@@ -118,17 +118,17 @@ needs() {
         safety) printf '%s\n' "$build_needs" "$node_needs" "$safety_needs" ;;
         rollouts) printf '%s\n' "$build_needs" "$node_needs" 'command ansible-playbook = ansible-core' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
-        test) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
+        test | coverage) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
         bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$web_bench_needs" "$vpn_needs" ;;
     esac
     case $task in
         demo | faults) recipe_needs "$arguments" ;;
         compat) recipe_needs 'redis etcd' ;;
-        test | safety | recipes | pauses) recipe_needs 'redis postgresql etcd' ;;
+        test | coverage | safety | recipes | pauses) recipe_needs 'redis postgresql etcd' ;;
     esac
     case $task in
-        test | safety | recipes | rollouts) printf '%s\n' "$rollout_needs" ;;
+        test | coverage | safety | recipes | rollouts) printf '%s\n' "$rollout_needs" ;;
         package) [[ $arguments == *-hostonly* ]] || printf '%s\n' "$release_needs" ;;
     esac
     case $task in

@@ -1,0 +1,17 @@
+# Runs xUnit suites in a process of their own, which dotnet-coverage starts. Both parameters are lists with commas.
+param([string] $Suite, [string] $Class)
+
+Set-StrictMode -Version 3.0
+$ErrorActionPreference = 'Stop'
+$script:out = Join-Path $PWD 'out'
+. (Join-Path $PSScriptRoot 'Progress.ps1')
+. (Join-Path $PSScriptRoot 'Tests.ps1')
+
+$filter = @($Class -split ',' -ne '' | ForEach-Object { '-class', $_ })
+$suites = foreach ($name in $Suite -split ',') {
+    $each = New-XunitSuite $name
+    $each.Arguments = $filter + $each.Arguments
+    $each
+}
+$progress = Start-ProgressReport
+try { Invoke-FileSuite $suites } finally { $progress.Dispose() }
