@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -23,5 +24,27 @@ public abstract class ApplicationQueryCmdlet : NodeQueryCmdlet
         base.EndProcessing();
         foreach (string warning in Misspellings)
             WriteWarning(warning);
+    }
+
+    /// <summary>Queries a node for items, and outputs those of the selected applications.</summary>
+    private protected void List<T>(
+        NodeReference node,
+        Func<VmNode, CancellationToken, Task<IEnumerable<T>>> query,
+        Func<T, string> applicationOf
+    )
+        where T : notnull
+    {
+        NameFilter applications = Applications.Filter(Application);
+        Enqueue(
+            node,
+            async (target, output, cancellation) =>
+            {
+                foreach (T item in await query(target, cancellation).ConfigureAwait(false))
+                {
+                    if (applications.Matches(applicationOf(item)))
+                        output.Write(item);
+                }
+            }
+        );
     }
 }

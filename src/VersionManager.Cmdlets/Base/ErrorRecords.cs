@@ -20,6 +20,10 @@ internal static class ErrorRecords
             _ => new ErrorRecord(error, "UnexpectedError", ErrorCategory.NotSpecified, target),
         };
 
+    /// <summary>The record for a release folder that is invalid or cannot be read.</summary>
+    public static ErrorRecord OfRelease(Exception error, string folder) =>
+        error is ReleaseException ? Of(error, folder) : new ErrorRecord(error, "FileUnreadable", ErrorCategory.ReadError, folder);
+
     /// <summary>The record for a session without any node.</summary>
     /// <param name="advice">What to do.</param>
     public static ErrorRecord NoNodeConnected(string advice) =>

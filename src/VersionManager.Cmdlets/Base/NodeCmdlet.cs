@@ -78,35 +78,48 @@ public abstract class NodeCmdlet : VmCmdlet
     private protected void Enqueue(NodeReference node, Func<VmNode, PipelineOutput, CancellationToken, Task> work) =>
         _work.Add(new WorkItem(_work.Count, node, work));
 
+    /// <summary>Runs a workflow on other threads.</summary>
+    private protected void RunWorkflow(Func<FleetWork, Task> workflow) =>
+        Run(output => workflow(new FleetWork(output, ThrottleLimit, Cancellation)));
+
+    /// <summary>Runs a workflow on other threads. Returns the default if it is cancelled.</summary>
+    private protected T? RunWorkflow<T>(Func<FleetWork, Task<T>> workflow) =>
+        Evaluate(output => workflow(new FleetWork(output, ThrottleLimit, Cancellation)));
+
+    // One node's items keep their order; nodes run in parallel.
     private void RunWork()
     {
-        // One node's items keep their order; nodes run in parallel.
-        IReadOnlyList<IReadOnlyList<WorkItem>> groups =
-        [
-            .. _work.GroupBy(w => w.Node.Name, StringComparer.OrdinalIgnoreCase).Select(g => (IReadOnlyList<WorkItem>)[.. g]),
-        ];
         Progress.Begin(Activity, _work.Count);
         SemaphoreSlim connecting = new(ThrottleLimit);
         Run(output =>
         {
             var ordered = new OrderedOutput(output, _work.Count);
             return FleetRunner.RunAsync(
-                groups,
-                Waits ? groups.Count : ThrottleLimit,
-                async (item, cancellation) =>
-                {
-                    await DoAsync(item, connecting, Interleaves ? output : ordered.At(item.Position), cancellation)
-                        .ConfigureAwait(false);
-                    ordered.Finish(item.Position);
-                },
-                (item, error) =>
-                {
-                    output.Done(item.Node.Name);
-                    output.WriteError(error, item.Node.Name);
-                    ordered.Finish(item.Position);
-                },
+                _work.GroupBy(item => item.Node.Name, StringComparer.OrdinalIgnoreCase),
+                Waits ? _work.Count : ThrottleLimit,
+                DoAllAsync,
+                (node, error) => output.WriteError(error, node.Key),
                 Cancellation
             );
+
+            async Task DoAllAsync(IEnumerable<WorkItem> items, CancellationToken cancellation)
+            {
+                foreach (WorkItem item in items)
+                {
+                    try
+                    {
+                        await DoAsync(item, connecting, Interleaves ? output : ordered.At(item.Position), cancellation)
+                            .ConfigureAwait(false);
+                    }
+                    catch (Exception error)
+                        when (error is not OperationCanceledException || !cancellation.IsCancellationRequested)
+                    {
+                        output.WriteError(error, item.Node.Name);
+                    }
+                    output.Done(item.Node.Name);
+                    ordered.Finish(item.Position);
+                }
+            }
         });
     }
 
@@ -129,7 +142,6 @@ public abstract class NodeCmdlet : VmCmdlet
             connecting.Release();
         }
         await item.Work(node, output, cancellation).ConfigureAwait(false);
-        output.Done(item.Node.Name);
     }
 
     private sealed record WorkItem(int Position, NodeReference Node, Func<VmNode, PipelineOutput, CancellationToken, Task> Work);

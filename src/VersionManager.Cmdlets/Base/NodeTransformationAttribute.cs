@@ -1,6 +1,10 @@
 using System.Collections;
 using System.Management.Automation;
+using System.Runtime.CompilerServices;
 using VersionManager.Fleet;
+
+// PowerShell resolves type names only in this assembly, because Fleet is in a private load context.
+[assembly: TypeForwardedTo(typeof(VersionManager.Cmdlets.NodeReference))]
 
 namespace VersionManager.Cmdlets;
 

@@ -1,25 +1,23 @@
 using System.Collections.Concurrent;
+using System.Management.Automation;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
 /// <summary>Carries the output of other threads to the pipeline's thread, which alone may write.</summary>
-internal sealed class PipelineOutput
+internal sealed class PipelineOutput : IWorkOutput
 {
     // Not disposed: a worker may still add output after the pipeline was stopped, and the collection holds no handle.
     private readonly BlockingCollection<Action<VmCmdlet>> _queue;
-    private readonly Action<Exception>? _errors;
+
     private readonly Action<object>? _objects;
 
     public PipelineOutput() => _queue = [];
 
-    private PipelineOutput(PipelineOutput shared, Action<Exception>? errors, Action<object>? objects) =>
-        (_queue, _errors, _objects) = (shared._queue, errors, objects);
-
-    /// <summary>The same output, for work whose errors the caller handles.</summary>
-    public PipelineOutput WithErrorsTo(Action<Exception> errors) => new(this, errors, _objects);
+    private PipelineOutput(PipelineOutput shared, Action<object> objects) => (_queue, _objects) = (shared._queue, objects);
 
     /// <summary>The same output, for work whose objects the caller writes.</summary>
-    public PipelineOutput WithObjectsTo(Action<object> objects) => new(this, _errors, objects);
+    public PipelineOutput WithObjectsTo(Action<object> objects) => new(this, objects);
 
     /// <summary>Runs a function on the pipeline's thread. Other output waits meanwhile.</summary>
     public Task<T> InvokeAsync<T>(Func<VmCmdlet, T> function)
@@ -39,7 +37,9 @@ internal sealed class PipelineOutput
         return result.Task;
     }
 
-    /// <summary>Puts out an object.</summary>
+    /// <summary>Makes scripts callable from other threads.</summary>
+    public GateScript[] Gates(ScriptBlock[]? scripts) => [.. (scripts ?? []).Select(Gate)];
+
     public void Write(object item)
     {
         if (_objects is null)
@@ -49,34 +49,20 @@ internal sealed class PipelineOutput
     }
 
     /// <summary>Puts out an error, when all nodes are done.</summary>
-    public void WriteError(Exception error, object? target)
-    {
-        if (_errors is null)
-            Add(c => c.Report(ErrorRecords.Of(error, target)));
-        else
-            _errors(error);
-    }
+    public void WriteError(Exception error, object? target) => Add(c => c.Report(ErrorRecords.Of(error, target)));
 
-    /// <summary>Puts out a warning.</summary>
     public void WriteWarning(string text) => Add(c => c.WriteWarning(text));
 
-    /// <summary>Shows a line, as <c>Write-Host</c> does: it is no output.</summary>
     public void WriteHost(string text) => Add(c => c.WriteHost(text));
 
     /// <summary>Removes the display of progress, which would stand in the way of output that comes for long.</summary>
     public void EndProgress() => Add(c => c.Progress.End());
 
-    /// <summary>Puts out a message for <c>-Verbose</c>.</summary>
     public void WriteVerbose(string text) => Add(c => c.WriteVerbose(text));
 
-    /// <summary>Shows the progress of one item.</summary>
-    /// <param name="item">The item's name, such as a node's.</param>
-    /// <param name="status">What the item is doing.</param>
-    /// <param name="fraction">The progress, 0 to 1; null where it is not known.</param>
     public void Progress(string item, string status, double? fraction = null) =>
         Add(c => c.Progress.Report(item, status, fraction));
 
-    /// <summary>Removes an item from the display.</summary>
     public void Done(string item) => Add(c => c.Progress.Done(item));
 
     /// <summary>Ends the output.</summary>
@@ -88,6 +74,9 @@ internal sealed class PipelineOutput
         foreach (Action<VmCmdlet> action in _queue.GetConsumingEnumerable())
             action(cmdlet);
     }
+
+    private GateScript Gate(ScriptBlock script) =>
+        (context, cancellation) => InvokeAsync(cmdlet => new ScriptGate(script, cmdlet).Run(context, cancellation));
 
     private void Add(Action<VmCmdlet> action)
     {

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -11,11 +12,31 @@ public abstract class VersionQueryCmdlet : ApplicationQueryCmdlet
     [VersionTransformation]
     public Version[]? Version { get; set; }
 
-    /// <summary>The filter that this pipeline record's parameters stand for; usable on other threads.</summary>
-    private protected Func<string, Version, bool> Selection()
+    /// <summary>Queries a node for items, remembers their versions for tab completion, and outputs the selected ones.</summary>
+    private protected void List<T>(
+        NodeReference node,
+        Func<VmNode, CancellationToken, Task<IEnumerable<T>>> query,
+        Func<T, (string Application, Version Version, string? Warning)> describe
+    )
+        where T : notnull
     {
         NameFilter applications = Applications.Filter(Application);
         Version[]? versions = Version;
-        return (application, version) => applications.Matches(application) && (versions is null || versions.Contains(version));
+        Enqueue(
+            node,
+            async (target, output, cancellation) =>
+            {
+                foreach (T item in await query(target, cancellation).ConfigureAwait(false))
+                {
+                    (string application, Version version, string? warning) = describe(item);
+                    KnownFleet.Learn(application, version);
+                    if (!applications.Matches(application) || versions?.Contains(version) == false)
+                        continue;
+                    output.Write(item);
+                    if (warning is not null)
+                        output.WriteWarning($"{target.Name}: {application} {version}: {warning}");
+                }
+            }
+        );
     }
 }

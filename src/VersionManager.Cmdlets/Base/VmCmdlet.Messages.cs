@@ -63,6 +63,25 @@ public abstract partial class VmCmdlet
             WriteWarning($"-{parameter}: {hint}");
     }
 
+    /// <summary>Ends the cmdlet because of a bad argument.</summary>
+    private protected void RefuseArgument(string message, string id, ErrorCategory category, object? target) =>
+        ThrowTerminatingError(new(new PSArgumentException(message), id, category, target));
+
+    /// <summary>Reads the files that an argument names, and ends the cmdlet if that fails.</summary>
+    private protected T? LoadArgument<T>(string[]? paths, Func<IEnumerable<string>, T> load, string id, ErrorCategory category)
+        where T : class
+    {
+        try
+        {
+            return paths is null ? null : load(paths.Select(SessionState.Path.GetUnresolvedProviderPathFromPSPath));
+        }
+        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            ThrowTerminatingError(new(error, id, category, paths));
+            throw;
+        }
+    }
+
     /// <summary>Sees each error before it is written, and may throw instead.</summary>
     private protected virtual ErrorRecord Intercept(ErrorRecord error) => error;
 

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -121,10 +122,22 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
         }
     }
 
+    /// <summary>Runs work that has a result. Returns the default if it is cancelled.</summary>
+    private protected T? Evaluate<T>(Func<PipelineOutput, Task<T>> work)
+    {
+        T? result = default;
+        Run(async output => result = await work(output).ConfigureAwait(false));
+        return result;
+    }
+
     /// <summary>Asks for confirmation, unless <paramref name="force"/> is set; with <c>-WhatIf</c> only shows what would be
     /// done.</summary>
     private protected bool Confirmed(string target, string action, bool force = false) =>
         force && !IsWhatIf ? true : ShouldProcess(target, action);
+
+    /// <summary>The value of a switch; null if it was not given.</summary>
+    private protected bool? Given(string name, SwitchParameter value) =>
+        MyInvocation.BoundParameters.ContainsKey(name) ? value.IsPresent : null;
 
     private protected bool IsWhatIf =>
         MyInvocation.BoundParameters.TryGetValue("WhatIf", out object? bound)

@@ -1,4 +1,5 @@
 using System.Collections;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -15,20 +14,9 @@ public sealed class GetVmGuestCommand : VersionQueryCmdlet
 {
     private protected override string Activity => "Getting guests";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        Func<string, Version, bool> isSelected = Selection();
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                foreach (GuestInfo guest in await target.Client.GetGuestsAsync(cancellation).ConfigureAwait(false))
-                {
-                    KnownFleet.Learn(guest.Application, guest.Version);
-                    if (isSelected(guest.Application, guest.Version))
-                        output.Write(new VmGuest(target.Name, guest));
-                }
-            }
-        );
-    }
+    private protected override void ProcessNode(NodeReference node) =>
+        List(node, QueryAsync, guest => (guest.Application, guest.Version, null));
+
+    private static async Task<IEnumerable<VmGuest>> QueryAsync(VmNode node, CancellationToken cancellation) =>
+        (await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Select(guest => new VmGuest(node.Name, guest));
 }

@@ -63,41 +63,47 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
     {
         string application = Application;
         Version[]? versions = Version;
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
+        Enqueue(node, (target, output, cancellation) => ShowAsync(target, application, versions, output, cancellation));
+    }
+
+    private async Task ShowAsync(
+        VmNode target,
+        string application,
+        Version[]? versions,
+        PipelineOutput output,
+        CancellationToken cancellation
+    )
+    {
+        IEnumerable<Version> known =
+            versions
+            ?? (await ListAsync(target, application, cancellation).ConfigureAwait(false))
+                .Where(version => version.Application == application && (!Follow || IsAlive(version.State)))
+                .Select(version => version.Version);
+        if (!Follow)
+        {
+            foreach (Version version in known)
+                await ReadAsync(version, cancellation).ConfigureAwait(false);
+            return;
+        }
+        output.EndProgress();
+        TimeSpan limit = TimeoutSec * TimeSpan.FromSeconds(1) ?? Timeout.InfiniteTimeSpan;
+        await Waiting
+            .WithinAsync(limit, late => Task.WhenAll(known.Select(version => ReadAsync(version, late))), cancellation)
+            .ConfigureAwait(false);
+
+        async Task ReadAsync(Version version, CancellationToken token)
+        {
+            try
             {
-                IEnumerable<Version> known =
-                    versions
-                    ?? (await ListAsync(target, application, cancellation).ConfigureAwait(false))
-                        .Where(version => version.Application == application && (!Follow || IsAlive(version.State)))
-                        .Select(version => version.Version);
-                if (!Follow)
-                {
-                    foreach (Version version in known)
-                        await ReadAsync(target, application, version, versions is not null, output, cancellation)
-                            .ConfigureAwait(false);
-                    return;
-                }
-                output.EndProgress();
-                using CancellationTokenSource late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-                if (TimeoutSec is int seconds)
-                    late.CancelAfter(TimeSpan.FromSeconds(seconds));
-                try
-                {
-                    await Task.WhenAll(
-                            known.Select(version =>
-                                ReadAsync(target, application, version, versions is not null, output, late.Token)
-                            )
-                        )
-                        .ConfigureAwait(false);
-                }
-                catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-                {
-                    // The time is over.
-                }
+                await target.Client.ReadLogAsync(application, version, Tail, Follow, Write, token).ConfigureAwait(false);
             }
-        );
+            catch (ProblemException error) when (error.Code == ProblemCode.NotFound && versions is null)
+            {
+                // The node knows the version, and never ran it.
+            }
+
+            void Write(string line) => output.Write(new VmLogLine(target.Name, version, line));
+        }
     }
 
     /// <inheritdoc/>
@@ -122,32 +128,4 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
     // A followed log holds a channel to the node, and there are few: those of ended versions would take them all.
     private static bool IsAlive(AppVersionState state) =>
         state is AppVersionState.Upgrading or AppVersionState.Running or AppVersionState.Stopping or AppVersionState.Failed;
-
-    private async Task ReadAsync(
-        VmNode node,
-        string application,
-        Version version,
-        bool isNamed,
-        PipelineOutput output,
-        CancellationToken cancellation
-    )
-    {
-        try
-        {
-            await node
-                .Client.ReadLogAsync(
-                    application,
-                    version,
-                    Tail,
-                    Follow,
-                    line => output.Write(new VmLogLine(node.Name, version, line)),
-                    cancellation
-                )
-                .ConfigureAwait(false);
-        }
-        catch (ProblemException error) when (error.Code == ProblemCode.NotFound && !isNamed)
-        {
-            // The node knows the version, and never ran it.
-        }
-    }
 }

@@ -2,6 +2,7 @@ using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 

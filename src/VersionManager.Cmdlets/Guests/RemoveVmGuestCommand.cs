@@ -1,4 +1,6 @@
+using System.Diagnostics;
 using System.Management.Automation;
+using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -42,24 +44,23 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
             {
                 await target.Client.RemoveGuestAsync(application, version, cancellation).ConfigureAwait(false);
                 output.Progress(target.Name, "Waiting for the guest to stop");
-                await Polling
-                    .UntilAsync(
-                        async () =>
-                            (await target.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Any(g =>
-                                g.Application == application && g.Version == version
-                            )
-                                ? null
-                                : target,
-                        TimeSpan.FromSeconds(TimeoutSec),
-                        () =>
-                            new NodeException(
-                                NodeErrorKind.TimedOut,
-                                target.Name,
-                                $"{target.Name}: the guest of {application} {version} did not stop in {TimeoutSec} s. See it with Get-VmGuest; the daemon's log says what it waits for."
-                            ),
-                        cancellation
-                    )
-                    .ConfigureAwait(false);
+                var waited = Stopwatch.StartNew();
+                await Waiting.UntilAsync(LookAsync, cancellation).ConfigureAwait(false);
+
+                async Task<VmNode?> LookAsync()
+                {
+                    IReadOnlyList<GuestInfo> guests = await target.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
+                    if (!guests.Any(guest => guest.Application == application && guest.Version == version))
+                        return target;
+                    return waited.Elapsed.TotalSeconds <= TimeoutSec
+                        ? null
+                        : throw new NodeException(
+                            NodeErrorKind.TimedOut,
+                            target.Name,
+                            $"{target.Name}: the guest of {application} {version} did not stop in {TimeoutSec} s. "
+                                + "See it with Get-VmGuest; the daemon's log says what it waits for."
+                        );
+                }
             }
         );
     }

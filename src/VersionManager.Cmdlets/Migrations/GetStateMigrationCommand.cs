@@ -15,23 +15,11 @@ public sealed class GetStateMigrationCommand : ApplicationQueryCmdlet
 {
     private protected override string Activity => "Getting migrations";
 
-    private protected override void ProcessNode(NodeReference node)
+    private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, migration => migration.Application);
+
+    private static async Task<IEnumerable<StateMigration>> QueryAsync(VmNode node, CancellationToken cancellation)
     {
-        NameFilter applications = Applications.Filter(Application);
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                foreach (
-                    MigrationInfo migration in (
-                        await target.Client.GetMigrationsAsync(null, 0, cancellation).ConfigureAwait(false)
-                    ).Items
-                )
-                {
-                    if (applications.Matches(migration.Application))
-                        output.Write(new StateMigration(target.Name, migration));
-                }
-            }
-        );
+        MigrationList list = await node.Client.GetMigrationsAsync(null, 0, cancellation).ConfigureAwait(false);
+        return list.Items.Select(migration => new StateMigration(node.Name, migration));
     }
 }

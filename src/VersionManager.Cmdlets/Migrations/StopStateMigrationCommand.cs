@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 

@@ -23,13 +23,11 @@ public sealed partial class ConnectVmNodeCommand
                 _ => value is "" or 0,
             };
             if (isEmpty)
-                ThrowTerminatingError(
-                    new ErrorRecord(
-                        new PSArgumentException($"-{parameter} must not be empty or 0."),
-                        "ParameterArgumentValidationError",
-                        ErrorCategory.InvalidData,
-                        value
-                    )
+                RefuseArgument(
+                    $"-{parameter} must not be empty or 0.",
+                    "ParameterArgumentValidationError",
+                    ErrorCategory.InvalidData,
+                    value
                 );
         }
         try
@@ -46,13 +44,11 @@ public sealed partial class ConnectVmNodeCommand
     protected override void ProcessRecord()
     {
         if (Name is not null && HostName.Length > 1)
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new PSArgumentException("-Name is for one host. Connect to one host, or leave -Name out."),
-                    "NameForManyHosts",
-                    ErrorCategory.InvalidArgument,
-                    Name
-                )
+            RefuseArgument(
+                "-Name is for one host. Connect to one host, or leave -Name out.",
+                "NameForManyHosts",
+                ErrorCategory.InvalidArgument,
+                Name
             );
         foreach (string text in HostName)
         {
@@ -103,13 +99,8 @@ public sealed partial class ConnectVmNodeCommand
             string folder = SessionState.Path.CurrentFileSystemLocation.ProviderPath;
             foreach (string path in (Inventory ?? []).Select(PathOf))
             {
-                IReadOnlyList<InventoryHost> listed = [];
-                Run(async output =>
-                    listed = await new InventoryReader(folder, output.WriteWarning)
-                        .ReadAsync(path, Cancellation)
-                        .ConfigureAwait(false)
-                );
-                _hosts.AddRange(listed.Select(WithDefaults));
+                var listed = Evaluate(output => new InventoryReader(folder, output.WriteWarning).ReadAsync(path, Cancellation));
+                _hosts.AddRange((listed ?? []).Select(WithDefaults));
             }
             return HostSet.Merge(_hosts, WriteWarning);
         }

@@ -147,7 +147,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
         ConcurrentDictionary<string, VmNode> connections = [];
         Run(output =>
             FleetRunner.RunAsync(
-                [.. nodes.Select(node => new[] { node })],
+                nodes,
                 ThrottleLimit,
                 async (node, cancellation) =>
                 {

@@ -10,14 +10,10 @@ internal static class Describe
     /// <summary>Asks the node's daemon; a node without a daemon, or with one that is silent, is still a node.</summary>
     public static async Task TryAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
     {
-        using CancellationTokenSource late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Patience);
         try
         {
-            await node.RefreshAsync(late.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
+            if (await Waiting.WithinAsync(Patience, node.RefreshAsync, cancellation).ConfigureAwait(false))
+                return;
             output.WriteWarning(
                 $"{node.Name}: it did not answer within {Patience.TotalSeconds:0} s. What is shown of it may be out of date. "
                     + "Test-VmNode says what is wrong with it."

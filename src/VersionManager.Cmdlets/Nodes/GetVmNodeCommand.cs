@@ -66,7 +66,7 @@ public sealed class GetVmNodeCommand : VmCmdlet
         new NodeSelector(ThrowTerminatingError).CheckTags(Tag);
         Run(output =>
             FleetRunner.RunAsync(
-                [.. _nodes.Where(n => n.IsConnected).Select(n => new[] { n })],
+                _nodes.Where(n => n.IsConnected),
                 32,
                 (node, cancellation) => Describe.TryAsync(node, output, cancellation),
                 // An error would end a pipeline under -ErrorAction Stop before its cmdlets have done anything on the other nodes.

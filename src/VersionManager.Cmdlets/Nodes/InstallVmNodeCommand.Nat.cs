@@ -36,9 +36,6 @@ public sealed partial class InstallVmNodeCommand
             Reject($"{_advertisers[address]} and {node.Name} cannot both advertise {address}. Give each node its own address.");
         return setup with { Settings = (setup.Settings ?? new NodeSettings()) with { AdvertisedAddress = text } };
 
-        void Reject(string message) =>
-            ThrowTerminatingError(
-                new ErrorRecord(new PSArgumentException(message), "AddressInvalid", ErrorCategory.InvalidArgument, text)
-            );
+        void Reject(string message) => RefuseArgument(message, "AddressInvalid", ErrorCategory.InvalidArgument, text);
     }
 }

@@ -25,15 +25,15 @@ public sealed partial class InstallVmNodeCommand
         if (_setup?.Signers is { } signers && _given.Count > 0)
         {
             Progress.Begin("Checking the signatures of running versions", _given.Count);
-            Run(output => CheckSignersAsync(signers, output));
+            RunWorkflow(work => CheckSignersAsync(signers, work));
         }
         base.EndProcessing();
     }
 
     // All nodes are checked before any is changed.
-    private async Task CheckSignersAsync(AllowedSigners signers, PipelineOutput output)
+    private async Task CheckSignersAsync(AllowedSigners signers, FleetWork work)
     {
-        var survey = await new NodeSurvey(ThrottleLimit, Cancellation) { Timeout = SignerCheckTimeout }
+        var survey = await (work with { Timeout = SignerCheckTimeout })
             .AskAsync(_given, (node, timeout) => new SignerCheck(node, signers).RunAsync(timeout))
             .ConfigureAwait(false);
         foreach ((NodeReference node, Exception error) in survey.Failures)
@@ -48,12 +48,12 @@ public sealed partial class InstallVmNodeCommand
             // Scripts install the first signers while unsigned versions run, and sign those afterwards.
             if (AcceptUntrustedVersion || !revokes)
             {
-                output.WriteWarning(problem);
+                work.Output.WriteWarning(problem);
                 continue;
             }
             _isRefused = true;
             string advice = "No node was changed. To install the signers anyway, use -AcceptUntrustedVersion.";
-            output.WriteError(new NodeException(NodeErrorKind.VersionUntrusted, node.Name, $"{problem} {advice}"), node.Name);
+            work.Fail(new NodeException(NodeErrorKind.VersionUntrusted, node.Name, $"{problem} {advice}"), node.Name);
         }
     }
 }

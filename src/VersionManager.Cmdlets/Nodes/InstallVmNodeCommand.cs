@@ -132,70 +132,33 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     protected override void BeginProcessing()
     {
         if (Address is not null && !NodeAddress.TryParse(Address, out _))
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new PSArgumentException($"'{Address}' is not {NodeAddress.Form}."),
-                    "AddressInvalid",
-                    ErrorCategory.InvalidArgument,
-                    Address
-                )
-            );
+            RefuseArgument($"'{Address}' is not {NodeAddress.Form}.", "AddressInvalid", ErrorCategory.InvalidArgument, Address);
         if (MetricsListen is not null && !MetricsAddress.IsValid(MetricsListen))
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new PSArgumentException($"-MetricsListen must be {MetricsAddress.Form}, not '{MetricsListen}'."),
-                    "AddressInvalid",
-                    ErrorCategory.InvalidArgument,
-                    MetricsListen
-                )
+            RefuseArgument(
+                $"-MetricsListen must be {MetricsAddress.Form}, not '{MetricsListen}'.",
+                "AddressInvalid",
+                ErrorCategory.InvalidArgument,
+                MetricsListen
             );
-        bool? ipv6 = MyInvocation.BoundParameters.ContainsKey(nameof(IPv6)) ? IPv6.IsPresent : null;
-        bool? signed = MyInvocation.BoundParameters.ContainsKey(nameof(RequireSignedRecords))
-            ? RequireSignedRecords.IsPresent
-            : null;
-        var settings = new NodeSettings(Address, ipv6, MetricsListen)
+        var settings = new NodeSettings(Address, Given(nameof(IPv6), IPv6), MetricsListen)
         {
-            RequireSignedRecords = signed,
+            RequireSignedRecords = Given(nameof(RequireSignedRecords), RequireSignedRecords),
             Coordinator = LoadCoordinator(),
         };
         _setup = new NodeSetup(
             new ModulePrograms(this, DaemonPath, GatewayPath).Load(isRequired: true),
-            Load(
-                AllowedSigner,
-                AllowedSigners.Load,
-                error => new ErrorRecord(error, "AllowedSignerInvalid", ErrorCategory.InvalidData, AllowedSigner)
-            ),
-            Load(
-                FleetKey,
-                FleetKeys.Load,
-                error => new ErrorRecord(error, "FleetKeyInvalid", ErrorCategory.InvalidData, FleetKey)
-            ),
+            LoadArgument(AllowedSigner, AllowedSigners.Load, "AllowedSignerInvalid", ErrorCategory.InvalidData),
+            LoadArgument(FleetKey, FleetKeys.Load, "FleetKeyInvalid", ErrorCategory.InvalidData),
             settings == new NodeSettings() ? null : settings
         )
         {
-            Operators = Load(
+            Operators = LoadArgument(
                 AllowedOperator,
                 AllowedSigners.LoadOperators,
-                error => new ErrorRecord(error, "AllowedSignerInvalid", ErrorCategory.InvalidData, AllowedOperator)
+                "AllowedSignerInvalid",
+                ErrorCategory.InvalidData
             ),
         };
-    }
-
-    /// <summary>Reads the files that a parameter names; null where it is absent.</summary>
-    private T? Load<T>(string[]? paths, Func<IEnumerable<string>, T> load, Func<Exception, ErrorRecord> refusal)
-        where T : class
-    {
-        if (paths is null)
-            return null;
-        try
-        {
-            return load(paths.Select(SessionState.Path.GetUnresolvedProviderPathFromPSPath));
-        }
-        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            ThrowTerminatingError(refusal(error));
-            throw;
-        }
     }
 
     private protected override void ProcessNode(NodeReference node)

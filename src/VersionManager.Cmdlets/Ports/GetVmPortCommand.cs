@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -15,19 +14,8 @@ public sealed class GetVmPortCommand : ApplicationQueryCmdlet
 {
     private protected override string Activity => "Getting managed ports";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        NameFilter applications = Applications.Filter(Application);
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                foreach (PortInfo port in await target.Client.GetPortsAsync(cancellation).ConfigureAwait(false))
-                {
-                    if (applications.Matches(port.Application))
-                        output.Write(VmPort.Of(target.Name, port));
-                }
-            }
-        );
-    }
+    private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, port => port.Application);
+
+    private static async Task<IEnumerable<VmPort>> QueryAsync(VmNode node, CancellationToken cancellation) =>
+        (await node.Client.GetPortsAsync(cancellation).ConfigureAwait(false)).Select(port => VmPort.Of(node.Name, port));
 }

@@ -1,8 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Writes;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Repairs;
 
 namespace VersionManager.Cmdlets;
 
@@ -55,51 +54,6 @@ public sealed class GetAppWriteCommand : NodeQueryCmdlet
 
     private protected override void ProcessNode(NodeReference node)
     {
-        var key = new ReleaseKey(Application, Version);
-        Enqueue(node, (target, output, cancellation) => ListAsync(target, key, output, cancellation));
-    }
-
-    private async Task ListAsync(VmNode node, ReleaseKey key, PipelineOutput output, CancellationToken cancellation)
-    {
-        await node.Client.RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
-        int left = Gap ? 1 : First ?? int.MaxValue;
-        // The first page waits for a version's last writes. The gaps come next, since a pipeline may stop at any write.
-        WritePage page = await node.Client.GetWritesAsync(key, After, left, cancellation).ConfigureAwait(false);
-        HashSet<GapKind> reported = [];
-        await ReportGapsAsync().ConfigureAwait(false);
-        // No output would look like a version that needs no repair.
-        if (After == 0 && page.Items.Count + reported.Count == 0)
-        {
-            IReadOnlyList<AppVersionInfo> known = await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false);
-            if (!known.Any(item => item.Application == key.Application && item.Version == key.Version))
-                output.WriteWarning($"{node.Name} does not know {key}.{UnknownVersionHint.Suggest(key.Application, known)}");
-        }
-        if (Gap)
-            return;
-        bool hasPages = page.Next is not null;
-        while (true)
-        {
-            foreach (WriteInfo write in page.Items)
-                output.Write(AppWrite.Of(node.Name, key.Application, write));
-            left -= page.Items.Count;
-            if (left == 0 || page.Next is not { } after)
-                break;
-            page = await node.Client.GetWritesAsync(key, after, left, cancellation).ConfigureAwait(false);
-        }
-        // Writes may have been evicted between two pages.
-        if (hasPages)
-            await ReportGapsAsync().ConfigureAwait(false);
-
-        async Task ReportGapsAsync()
-        {
-            IReadOnlyList<JournalGap> gaps = await node.Client.GetJournalGapsAsync(key, cancellation).ConfigureAwait(false);
-            foreach (JournalGap gap in gaps.Where(gap => reported.Add(gap.Kind)))
-            {
-                if (Gap)
-                    output.Write(AppWriteGap.Of(node.Name, key.Application, key.Version, gap));
-                else
-                    output.WriteWarning($"{node.Name}: gap in the journal of {key}: {gap.Describe()}");
-            }
-        }
+        Enqueue(node, new WriteListing(new ReleaseKey(Application, Version), After, First, Gap).RunAsync);
     }
 }

@@ -3,6 +3,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Writes;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Repairs;
 
 namespace VersionManager.Cmdlets;
 
@@ -88,31 +89,6 @@ public sealed class RepairAppWriteCommand : VersionActionCmdlet
             + $"{(Command is null ? "the repair hook of" : $"'{string.Join(' ', Command)}' in")} {result.HookVersion}";
         if (!await output.InvokeAsync(_ => Confirmed(node.Name, action)).WaitAsync(cancellation).ConfigureAwait(false))
             return;
-        request = request with { HookVersion = result.HookVersion };
-        (int repaired, int total) = (0, result.Remaining + result.AlreadyRepaired);
-        while (result is { Remaining: > 0, Failure: null })
-        {
-            output.Progress(node.Name, $"{result.Remaining} writes left", 1 - ((double)result.Remaining / total));
-            result = await node.Client.RepairAsync(key, request, cancellation).ConfigureAwait(false);
-            repaired += result.Repaired;
-        }
-        output.Write(
-            new AppRepair(
-                node.Name,
-                key.Application,
-                key.Version,
-                result.HookVersion,
-                repaired,
-                result.AlreadyRepaired + result.Repaired - repaired,
-                result.Remaining,
-                [.. result.Gaps.Select(gap => AppWriteGap.Of(node.Name, key.Application, key.Version, gap))]
-            )
-        );
-        if (result.Failure is { } failure)
-            throw new NodeException(
-                NodeErrorKind.RepairFailed,
-                node.Name,
-                $"{node.Name}: the repair of {key} stopped. {failure.TrimEnd('.')}. Run Repair-AppWrite again to resume there."
-            );
+        await new WriteRepair(key, request, output).RunAsync(node, result, cancellation).ConfigureAwait(false);
     }
 }

@@ -1,7 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Reports;
-using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
@@ -47,7 +46,7 @@ public sealed class ExportVmReportCommand : NodeQueryCmdlet
     protected override void EndProcessing()
     {
         string path = GetUnresolvedProviderPathFromPSPath(Path);
-        string action = $"Write a rollout report from {PlanText.Names(_nodes.Select(node => node.Name).Distinct())}";
+        string action = $"Write a rollout report from {NodeNames.Of(_nodes.Select(node => node.Name).Distinct())}";
         if (_nodes.Count > 0 && ShouldProcess(path, action) && Read() is { } history)
             Save(path, ReportPage.Render(history));
         base.EndProcessing();
@@ -55,20 +54,16 @@ public sealed class ExportVmReportCommand : NodeQueryCmdlet
 
     private RolloutHistory? Read()
     {
-        RolloutHistory? history = null;
-        Run(async output =>
+        var wanted = new NameFilter(Application is null ? null : [Application]);
+        try
         {
-            try
-            {
-                var reader = new HistoryReader(new NodeSurvey(ThrottleLimit, Cancellation), _nodes, output);
-                history = await reader.ReadAsync(Application, RolloutId).ConfigureAwait(false);
-            }
-            catch (Exception error) when (error is NodeException or ProblemException)
-            {
-                output.WriteError(error, Application ?? Path);
-            }
-        });
-        return history;
+            return RunWorkflow(work => new HistoryReader(_nodes, work).ReadAsync(Application, wanted.Matches, RolloutId));
+        }
+        catch (Exception error) when (error is NodeException or ProblemException)
+        {
+            Report(ErrorRecords.Of(error, Application ?? Path));
+            return null;
+        }
     }
 
     private void Save(string path, string page)

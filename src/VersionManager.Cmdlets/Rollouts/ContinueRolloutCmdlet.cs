@@ -36,6 +36,6 @@ public abstract class ContinueRolloutCmdlet : ExistingRolloutCmdlet
         if (!target.Record.IsFinished())
             target.RequireAllMembers();
         if (ConfirmPlan($"{verb} the rollout of {target.Name} on {target.MemberNames}", PlanText.Lines(target.Record)))
-            WriteSuccess(Drive(target, new DriverSettings(Gate, Force, ApprovalTimeoutSec), operation));
+            WriteSuccess(Drive(target, new DriverSettings(Force, ApprovalTimeoutSec), operation, Gate));
     }
 }

@@ -1,4 +1,5 @@
 using System.Management.Automation;
+using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
@@ -17,12 +18,7 @@ public abstract class ExistingRolloutCmdlet : RolloutCmdlet
     private protected virtual bool IsUrgent => true;
 
     private protected override void Process(string subject, NodeReference[] nodes, RolloutAuthor author) =>
-        Process(
-            Execute(
-                (output, cancellation) =>
-                    new RolloutSurvey(author, output, ThrottleLimit, cancellation).FindAsync(subject, nodes, IsUrgent)
-            )
-        );
+        Process(Execute((_, work) => new RolloutSurvey(author, work).FindAsync(subject, nodes, IsUrgent)));
 
     private protected abstract void Process(RolloutTarget target);
 }

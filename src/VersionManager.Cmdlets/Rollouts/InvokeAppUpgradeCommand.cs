@@ -44,10 +44,7 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
         WarnOfOmittedHosts(nodes);
         var release = ReleaseFolder.Load(subject);
         RolloutOptions options = OptionsFor(release.Manifest);
-        PreparedUpgrade upgrade = Execute(
-            (output, cancellation) =>
-                new UpgradePreflight(release, options, author, output).RunAsync(nodes, ThrottleLimit, cancellation)
-        );
+        PreparedUpgrade upgrade = Execute((_, work) => new UpgradePreflight(release, options, author, work).RunAsync(nodes));
         foreach (string warning in upgrade.Warnings)
             WriteWarning(warning);
         RolloutTarget target = upgrade.Target;
@@ -63,8 +60,9 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
         WriteSuccess(
             Drive(
                 target,
-                new DriverSettings(Gate, Force, ApprovalTimeoutSec),
-                (driver, cancellation) => upgrade.IsNew ? driver.StartAsync(cancellation) : driver.TakeOverAsync(cancellation)
+                new DriverSettings(Force, ApprovalTimeoutSec),
+                (driver, cancellation) => upgrade.IsNew ? driver.StartAsync(cancellation) : driver.TakeOverAsync(cancellation),
+                Gate
             )
         );
     }
@@ -81,7 +79,7 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
         ];
         if (omitted.Length > 0)
             WriteWarning(
-                $"Not connected and not part of this rollout: {PlanText.Names(omitted)}. "
+                $"Not connected and not part of this rollout: {NodeNames.Of(omitted)}. "
                     + "To count them against the failure budget, select nodes by wildcard or -Tag."
             );
     }

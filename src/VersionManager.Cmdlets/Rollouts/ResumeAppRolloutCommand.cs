@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 

@@ -52,14 +52,14 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     private protected override ErrorRecord Intercept(ErrorRecord error) => throw Fatal(error);
 
     /// <summary>Does work on other threads. However the cmdlet ends, the work is cancelled and can release the lock.</summary>
-    private protected T Execute<T>(Func<PipelineOutput, CancellationToken, Task<T>> work)
+    private protected T Execute<T>(Func<PipelineOutput, FleetWork, Task<T>> workflow)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(Cancellation);
         Task<T>? running = null;
         try
         {
             Progress.Begin(Activity, 1);
-            Run(output => running = work(output, ended.Token));
+            Run(output => running = workflow(output, new FleetWork(output, ThrottleLimit, ended.Token)));
             return running is { IsCompletedSuccessfully: true } ? running.Result : throw new PipelineStoppedException();
         }
         finally
@@ -73,7 +73,8 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     private protected AppRollout Drive(
         RolloutTarget target,
         DriverSettings settings,
-        Func<RolloutDriver, CancellationToken, Task<AppRollout>> operation
+        Func<RolloutDriver, CancellationToken, Task<AppRollout>> operation,
+        ScriptBlock[]? gates = null
     )
     {
         string application = target.Record.Application;
@@ -81,24 +82,7 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
             "The rollout holds its position. "
             + $"Continue with Resume-AppRollout {application}, or roll back with Stop-AppRollout {application}.";
         AppRollout result = Execute(
-            async (output, cancellation) =>
-            {
-                var reporter = new RolloutReporter(target, output, cancellation);
-                var actions = new RolloutActions(target, output, ThrottleLimit)
-                {
-                    Gates = settings.Gates ?? [],
-                    MaxPause = settings.MaxPause,
-                    AcceptDataLoss = settings.AcceptDataLoss,
-                };
-                var driver = new RolloutDriver(target.Fleet, target.Envelope, actions, reporter)
-                {
-                    Force = settings.TakesLock,
-                    ApprovalTimeout = settings.ApprovalTimeoutSec * TimeSpan.FromSeconds(1),
-                };
-                AppRollout rollout = await operation(driver, cancellation).ConfigureAwait(false);
-                await reporter.FlushAsync().ConfigureAwait(false);
-                return rollout;
-            }
+            (output, work) => target.DriveAsync(work, settings with { Gates = output.Gates(gates) }, operation)
         );
         _advice = null;
         foreach (

@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 

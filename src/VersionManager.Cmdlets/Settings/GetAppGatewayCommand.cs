@@ -15,23 +15,13 @@ public sealed class GetAppGatewayCommand : ApplicationQueryCmdlet
 {
     private protected override string Activity => "Getting gateways";
 
-    private protected override void ProcessNode(NodeReference node)
+    private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, gateway => gateway.Application);
+
+    private static async Task<IEnumerable<AppGateway>> QueryAsync(VmNode node, CancellationToken cancellation)
     {
-        NameFilter applications = Applications.Filter(Application);
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                IReadOnlyList<GatewaySettingsInfo> settings = await target
-                    .Client.GetGatewaySettingsAsync(cancellation)
-                    .ConfigureAwait(false);
-                IReadOnlyList<GatewayInfo> gateways = await target.Client.GetGatewaysAsync(cancellation).ConfigureAwait(false);
-                foreach (AppGateway gateway in AppGateway.Of(target.Name, gateways, settings))
-                {
-                    if (applications.Matches(gateway.Application))
-                        output.Write(gateway);
-                }
-            }
-        );
+        IReadOnlyList<GatewaySettingsInfo> settings = await node
+            .Client.GetGatewaySettingsAsync(cancellation)
+            .ConfigureAwait(false);
+        return AppGateway.Of(node.Name, await node.Client.GetGatewaysAsync(cancellation).ConfigureAwait(false), settings);
     }
 }

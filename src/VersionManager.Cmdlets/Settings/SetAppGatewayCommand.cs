@@ -102,14 +102,7 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
             ? TrustedProxy?.Select(ProxyNetwork.Check).FirstOrDefault(message => message is not null)
             : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal, -Voting or -DisableHttps.";
         if (fault is not null)
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new ArgumentException(fault),
-                    nameof(ProblemCode.InvalidRequest),
-                    ErrorCategory.InvalidArgument,
-                    Application
-                )
-            );
+            RefuseArgument(fault, nameof(ProblemCode.InvalidRequest), ErrorCategory.InvalidArgument, Application);
         return new SetGatewayRequest(CertificatePath, KeyPath, HttpsPort, TrustedProxy, DisableHttps)
         {
             Journal = Given(nameof(Journal), Journal),
@@ -118,9 +111,6 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
             VotingIgnore = VotingIgnore,
         };
     }
-
-    private bool? Given(string name, SwitchParameter value) =>
-        MyInvocation.BoundParameters.ContainsKey(name) ? value.IsPresent : null;
 
     private IEnumerable<string> Changes()
     {

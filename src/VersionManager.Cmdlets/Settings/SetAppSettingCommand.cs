@@ -58,14 +58,7 @@ public sealed class SetAppSettingCommand : ApplicationActionCmdlet
                 ? "Pass a SecureString with -Secret, not with -Value."
                 : SettingRules.CheckValue(request);
         if (fault is not null)
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new ArgumentException(fault),
-                    nameof(ProblemCode.InvalidRequest),
-                    ErrorCategory.InvalidArgument,
-                    Name
-                )
-            );
+            RefuseArgument(fault, nameof(ProblemCode.InvalidRequest), ErrorCategory.InvalidArgument, Name);
         return request;
     }
 }

@@ -2,8 +2,6 @@ using System.Management.Automation;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Comparisons;
 using VersionManager.Fleet.Reports;
-using VersionManager.Fleet.Rollouts;
-using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
 
@@ -53,25 +51,12 @@ public sealed partial class CompareAppVersionCommand
     {
         string? path = ReportPath is null ? null : GetUnresolvedProviderPathFromPSPath(ReportPath);
         string action = $"Start a new comparison of the shadow of {application}{(path is null ? "" : $", and write {path}")}";
-        if (!ShouldProcess(PlanText.Names(nodes.Select(node => node.Name)), action))
+        if (!ShouldProcess(NodeNames.Of(nodes), action))
             return;
         var options = new ComparisonOptions(MinimumSample, DurationSec, SampleTimeoutSec, Tolerance, Ignore);
-        AppComparison? result = null;
+
         Progress.Begin(Activity, 1);
-        Run(async output =>
-        {
-            IReadOnlyList<ShadowMember> members = await new ComparedShadows(application, version, output)
-                .FindAsync(new NodeSurvey(ThrottleLimit, Cancellation), nodes)
-                .ConfigureAwait(false);
-            if (members.FirstOrDefault(member => member.IsReady)?.Info is not { } shadow)
-                return;
-            var run = new ComparisonRun(members, options)
-            {
-                Progress = (status, done) => output.Progress(application, status, done),
-            };
-            result = new AppComparison(application, shadow.Version, await run.RunAsync(Cancellation).ConfigureAwait(false));
-        });
-        if (result is null)
+        if (RunWorkflow(work => new ShadowComparison(application, version, work).RunAsync(nodes, options)) is not { } result)
             return;
         if (path is not null)
             SaveReport(path, result);

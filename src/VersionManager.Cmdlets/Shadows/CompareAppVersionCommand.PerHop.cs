@@ -99,21 +99,14 @@ public sealed partial class CompareAppVersionCommand
         ProbeRequest probe = ReadProbe();
         NodeReference entry = EntryNode[0];
         string action =
-            $"Trace {application} on {Fleet.Rollouts.PlanText.Names(nodes.Select(node => node.Name))}, and execute the probe in "
+            $"Trace {application} on {NodeNames.Of(nodes)}, and execute the probe in "
             + "both versions. What it changes in the active version stays changed";
         if (!ShouldProcess(entry.Name, action))
             return;
-        var comparison = new HopTracing(application, Marker, probe, BaselineCommand)
-        {
-            Throttle = ThrottleLimit,
-            Quiet = TimeSpan.FromSeconds(QuietSec),
-        };
-        HopTracing.Result? traced = null;
+        var comparison = new HopTracing(application, Marker, probe, BaselineCommand) { Quiet = TimeSpan.FromSeconds(QuietSec) };
+
         Progress.Begin(Activity, 1);
-        Run(async output =>
-            traced = await comparison.RunAsync([entry, .. nodes], version, Baseline, output, Cancellation).ConfigureAwait(false)
-        );
-        if (traced is not null)
+        if (RunWorkflow(work => comparison.RunAsync([entry, .. nodes], version, Baseline, work)) is { } traced)
             WriteObject(
                 HopBlame.Compare(
                     application,

@@ -15,22 +15,13 @@ public sealed class GetAppShadowCommand : ApplicationQueryCmdlet
 {
     private protected override string Activity => "Getting shadows";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        NameFilter applications = Applications.Filter(Application);
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                NodeCapabilities capabilities = await target.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
-                if (!capabilities.Has(Capability.Shadows))
-                    return;
-                foreach (ShadowInfo shadow in await target.Client.GetShadowsAsync(cancellation).ConfigureAwait(false))
-                {
-                    if (applications.Matches(shadow.Application))
-                        output.Write(new AppShadow(target.Name, shadow));
-                }
-            }
-        );
-    }
+    private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, shadow => shadow.Application);
+
+    private static async Task<IEnumerable<AppShadow>> QueryAsync(VmNode node, CancellationToken cancellation) =>
+        (await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).Has(Capability.Shadows)
+            ? (await node.Client.GetShadowsAsync(cancellation).ConfigureAwait(false)).Select(info => new AppShadow(
+                node.Name,
+                info
+            ))
+            : [];
 }

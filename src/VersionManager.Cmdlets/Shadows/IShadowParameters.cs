@@ -1,5 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Fleet;
+using VersionManager.Fleet.Releases;
 
 namespace VersionManager.Cmdlets;
 
@@ -23,4 +25,13 @@ internal interface IShadowParameters
             Memory = parameters.ShadowMemory,
             Cpus = parameters.ShadowCpus,
         };
+
+    /// <summary>The error for a shadow's preflight problems; null if there are none.</summary>
+    static ErrorRecord? Refusal(ReleaseFolder release, IEnumerable<string> problems) =>
+        string.Join(' ', problems) is { Length: > 0 } text
+            ? ErrorRecords.Of(
+                new NodeException(NodeErrorKind.PreflightFailed, release.Manifest.Application, $"Nothing was changed. {text}"),
+                release.Path
+            )
+            : null;
 }

@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Cmdlets;
 
@@ -36,8 +37,7 @@ public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
             {
                 await target.Client.RequireAsync(Capability.Shadows, "shadow versions", cancellation).ConfigureAwait(false);
                 if (await target.Client.FindShadowAsync(application, cancellation).ConfigureAwait(false) is { } shadow)
-                    await ShadowRun
-                        .Member(node)
+                    await new ShadowMember(node)
                         .RemoveAsync(application, shadow.Id, AbandonCleanup, cancellation)
                         .ConfigureAwait(false);
                 else

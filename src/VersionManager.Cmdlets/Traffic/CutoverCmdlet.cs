@@ -1,6 +1,6 @@
-using System.Collections.Concurrent;
 using System.Management.Automation;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Signing;
 
 namespace VersionManager.Cmdlets;
@@ -49,54 +49,32 @@ public abstract class CutoverCmdlet : ApplicationActionCmdlet
     }
 
     /// <summary>Makes a plan on another thread. Returns null if that fails or is cancelled, and reports the error.</summary>
-    private protected T? Prepare<T>(string activity, Func<PipelineOutput, Task<T?>> plan)
-        where T : class
+    private protected T? Prepare<T>(string activity, Func<FleetWork, Task<T>> plan)
+        where T : class?
     {
-        T? result = null;
         Progress.Begin(activity, 1);
-        Run(async output =>
+        try
         {
-            try
-            {
-                result = await plan(output).ConfigureAwait(false);
-            }
-            catch (NodeException error)
-            {
-                output.WriteError(error, error.Node);
-            }
-        });
-        return result;
+            return RunWorkflow(plan);
+        }
+        catch (NodeException error)
+        {
+            Report(ErrorRecords.Of(error, error.Node));
+            return null;
+        }
     }
 
     /// <summary>Shows the notes of confirmed cutovers, runs them, and reports their errors.</summary>
     /// <returns>Those that succeeded, with a null result where none was needed.</returns>
     private protected IReadOnlyDictionary<PlannedCutover, AppCutover?> RunCutovers(IReadOnlyList<PlannedCutover> cutovers)
     {
-        ConcurrentDictionary<PlannedCutover, AppCutover?> results = [];
         if (cutovers.Count == 0)
-            return results;
+            return new Dictionary<PlannedCutover, AppCutover?>();
         Progress.Begin(Activity, cutovers.Count);
         // On this thread, so that -WarningAction Stop takes effect before any cutover starts.
         foreach (PlannedCutover cutover in cutovers)
             Announce(cutover);
-        Run(output =>
-            FleetRunner.RunAsync(
-                [.. cutovers.Select(cutover => new[] { cutover })],
-                ThrottleLimit,
-                async (cutover, cancellation) =>
-                {
-                    results[cutover] = await new CutoverRunner(cutover, output, cancellation).RunAsync().ConfigureAwait(false);
-                    output.Done(cutover.Coordinator.Name);
-                },
-                (cutover, error) =>
-                {
-                    output.Done(cutover.Coordinator.Name);
-                    output.WriteError(error, (error as NodeException)?.Node ?? cutover.Coordinator.Name);
-                },
-                Cancellation
-            )
-        );
-        return results;
+        return RunWorkflow(work => CutoverRunner.RunAllAsync(cutovers, work)) ?? throw new PipelineStoppedException();
     }
 
     private void Announce(PlannedCutover cutover)

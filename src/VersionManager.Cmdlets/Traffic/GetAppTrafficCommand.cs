@@ -19,18 +19,12 @@ public sealed class GetAppTrafficCommand : ApplicationQueryCmdlet
 {
     private protected override string Activity => "Getting traffic";
 
-    private protected override void ProcessNode(NodeReference node)
+    private protected override void ProcessNode(NodeReference node) => List(node, QueryAsync, traffic => traffic.Application);
+
+    private static async Task<IEnumerable<AppTraffic>> QueryAsync(VmNode node, CancellationToken cancellation)
     {
-        NameFilter applications = Applications.Filter(Application);
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                await target.Client.RequireAsync(Capability.Cutover, "Get-AppTraffic", cancellation).ConfigureAwait(false);
-                TrafficList list = await target.Client.GetTrafficAsync(null, null, 0, cancellation).ConfigureAwait(false);
-                foreach (TrafficInfo traffic in list.Items.Where(traffic => applications.Matches(traffic.Application)))
-                    output.Write(new AppTraffic(target.Name, traffic));
-            }
-        );
+        await node.Client.RequireAsync(Capability.Cutover, "Get-AppTraffic", cancellation).ConfigureAwait(false);
+        TrafficList list = await node.Client.GetTrafficAsync(null, null, 0, cancellation).ConfigureAwait(false);
+        return list.Items.Select(traffic => new AppTraffic(node.Name, traffic));
     }
 }

@@ -1,6 +1,6 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Cutovers;
 
 namespace VersionManager.Cmdlets;
 
@@ -32,8 +32,6 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(AppCutover))]
 public sealed class SwitchAppVersionCommand : CutoverCmdlet
 {
-    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
-
     private readonly List<(NodeReference Node, string Application, Version? Version)> _asked = [];
     private volatile string? _advice;
 
@@ -76,7 +74,7 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
     {
         IReadOnlyList<PlannedCutover>? planned = Prepare(
             $"Planning the cutover of {application}",
-            output => PlanAsync(application, nodes, versions, output)
+            work => new SwitchPlanner(Options with { Include = Include ?? [] }, work).PlanAsync(application, nodes, versions)
         );
         if (planned?.Where(IsConfirmed).ToArray() is not { Length: > 0 } confirmed)
             return;
@@ -86,44 +84,6 @@ public sealed class SwitchAppVersionCommand : CutoverCmdlet
         IReadOnlyDictionary<PlannedCutover, AppCutover?> results = RunCutovers(confirmed);
         _advice = null;
         WriteObject(confirmed.Select(results.GetValueOrDefault).OfType<AppCutover>(), enumerateCollection: true);
-    }
-
-    private async Task<IReadOnlyList<PlannedCutover>?> PlanAsync(
-        string application,
-        NodeReference[] nodes,
-        Version[] versions,
-        PipelineOutput output
-    )
-    {
-        CutoverOptions options = Options with { Include = Include ?? [] };
-        var query = new NodeSurvey(ThrottleLimit, Cancellation);
-        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, options.Exclude).ConfigureAwait(false);
-        if (survey.Nodes.Count == 0)
-        {
-            foreach ((NodeReference node, Exception error) in survey.Failures)
-                output.WriteError(error, node.Name);
-            return null;
-        }
-        Version target =
-            options.Include.Count > 0 && versions.Length != 1 && survey.Cluster?.Active is { } active
-                ? active
-                : SwitchTarget.Choose(survey, versions);
-        // Publish-AppVersion returns before the version runs, and a member to include may have just booted.
-        IEnumerable<NodeTraffic> members = options.Include.Count > 0 ? survey.Nodes : survey.Admitted;
-        if (members.Where(node => node.StateOf(target) == AppVersionState.Upgrading).ToArray() is [_, ..] starting)
-        {
-            await Task.WhenAll(starting.Select(node => StartedAsync(node.Node, application, target, output)))
-                .ConfigureAwait(false);
-            survey = await TrafficSurvey.AskAsync(query, nodes, application, options.Exclude).ConfigureAwait(false);
-        }
-        var planner = new CutoverPlanner(options, output, ThrottleLimit, Cancellation);
-        return await planner.PlanAsync(survey, _ => target).ConfigureAwait(false);
-    }
-
-    private async Task StartedAsync(NodeReference node, string application, Version version, PipelineOutput output)
-    {
-        var follower = new UpgradeFollower(await node.ConnectAsync(Cancellation).ConfigureAwait(false), output);
-        await follower.StartedAsync(application, version, StartTimeout, Cancellation).ConfigureAwait(false);
     }
 
     private bool IsConfirmed(PlannedCutover cutover)

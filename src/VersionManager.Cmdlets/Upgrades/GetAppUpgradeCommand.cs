@@ -1,6 +1,6 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
@@ -15,24 +15,10 @@ public sealed class GetAppUpgradeCommand : VersionQueryCmdlet
 {
     private protected override string Activity => "Getting upgrades";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        Func<string, Version, bool> isSelected = Selection();
-        Enqueue(
+    private protected override void ProcessNode(NodeReference node) =>
+        List(
             node,
-            async (target, output, cancellation) =>
-            {
-                foreach (
-                    UpgradeInfo upgrade in (
-                        await target.Client.GetUpgradesAsync(null, null, null, 0, cancellation).ConfigureAwait(false)
-                    ).Items
-                )
-                {
-                    KnownFleet.Learn(upgrade.Application, upgrade.Version);
-                    if (isSelected(upgrade.Application, upgrade.Version))
-                        output.Write(new AppUpgrade(target.Name, upgrade));
-                }
-            }
+            (target, cancellation) => UpgradeFollower.ListAsync(target, null, null, cancellation),
+            upgrade => (upgrade.Application, upgrade.Version, null)
         );
-    }
 }

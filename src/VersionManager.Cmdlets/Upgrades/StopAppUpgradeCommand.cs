@@ -1,6 +1,6 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
@@ -39,12 +39,9 @@ public sealed class StopAppUpgradeCommand : VersionActionCmdlet
             {
                 output.Progress(target.Name, "Ending the upgrade");
                 await target.Client.CancelUpgradeAsync(application, version, cancellation).ConfigureAwait(false);
-                foreach (
-                    UpgradeInfo upgrade in (
-                        await target.Client.GetUpgradesAsync(application, version, null, 0, cancellation).ConfigureAwait(false)
-                    ).Items
-                )
-                    output.Write(new AppUpgrade(target.Name, upgrade));
+                var upgrades = await UpgradeFollower.ListAsync(target, application, version, cancellation).ConfigureAwait(false);
+                foreach (AppUpgrade upgrade in upgrades)
+                    output.Write(upgrade);
             }
         );
     }

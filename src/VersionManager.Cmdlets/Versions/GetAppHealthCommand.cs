@@ -29,28 +29,17 @@ public sealed class GetAppHealthCommand : VersionQueryCmdlet
 
     private protected override void ProcessNode(NodeReference node)
     {
-        Func<string, Version, bool> isSelected = Selection();
         _named.UnionWith((Application ?? []).Where(name => !WildcardPattern.ContainsWildcardCharacters(name)));
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                await target.Client.RequireAsync(Capability.AppHealth, "health checks", cancellation).ConfigureAwait(false);
-                IReadOnlyList<AppHealthInfo> all = await target
-                    .Client.GetAppHealthAsync(null, history: false, cancellation)
-                    .ConfigureAwait(false);
-                foreach (AppHealthInfo health in all)
-                {
-                    KnownFleet.Learn(health.Application, health.Version);
-                    _running[health.Application] = true;
-                    if (!isSelected(health.Application, health.Version))
-                        continue;
-                    output.Write(new AppHealth(target.Name, health));
-                    if (health.Warning is { } warning)
-                        output.WriteWarning($"{target.Name}: {health.Application} {health.Version}: {warning}");
-                }
-            }
-        );
+        List(node, QueryAsync, health => (health.Application, health.Version, health.Warning));
+    }
+
+    private async Task<IEnumerable<AppHealth>> QueryAsync(VmNode node, CancellationToken cancellation)
+    {
+        await node.Client.RequireAsync(Capability.AppHealth, "health checks", cancellation).ConfigureAwait(false);
+        var all = await node.Client.GetAppHealthAsync(null, history: false, cancellation).ConfigureAwait(false);
+        foreach (AppHealthInfo health in all)
+            _running[health.Application] = true;
+        return all.Select(health => new AppHealth(node.Name, health));
     }
 
     // No output would look like a fleet without problems.

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -20,20 +19,12 @@ public sealed class GetAppUsageCommand : VersionQueryCmdlet
 {
     private protected override string Activity => "Getting usage";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        Func<string, Version, bool> isSelected = Selection();
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                foreach (AppUsageInfo usage in await target.Client.GetUsageAsync(null, cancellation).ConfigureAwait(false))
-                {
-                    KnownFleet.Learn(usage.Application, usage.Version);
-                    if (isSelected(usage.Application, usage.Version))
-                        output.Write(new AppUsage(target.Name, usage));
-                }
-            }
-        );
-    }
+    private protected override void ProcessNode(NodeReference node) =>
+        List(node, QueryAsync, usage => (usage.Application, usage.Version, null));
+
+    private static async Task<IEnumerable<AppUsage>> QueryAsync(VmNode node, CancellationToken cancellation) =>
+        (await node.Client.GetUsageAsync(null, cancellation).ConfigureAwait(false)).Select(usage => new AppUsage(
+            node.Name,
+            usage
+        ));
 }

@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -15,23 +14,12 @@ public sealed class GetAppVersionCommand : VersionQueryCmdlet
 {
     private protected override string Activity => "Getting versions";
 
-    private protected override void ProcessNode(NodeReference node)
-    {
-        Func<string, Version, bool> isSelected = Selection();
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                foreach (AppVersionInfo version in await target.Client.GetVersionsAsync(cancellation).ConfigureAwait(false))
-                {
-                    KnownFleet.Learn(version.Application, version.Version);
-                    if (!isSelected(version.Application, version.Version))
-                        continue;
-                    output.Write(new AppVersion(target.Name, version));
-                    if (version.Warning is { } warning)
-                        output.WriteWarning($"{target.Name}: {version.Application} {version.Version}: {warning}");
-                }
-            }
-        );
-    }
+    private protected override void ProcessNode(NodeReference node) =>
+        List(node, QueryAsync, known => (known.Application, known.Version, known.Warning));
+
+    private static async Task<IEnumerable<AppVersion>> QueryAsync(VmNode node, CancellationToken cancellation) =>
+        (await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false)).Select(known => new AppVersion(
+            node.Name,
+            known
+        ));
 }

@@ -252,11 +252,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
         }
         catch (Exception error) when (error is ReleaseException or IOException or UnauthorizedAccessException)
         {
-            WriteError(
-                error is ReleaseException
-                    ? ErrorRecords.Of(error, folder)
-                    : new ErrorRecord(error, "FileUnreadable", ErrorCategory.ReadError, folder)
-            );
+            WriteError(ErrorRecords.OfRelease(error, folder));
         }
         finally
         {

@@ -45,7 +45,7 @@ public sealed partial class PublishAppVersionCommand : IShadowParameters
         ShadowRequest options = IShadowParameters.ToRequest(this);
         foreach (ReleaseFolder release in _asked.Select(asked => asked.Release).Distinct().ToArray())
         {
-            if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).Problems()) is { } refusal)
+            if (IShadowParameters.Refusal(release, new ShadowPreflight(release.Manifest, options).Problems()) is { } refusal)
             {
                 _asked.RemoveAll(asked => asked.Release == release);
                 Report(refusal);
@@ -64,7 +64,7 @@ public sealed partial class PublishAppVersionCommand : IShadowParameters
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
         {
             Progress.Begin($"Preparing a shadow of {NameOf(nodes.Key)}", nodes.Count());
-            Run(output => new ShadowPublication(options, ThrottleLimit, output).RunAsync(nodes.Key, nodes, Cancellation));
+            RunWorkflow(work => new ShadowPublication(options, work).RunAsync(nodes.Key, nodes));
         }
     }
 }

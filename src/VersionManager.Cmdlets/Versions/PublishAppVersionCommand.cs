@@ -1,6 +1,8 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Signing;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Signing;
 
@@ -27,9 +29,6 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(PublishedRelease))]
 public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
 {
-    // A few nodes are for trying the module out.
-    internal const int MostUnsigned = 10;
-
     private readonly List<(NodeReference Node, ReleaseFolder Release)> _asked = [];
 
     // By folder, since each node that comes by the pipeline brings the same ones; null for what is no release.
@@ -90,7 +89,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
             WarnOfDataLoss();
         _asked.RemoveAll(asked => !IsConfirmed(asked.Node, asked.Release));
         NodeReference[] nodes = [.. _asked.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
-        if (Force || nodes.Length <= MostUnsigned || AreGuarded(nodes))
+        if (Force || nodes.Length <= Publication.MostUnsigned || AreGuarded(nodes))
         {
             Prepare((publication, targets) => publication.AddMembersAsync(targets));
             RecordSigner signer = SignerOf(SigningKey);
@@ -105,13 +104,11 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     private static string NameOf(ReleaseFolder release) => $"{release.Manifest.Application} {release.Manifest.Version}";
 
     /// <summary>Runs a step for each release, and drops the nodes that it returns.</summary>
-    private void Prepare(Func<CutoverPublication, NodeReference[], Task<IReadOnlyList<NodeReference>>> step)
+    private void Prepare(Func<Publication, NodeReference[], Task<IReadOnlyList<NodeReference>>> step)
     {
-        var survey = new NodeSurvey(ThrottleLimit, Cancellation);
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.ToLookup(asked => asked.Release, asked => asked.Node))
         {
-            IReadOnlyList<NodeReference> dropped = [];
-            Run(async output => dropped = await step(new(nodes.Key.Manifest, survey, output), [.. nodes]).ConfigureAwait(false));
+            IReadOnlyList<NodeReference> dropped = RunWorkflow(work => step(new Publication(nodes.Key, work), [.. nodes])) ?? [];
             var names = new HashSet<string>(dropped.Select(node => node.Name), StringComparer.OrdinalIgnoreCase);
             _asked.RemoveAll(asked => asked.Release == nodes.Key && names.Contains(asked.Node.Name));
         }
@@ -120,7 +117,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     private void WarnOfDataLoss()
     {
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
-            Run(output => new DataLossWarning(output, ThrottleLimit, Cancellation).CheckAsync(nodes, nodes.Key.Manifest));
+            RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, nodes.Key.Manifest));
     }
 
     private bool IsConfirmed(NodeReference node, ReleaseFolder release) =>
@@ -136,63 +133,18 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
             async (target, output, cancellation) =>
             {
                 var key = new ReleaseKey(release.Manifest.Application, release.Manifest.Version);
-                ReleasePublisher publisher = new(release, output.WriteWarning)
-                {
-                    Republication = await signer.SignPublicationAsync(target, key, cancellation).ConfigureAwait(false),
-                };
-                TransferText text = new($"Sending {NameOf(release)}");
-                output.Write(
-                    await publisher
-                        .PublishAsync(
-                            target,
-                            !NoStart,
-                            (sent, total) =>
-                                output.Progress(target.Name, text.Of(sent, total), total == 0 ? null : (double)sent / total),
-                            cancellation
-                        )
-                        .ConfigureAwait(false)
-                );
-                KnownFleet.Learn(release.Manifest.Application, release.Manifest.Version);
+                TombstoneSignature? signature = await signer
+                    .SignPublicationAsync(target, key, cancellation)
+                    .ConfigureAwait(false);
+                var publication = new Publication(release, new FleetWork(output, ThrottleLimit, cancellation));
+                output.Write(await publication.SendAsync(target, target.Name, !NoStart, signature).ConfigureAwait(false));
             }
         );
 
-    /// <summary>Whether no more than a few of the nodes run any release; otherwise an error says so.</summary>
     private bool AreGuarded(NodeReference[] nodes)
     {
-        int unsigned = 0;
         Progress.Begin("Asking nodes which releases they run", nodes.Length);
-        Run(async output =>
-        {
-            await FleetRunner
-                .RunAsync(
-                    [.. nodes.Select(node => new[] { node })],
-                    ThrottleLimit,
-                    async (node, cancellation) =>
-                    {
-                        VmNode target = await node.ConnectAsync(cancellation).ConfigureAwait(false);
-                        await target.RefreshAsync(cancellation).ConfigureAwait(false);
-                        if (target.RequiresSignature == false)
-                            Interlocked.Increment(ref unsigned);
-                    },
-                    // Sending the release there fails too, which is reported then.
-                    (_, error) => output.WriteVerbose(error.Message),
-                    Cancellation
-                )
-                .ConfigureAwait(false);
-            if (unsigned > MostUnsigned)
-            {
-                output.WriteError(
-                    new NodeException(
-                        NodeErrorKind.FleetUnsigned,
-                        string.Join(", ", nodes.Select(node => node.Name)),
-                        $"Nothing was published: {unsigned} nodes run any release that reaches them, also one of a stranger. "
-                            + "Name the publishers whom they shall trust with Install-VmNode -AllowedSigner, or use -Force."
-                    ),
-                    null
-                );
-            }
-        });
-        return unsigned <= MostUnsigned;
+        return RunWorkflow(work => Publication.AreGuardedAsync(nodes, work));
     }
 
     private ReleaseFolder? Load(string path)
@@ -207,11 +159,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
         }
         catch (Exception error) when (error is ReleaseException or IOException or UnauthorizedAccessException)
         {
-            WriteError(
-                error is ReleaseException
-                    ? ErrorRecords.Of(error, folder)
-                    : new ErrorRecord(error, "FileUnreadable", ErrorCategory.ReadError, folder)
-            );
+            WriteError(ErrorRecords.OfRelease(error, folder));
             return null;
         }
     }

@@ -2,6 +2,7 @@ using System.Management.Automation;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Signing;
+using VersionManager.Fleet.Stopping;
 
 namespace VersionManager.Cmdlets;
 
@@ -93,16 +94,12 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     {
         _signer = SignerOf(SigningKey);
         if (KeepState && RemoveState)
-        {
-            ThrowTerminatingError(
-                new ErrorRecord(
-                    new PSArgumentException("Name -KeepState or -RemoveState, not both."),
-                    "StateKeptAndRemoved",
-                    ErrorCategory.InvalidArgument,
-                    null
-                )
+            RefuseArgument(
+                "Name -KeepState or -RemoveState, not both.",
+                "StateKeptAndRemoved",
+                ErrorCategory.InvalidArgument,
+                null
             );
-        }
     }
 
     private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
@@ -115,12 +112,14 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             // All nodes are asked at once, and all warnings come before the confirmation.
             (string application, Version number) = version.Key;
             NodeReference[] nodes = [.. version.Select(a => a.Node).DistinctBy(n => n.Name, StringComparer.OrdinalIgnoreCase)];
-            TrafficSurvey? survey = null;
+
             Progress.Begin($"Asking what nodes have of {application}", nodes.Length);
-            Run(async output => survey = await LookAsync(nodes, application, number, output).ConfigureAwait(false));
+            TrafficSurvey? survey = RunWorkflow(work =>
+                new StopCheck(number, Request, work).RunAsync(application, nodes, _signer)
+            );
             if (survey is not null && Confirm(nodes, Plan(survey, number)) is { Length: > 0 } confirmed)
             {
-                DrainClients(VersionStop.WithClients(survey, number), application, number);
+                DrainClients(survey, application, number);
                 Enqueue(confirmed, application, number);
             }
         }
@@ -134,18 +133,12 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
         : Confirmed(string.Join(", ", nodes.Select(node => node.Name)), plan, Force) ? nodes
         : [];
 
-    private void DrainClients(VersionSurvey survey, string application, Version version)
+    private void DrainClients(TrafficSurvey survey, string application, Version version)
     {
         if (NotObsolete || SkipMigration || NoWait || FleetDrain.NodesOf(survey, version) is not { Length: > 0 } nodes)
             return;
         Progress.Begin($"Draining the clients of {application} {version}", nodes.Length);
-        Run(output =>
-            new FleetDrain(application, version, TimeSpan.FromSeconds(DrainSec), output).RunAsync(
-                nodes,
-                ThrottleLimit,
-                Cancellation
-            )
-        );
+        RunWorkflow(work => new FleetDrain(application, version, TimeSpan.FromSeconds(DrainSec), work).RunAsync(nodes));
     }
 
     private void Enqueue(IReadOnlyList<NodeReference> nodes, string application, Version version)
@@ -163,36 +156,14 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
         }
     }
 
-    /// <summary>Queries the nodes and writes the warnings; null if the version must not be stopped.</summary>
-    private async Task<TrafficSurvey?> LookAsync(
-        IReadOnlyList<NodeReference> nodes,
-        string application,
-        Version version,
-        PipelineOutput output
-    )
-    {
-        var query = new NodeSurvey(ThrottleLimit, Cancellation);
-        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, []).ConfigureAwait(false);
-        var check = new StopCheck(version, Request, output);
-        if (!check.Allows(survey))
-            return null;
-        var signing = new SigningCheck(_signer, output, ThrottleLimit, Cancellation);
-        if (!NotObsolete && !await signing.AllowsAsync(application, survey.Nodes).ConfigureAwait(false))
-            return null;
-        await check
-            .WarnAsync(application, VersionStop.WithClients(survey, version), ThrottleLimit, Cancellation)
-            .ConfigureAwait(false);
-        return survey;
-    }
-
     private string Plan(TrafficSurvey survey, Version version) =>
         $"Stop {survey.Application} {version}"
         + (
-            survey.IsExclusive ? ""
+            survey.NeedsCutover ? ""
             : DrainSec == 0 ? " at once"
             : $" after up to {DrainSec} s for open flows"
         )
         + (NotObsolete ? " on this node" : ", mark it obsolete on every node")
-        + (SkipMigration && !survey.IsExclusive ? ", do not migrate its state before" : "")
+        + (SkipMigration && !survey.NeedsCutover ? ", do not migrate its state before" : "")
         + (RemoveState ? ", delete its state" : "");
 }

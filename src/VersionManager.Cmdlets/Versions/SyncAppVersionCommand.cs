@@ -2,6 +2,8 @@ using System.Management.Automation;
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Publishing;
+using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
@@ -47,9 +49,7 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
         foreach (var nodes in _asked.GroupBy(asked => (asked.Application, asked.Version), asked => asked.Node))
         {
             (string application, Version version) = nodes.Key;
-            Run(output =>
-                new DataLossWarning(output, ThrottleLimit, Cancellation).CheckAsync(nodes, application, version, source)
-            );
+            RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, application, version, source));
             foreach (NodeReference node in nodes)
                 Enqueue(node, application, version);
         }
@@ -76,12 +76,9 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
                     output.WriteVerbose(error.Message);
                 }
                 KnownFleet.Learn(application, version);
-                foreach (
-                    UpgradeInfo upgrade in (
-                        await target.Client.GetUpgradesAsync(application, version, null, 0, cancellation).ConfigureAwait(false)
-                    ).Items
-                )
-                    output.Write(new AppUpgrade(target.Name, upgrade));
+                var upgrades = await UpgradeFollower.ListAsync(target, application, version, cancellation).ConfigureAwait(false);
+                foreach (AppUpgrade upgrade in upgrades)
+                    output.Write(upgrade);
             }
         );
     }

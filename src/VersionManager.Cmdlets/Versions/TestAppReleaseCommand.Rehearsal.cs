@@ -96,7 +96,7 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
     {
         string name = $"{release.Manifest.Application} {release.Manifest.Version}";
         ShadowRequest options = IShadowParameters.ToRequest(this);
-        if (ShadowRun.Refusal(release, new ShadowPreflight(release.Manifest, options).RehearsalProblems()) is { } refusal)
+        if (IShadowParameters.Refusal(release, new ShadowPreflight(release.Manifest, options).RehearsalProblems()) is { } refusal)
         {
             // Even -Quiet needs the error: the parameters are at fault, not the release.
             Report(refusal);
@@ -111,18 +111,16 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
             )
         )
             return;
-        AppRehearsal[] results = [];
+
         Progress.Begin($"Rehearsing the upgrade to {name}", nodes.Count);
-        Run(async output =>
-        {
-            var rehearsal = new Rehearsal(release, options, ThrottleLimit, output)
+        AppRehearsal[]? results = Evaluate(output =>
+            new Rehearsal(release, options, new FleetWork(output, ThrottleLimit, Cancellation))
             {
-                Checks = Check ?? [],
+                Checks = output.Gates(Check),
                 CheckTimeout = TimeSpan.FromSeconds(CheckTimeoutSec),
-            };
-            results = await rehearsal.RunAsync(nodes, Cancellation).ConfigureAwait(false);
-        });
-        if (Cancellation.IsCancellationRequested)
+            }.RunAsync(nodes)
+        );
+        if (results is null || Cancellation.IsCancellationRequested)
             return;
         if (Quiet)
         {

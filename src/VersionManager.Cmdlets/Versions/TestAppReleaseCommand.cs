@@ -49,22 +49,13 @@ public sealed partial class TestAppReleaseCommand : VmCmdlet
     public SwitchParameter Quiet { get; set; }
 
     /// <inheritdoc/>
-    protected override void BeginProcessing()
-    {
-        base.BeginProcessing();
-        if (AllowedSigner is null)
-            return;
-        try
-        {
-            _allowedSigners = AllowedSigners
-                .Load(AllowedSigner.Select(SessionState.Path.GetUnresolvedProviderPathFromPSPath))
-                .Text;
-        }
-        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            ThrowTerminatingError(new ErrorRecord(error, "AllowedSignerInvalid", ErrorCategory.InvalidData, AllowedSigner));
-        }
-    }
+    protected override void BeginProcessing() =>
+        _allowedSigners = LoadArgument(
+            AllowedSigner,
+            AllowedSigners.Load,
+            "AllowedSignerInvalid",
+            ErrorCategory.InvalidData
+        )?.Text;
 
     /// <inheritdoc/>
     protected override void ProcessRecord()

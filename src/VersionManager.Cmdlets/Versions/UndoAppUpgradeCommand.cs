@@ -1,6 +1,8 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Rollbacks;
 
 namespace VersionManager.Cmdlets;
 
@@ -68,99 +70,21 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
-        foreach (
-            IGrouping<string, (NodeReference Node, string Application, Version? Version)> application in _asked.GroupBy(
-                a => a.Application,
-                StringComparer.Ordinal
-            )
-        )
+        foreach (var application in _asked.GroupBy(a => a.Application, StringComparer.Ordinal))
         {
-            if (
-                PlanOf(application.Key, [.. application.Select(a => a.Node)], [.. application.Select(a => a.Version).Distinct()])
-                    is { Nodes.Count: > 0 } plan
-                && IsConfirmed(plan)
-            )
+            NodeReference[] nodes = [.. application.Select(a => a.Node)];
+            Version?[] versions = [.. application.Select(a => a.Version).Distinct()];
+            RollbackPlan? plan = Prepare(
+                $"Planning the rollback of {application.Key}",
+                work => new RollbackPlanner(Options, work).PlanUndoAsync(application.Key, nodes, versions, Obsolete, AllowMixed)
+            );
+            if (plan is { Nodes.Count: > 0 } && IsConfirmed(plan))
                 RollBack(plan);
         }
         _advice =
             $"Nodes that were told go back. See them with Get-AppVersion -Application {Application}; "
             + "run Undo-AppUpgrade with the version again for the others.";
         base.EndProcessing();
-    }
-
-    private RollbackPlan? PlanOf(string application, IReadOnlyList<NodeReference> nodes, IReadOnlyList<Version?> versions) =>
-        Prepare($"Planning the rollback of {application}", output => PlanAsync(application, nodes, versions, output));
-
-    private async Task<RollbackPlan?> PlanAsync(
-        string application,
-        IReadOnlyList<NodeReference> nodes,
-        IReadOnlyList<Version?> versions,
-        PipelineOutput output
-    )
-    {
-        if (versions.Count > 1)
-        {
-            throw new NodeException(
-                NodeErrorKind.AmbiguousRollback,
-                application,
-                $"Nothing was changed: several versions of {application} were named: {string.Join(", ", versions)}. "
-                    + "Name one with -Version."
-            );
-        }
-        var query = new NodeSurvey(ThrottleLimit, Cancellation);
-        TrafficSurvey survey = await TrafficSurvey.AskAsync(query, nodes, application, Options.Exclude).ConfigureAwait(false);
-        // For a cutover, its planner reports unreachable nodes.
-        foreach ((NodeReference node, Exception error) in survey.IsExclusive ? [] : survey.Failures)
-            output.WriteError(error, node.Name);
-        var plan = RollbackPlan.Make(application, versions[0], VersionSurvey.Of(survey.Admitted, survey.Failures), AllowMixed);
-        NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
-        if (!Obsolete && !CanWithdraw(affected, output))
-            return null;
-        var signing = new SigningCheck(Signer, output, ThrottleLimit, Cancellation);
-        if (!await signing.AllowsAsync(application, affected).ConfigureAwait(false))
-            return null;
-        foreach (NodeReference node in plan.Absent)
-        {
-            string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
-            output.WriteError(new NodeException(NodeErrorKind.NothingToUndo, node.Name, $"{node.Name}: {message}"), node.Name);
-        }
-        if (!survey.IsExclusive)
-            return plan;
-        var planner = new CutoverPlanner(Options, output, ThrottleLimit, Cancellation);
-        IReadOnlyList<PlannedCutover> cutovers = await planner.PlanAsync(survey, plan.CutoverTarget).ConfigureAwait(false);
-        if (!planner.HasFailures)
-            return plan with
-            {
-                Cutovers = cutovers,
-                Switching = [.. survey.Nodes.Where(node => node.IsSwitchingTo(plan.From)).Select(node => node.Node)],
-            };
-        output.WriteWarning(
-            $"Nothing was changed: every node must be able to switch back before {application} {plan.From} is withdrawn."
-                + (survey.Failures.Count > 0 ? " Leave out nodes that are down with -Exclude." : "")
-        );
-        return null;
-    }
-
-    // Checked before any node changes: a daemon that cannot withdraw would keep the version after the others have left it.
-    private static bool CanWithdraw(IEnumerable<NodeTraffic> nodes, PipelineOutput output)
-    {
-        bool supported = true;
-        foreach (NodeTraffic node in nodes)
-        {
-            try
-            {
-                node.Capabilities.RequireWithdraw();
-            }
-            catch (NodeException missing)
-            {
-                supported = false;
-                output.WriteError(
-                    new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"),
-                    node.Name
-                );
-            }
-        }
-        return supported;
     }
 
     private bool IsConfirmed(RollbackPlan plan)
@@ -173,7 +97,12 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     {
         string retry = $"Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish; Get-AppTraffic shows each node.";
         _advice = $"Cutovers that have started continue, but the version is not withdrawn. {retry}";
-        IReadOnlyDictionary<PlannedCutover, AppCutover?>? switched = TryCancelCutovers(plan) ? RunCutovers(plan.Cutovers) : null;
+        IReadOnlyDictionary<PlannedCutover, AppCutover?>? switched = RunWorkflow(work =>
+            Withdrawal.CancelCutoversAsync(plan, work)
+        )
+            is []
+            ? RunCutovers(plan.Cutovers)
+            : null;
         _advice = null;
         if (switched?.Count == plan.Cutovers.Count)
             Withdraw(plan, switched);
@@ -181,46 +110,13 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
             WriteWarning($"{plan.Application} {plan.From} was not withdrawn, because not every node switched back. {retry}");
     }
 
-    private bool TryCancelCutovers(RollbackPlan plan)
-    {
-        var survey = new NodeSurvey(ThrottleLimit, Cancellation);
-        IReadOnlyList<NodeReference>? failed = null;
-        Run(async output => failed = await survey.TellAsync(plan.Switching, CancelAsync, output).ConfigureAwait(false));
-        return failed is [];
-
-        Task CancelAsync(VmNode node, CancellationToken timeout) =>
-            node.Client.CancelUpgradeAsync(plan.Application, plan.From, timeout);
-    }
-
     private void Withdraw(RollbackPlan plan, IReadOnlyDictionary<PlannedCutover, AppCutover?> switched)
     {
-        RollBackRequest request = new(plan.From, Reason, Obsolete);
+        var withdrawal = new Withdrawal(plan.Application, new RollBackRequest(plan.From, Reason, Obsolete), Signer);
         foreach (RollbackPlan.Step step in plan.Nodes)
         {
             TimeSpan? pause = switched.FirstOrDefault(cutover => cutover.Key.Covers(step.Node)).Value?.Pause;
-            Enqueue(
-                step.Node,
-                async (target, output, cancellation) =>
-                {
-                    RollBackRequest signed = await Signer
-                        .SignAsync(target, plan.Application, request, cancellation)
-                        .ConfigureAwait(false);
-                    RollBackResult result = await target
-                        .Client.RollBackAsync(plan.Application, signed, cancellation)
-                        .ConfigureAwait(false);
-                    output.Write(
-                        new AppRollback(target.Name, result.Application, result.From, result.To, request.Obsolete)
-                        {
-                            Pause = pause,
-                        }
-                    );
-                    if (result.MissedSince is { } missed)
-                        output.WriteWarning(
-                            $"{target.Name}: {result.Application} {result.To} was away, and lacks writes of clients since "
-                                + $"{missed.LocalDateTime:T}. The state of {result.From} is still on the node."
-                        );
-                }
-            );
+            Enqueue(step.Node, (target, output, cancellation) => withdrawal.RunAsync(target, pause, output, cancellation));
         }
     }
 }

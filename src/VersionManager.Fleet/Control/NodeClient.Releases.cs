@@ -64,6 +64,12 @@ internal sealed partial class NodeClient
     public Task<IReadOnlyList<AppVersionInfo>> GetVersionsAsync(CancellationToken cancellation) =>
         GetAsync("/v1/versions", ContractsJson.Default.IReadOnlyListAppVersionInfo, cancellation);
 
+    /// <summary>A version; null if the node does not know it.</summary>
+    public async Task<AppVersionInfo?> FindVersionAsync(string application, Version version, CancellationToken cancellation) =>
+        (await GetVersionsAsync(cancellation).ConfigureAwait(false)).FirstOrDefault(known =>
+            known.Application == application && known.Version == version
+        );
+
     /// <summary>Stops a version. It answers at once; the version's state shows when the stop is over.</summary>
     public Task StopVersionAsync(
         string application,

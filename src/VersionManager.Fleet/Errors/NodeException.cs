@@ -26,4 +26,12 @@ public sealed class NodeException : Exception
 
     /// <summary>The exit status of the command that failed; null where none did.</summary>
     public int? ExitStatus { get; init; }
+
+    /// <summary>Whether a restart of the daemon, the host or the connection explains the failure.</summary>
+    internal bool IsTransient =>
+        Kind
+            is NodeErrorKind.ConnectionLost
+                or NodeErrorKind.DaemonNotRunning
+                or NodeErrorKind.HostUnreachable
+                or NodeErrorKind.TimedOut;
 }

@@ -6,8 +6,8 @@ namespace VersionManager.Fleet.Rollouts;
 /// <param name="fleet">The members.</param>
 /// <param name="known">The first record of a new rollout, or any revision of an existing one.</param>
 /// <param name="actions">Uploads, cutovers, retirement and gate scripts.</param>
-/// <param name="observer">Receives the progress.</param>
-internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, IRolloutActions actions, IRolloutObserver observer)
+/// <param name="reporter">Receives the progress.</param>
+internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, IRolloutActions actions, RolloutReporter reporter)
 {
     private bool _hasDriven;
 
@@ -48,13 +48,13 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
         await session.ChangeAsync(record => record.Stop(reason), cancellation).ConfigureAwait(false);
         if (session.Record is { State: RolloutState.RollingBack } aborted)
         {
-            observer.Revised(aborted);
+            reporter.Revised(aborted);
             var rollback = new RollbackStep(session, actions) { SkipsUnreachable = skipsUnreachable };
             await session
                 .TryWriteAsync(aborted, await rollback.RunAsync(aborted, cancellation).ConfigureAwait(false), cancellation)
                 .ConfigureAwait(false);
             await session.StoredAsync(cancellation).ConfigureAwait(false);
-            observer.Revised(session.Record);
+            reporter.Revised(session.Record);
         }
         await session.SettleAsync(cancellation).ConfigureAwait(false);
         return session.Describe();
@@ -98,7 +98,7 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
             var lease = new RolloutLease(fleet, Force && !_hasDriven);
             await using (lease.ConfigureAwait(false))
             {
-                observer.Waiting("Taking the rollout lock.");
+                reporter.Waiting("Taking the rollout lock.");
                 await lease.AcquireAsync(cancellation).ConfigureAwait(false);
                 using var session = new RolloutSession(fleet, start);
                 await session.ReadAsync(cancellation).ConfigureAwait(false);
@@ -110,7 +110,7 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
                     await session.ChangeAsync(takeover, cancellation).ConfigureAwait(false);
                 _hasDriven = true;
                 if (
-                    await new RolloutLoop(session, lease, actions, observer, ApprovalTimeout)
+                    await new RolloutLoop(session, lease, actions, reporter, ApprovalTimeout)
                         .RunAsync(cancellation)
                         .ConfigureAwait(false)
                 )

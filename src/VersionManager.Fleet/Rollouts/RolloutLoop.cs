@@ -7,7 +7,7 @@ internal sealed class RolloutLoop(
     RolloutSession session,
     RolloutLease lease,
     IRolloutActions actions,
-    IRolloutObserver observer,
+    RolloutReporter reporter,
     TimeSpan? approvalTimeout
 )
 {
@@ -19,7 +19,7 @@ internal sealed class RolloutLoop(
         while (lease.IsHeld())
         {
             RolloutRecord record = session.Record;
-            observer.Revised(record);
+            reporter.Revised(record);
             RolloutRecord? next = await SuperviseAsync(record, cancellation).ConfigureAwait(false);
             if (ReferenceEquals(next, record) && session.IsCurrent(record))
                 return true;
@@ -47,7 +47,7 @@ internal sealed class RolloutLoop(
             RolloutRecord? next = work.IsCompleted ? await work.ConfigureAwait(false) : null;
             if (BudgetOf(record, next ?? record)?.Breach() is not { } breach)
                 return next;
-            observer.Judged(record, [new GateResult("Nodes", GateOutcome.Failed, breach)]);
+            reporter.Judged(record, [new GateResult("Nodes", GateOutcome.Failed, breach)]);
             return record.Abort(breach);
         }
         finally
@@ -70,7 +70,7 @@ internal sealed class RolloutLoop(
         if (record.IsAborted)
             return await new RollbackStep(session, actions).RunAsync(record, cancellation).ConfigureAwait(false);
 
-        var context = new StepContext(record, session, actions, observer);
+        var context = new StepContext(record, session, actions, reporter);
         if (record.IsHeld())
             return await WaitForOperatorAsync(context, cancellation).ConfigureAwait(false);
         // No step ends while it is unclear whether a member counts against the budget. Only gates start without knowing.

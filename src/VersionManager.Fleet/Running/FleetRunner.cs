@@ -3,15 +3,10 @@ namespace VersionManager.Fleet;
 /// <summary>Runs work on many nodes at once.</summary>
 internal static class FleetRunner
 {
-    /// <summary>Does all work: groups in parallel, and the items of one group in their order.</summary>
-    /// <param name="groups">The groups, each one node's work.</param>
-    /// <param name="throttle">How many groups run at once, at least 1.</param>
-    /// <param name="work">Does one item.</param>
-    /// <param name="failed">Gets each item that failed; the group's other items are still done.</param>
-    /// <param name="cancellation">Cancels all work.</param>
-    /// <exception cref="OperationCanceledException">The work was cancelled.</exception>
+    /// <summary>Works on up to <paramref name="throttle"/> items at once. An item that fails stops no other.</summary>
+    /// <exception cref="OperationCanceledException">The work was cancelled, and all of it has ended.</exception>
     public static async Task RunAsync<T>(
-        IReadOnlyList<IReadOnlyList<T>> groups,
+        IEnumerable<T> items,
         int throttle,
         Func<T, CancellationToken, Task> work,
         Action<T, Exception> failed,
@@ -19,45 +14,24 @@ internal static class FleetRunner
     )
     {
         using SemaphoreSlim slots = new(throttle);
-        await Task.WhenAll(groups.Select(RunGroupAsync)).ConfigureAwait(false);
+        await Task.WhenAll(items.ToArray().Select(RunItemAsync)).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
 
-        async Task RunGroupAsync(IReadOnlyList<T> group)
+        async Task RunItemAsync(T item)
         {
+            await slots.WaitAsync(cancellation).ConfigureAwait(false);
             try
             {
-                await slots.WaitAsync(cancellation).ConfigureAwait(false);
+                cancellation.ThrowIfCancellationRequested();
+                await work(item, cancellation).ConfigureAwait(false);
             }
-            catch (OperationCanceledException)
+            catch (Exception error) when (error is not OperationCanceledException || !cancellation.IsCancellationRequested)
             {
-                return;
-            }
-            try
-            {
-                foreach (T item in group)
-                    await RunItemAsync(item).ConfigureAwait(false);
+                failed(item, error);
             }
             finally
             {
                 slots.Release();
-            }
-        }
-
-        async Task RunItemAsync(T item)
-        {
-            if (cancellation.IsCancellationRequested)
-                return;
-            try
-            {
-                await work(item, cancellation).ConfigureAwait(false);
-            }
-            catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
-            {
-                // Reported once, by the caller.
-            }
-            catch (Exception error)
-            {
-                failed(item, error);
             }
         }
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Fleet.Releases;
 
@@ -20,7 +21,8 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
 {
     internal static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(5),
-        SlowestPoll = TimeSpan.FromSeconds(1);
+        SlowestPoll = TimeSpan.FromSeconds(1),
+        RemovalAfterInterrupt = TimeSpan.FromSeconds(15);
 
     private readonly CancellationTokenSource _ended = new();
     private readonly List<Task> _following = [];
@@ -49,18 +51,39 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
     // A member that has not reported yet is in its first phase.
     private ShadowPhase Allowed => members.Min(member => member.Info?.Phase ?? ShadowPhase.Start);
 
+    /// <summary>The group for a local release.</summary>
+    public static ShadowGroup Of(ReleaseFolder release, IEnumerable<NodeReference> nodes, ShadowRequest options, FleetWork work)
+    {
+        ReleaseManifest manifest = release.Manifest;
+        if (manifest is { State.Count: > 0, Hooks.Migrate: null })
+            work.Output.WriteWarning(
+                "The release has no migrate hook, so its shadow starts with empty state, as the upgrade would."
+            );
+        ShadowMember[] members =
+        [
+            .. nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase).Select(node => new ShadowMember(node)),
+        ];
+        return new ShadowGroup(new(manifest.Application, manifest.Version), manifest.Clustered, members, options)
+        {
+            Release = release,
+            Throttle = work.Throttle,
+            Progress = work.Output.Progress,
+            Warn = work.Output.WriteWarning,
+        };
+    }
+
     /// <summary>Sends the release and starts the shadows. Returns when each member is ready or has failed.</summary>
     public async Task PrepareAsync(CancellationToken cancellation)
     {
         ReleasePublisher? publisher = Release is null ? null : new(Release, Warn);
-        await ForEachAsync(Working, (member, token) => SendAsync(member, publisher, token), cancellation).ConfigureAwait(false);
+        await ForEachAsync((member, token) => SendAsync(member, publisher, token), cancellation).ConfigureAwait(false);
         if (FailTogether())
             return;
         List<string> addresses = [];
         foreach (ShadowMember member in isCluster ? members : [])
             addresses.Add((await member.ConnectAsync(cancellation).ConfigureAwait(false)).IPAddress!);
         ShadowRequest request = options with { Id = Id, Members = isCluster ? addresses : null };
-        await ForEachAsync(Working, (member, token) => StartAsync(member, request, token), cancellation).ConfigureAwait(false);
+        await ForEachAsync((member, token) => StartAsync(member, request, token), cancellation).ConfigureAwait(false);
         while (!FailTogether() && Working.Any(member => !member.IsReady))
             await Task.Delay(PollInterval, cancellation).ConfigureAwait(false);
     }
@@ -69,7 +92,7 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
     public async Task RemoveAsync(IEnumerable<ShadowMember> which, CancellationToken cancellation)
     {
         await StopFollowingAsync().ConfigureAwait(false);
-        ShadowMember[][] started = [.. which.Where(member => member.IsStarted).Select(member => new[] { member })];
+        ShadowMember[] started = [.. which.Where(member => member.IsStarted)];
         await FleetRunner
             .RunAsync(
                 started,
@@ -85,6 +108,14 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
             .ConfigureAwait(false);
     }
 
+    /// <summary>Removes all shadows, also after Ctrl-C. If that is cut short, the nodes finish it themselves.</summary>
+    public async Task RemoveAllAsync(CancellationToken cancellation)
+    {
+        using var late = new CancellationTokenSource();
+        using CancellationTokenRegistration interrupted = cancellation.Register(() => late.CancelAfter(RemovalAfterInterrupt));
+        await RemoveAsync(members, late.Token).ConfigureAwait(false);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await StopFollowingAsync().ConfigureAwait(false);
@@ -97,18 +128,8 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
         await Task.WhenAll(_following).ConfigureAwait(false);
     }
 
-    private Task ForEachAsync(
-        IEnumerable<ShadowMember> which,
-        Func<ShadowMember, CancellationToken, Task> work,
-        CancellationToken cancellation
-    ) =>
-        FleetRunner.RunAsync(
-            [.. which.Select(member => new[] { member })],
-            Throttle,
-            work,
-            (member, error) => member.Fail(error),
-            cancellation
-        );
+    private Task ForEachAsync(Func<ShadowMember, CancellationToken, Task> work, CancellationToken cancellation) =>
+        FleetRunner.RunAsync(Working, Throttle, work, (member, error) => member.Fail(error), cancellation);
 
     private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {

@@ -14,6 +14,9 @@ internal sealed class ShadowMember(string name, Func<CancellationToken, Task<VmN
 
     private Exception? _failure;
 
+    public ShadowMember(NodeReference node)
+        : this(node.Name, node.ConnectAsync) { }
+
     public string Name => name;
 
     /// <summary>The release as it was sent; null before that.</summary>

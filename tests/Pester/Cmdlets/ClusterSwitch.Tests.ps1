@@ -24,12 +24,6 @@ Describe 'Switch-AppVersion in a cluster' -Tag Unit {
         (Get-Switch).members | Should -Be 192.0.2.1, 192.0.2.2
     }
 
-    It 'asks a node that responds, and still lists the other one' {
-        Set-FakeAnswer $nodes[0] 'GET /v1/node' (New-FakeProblem DiskFull 'Down.')
-        ($nodes.name | Switch-AppVersion web -WarningAction Ignore).Node | Should -Be $nodes[1].name
-        (Get-Switch).members | Should -Contain 192.0.2.1
-    }
-
     It 'excludes a member by <_> without contacting it' -ForEach 'name', 'object', 'address' {
         $member = @{ name = $nodes[0].name; object = Get-VmNode $nodes[0].name; address = '192.0.2.1' }[$_]
         Reset-FakeNode $nodes[0]

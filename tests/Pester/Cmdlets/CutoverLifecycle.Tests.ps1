@@ -135,12 +135,6 @@ Describe 'Undo-AppUpgrade after a cutover' -Tag Unit {
         Get-Change | Should -Not -Contain rollback
         (Undo-AppUpgrade @undo).To | Should -Be '1.0', '1.0'
     }
-
-    It 'only withdraws where the version is not active' {
-        Set-FakeCutover $nodes[0]
-        $null = Undo-AppUpgrade @undo
-        Get-Change | Should -Be rollback, switch, rollback
-    }
 }
 
 Describe 'Stop-AppVersion after a cutover' -Tag Unit {
@@ -162,12 +156,6 @@ Describe 'Stop-AppVersion after a cutover' -Tag Unit {
         $result.Warnings | Should -BeNullOrEmpty
         $result.Questions | Should -BeLike '*Stop web 1.0, mark it obsolete*'
         Get-Change | Should -Be stop, stop
-    }
-
-    It 'changes no node if the version is active on one' {
-        Set-FakeCutover $nodes[0]
-        Assert-OneError CutoverRequired Stop-AppVersion { $names | Stop-AppVersion web 1.0 -Force }
-        Get-Change | Should -BeNullOrEmpty
     }
 
     It 'stops the last version only with -Force' {

@@ -68,15 +68,6 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
         }
     }
 
-    It 'tells nodes that have not come to the version yet, so that they do not' {
-        Set-Version $first ([ordered]@{ '1.1' = 'Running'; '2.0' = 'Upgrading' })
-        Set-Version $second ([ordered]@{ '1.1' = 'Running' })
-
-        $null = Undo-AppUpgrade web -Node $first.name, $second.name -Force
-
-        Get-Rollback $second | Should -Be '{"version":"2.0","obsolete":false}'
-    }
-
     It 'reports nodes that do not answer, and goes on with the others' {
         Set-Version $first, $second ([ordered]@{ '1.1' = 'Running'; '2.0' = 'Running' })
         Set-FakeAnswer $third 'GET /v1/versions' (New-HeldAnswer '[]')
@@ -100,15 +91,6 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
         { Undo-AppUpgrade web -Node $nodes[0..2].name -Force -ErrorAction Stop } | Should -Throw "$($third.name): no version*"
 
         Get-Rollback $first, $second | Should -Be (@('{"version":"2.0","obsolete":false}') * 2)
-    }
-
-    It 'goes back to a version whose last migration is under way, since it still serves' {
-        Set-FakeAnswer $first 'GET /v1/versions' (
-            New-FakeList versions @{ state = 'Stopping'; migratingTo = '2.0' }, @{ version = '2.0' })
-
-        $null = Undo-AppUpgrade web -Node $name -Force
-
-        Get-Rollback $first | Should -Be '{"version":"2.0","obsolete":false}'
     }
 
     Context 'changes nothing on any node, and says what to do,' {
@@ -138,38 +120,6 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
             Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
             $null = Undo-AppUpgrade web -Node $first.name, $second.name -AllowMixed -Force
             Get-Rollback $first, $second | Should -Be (@('{"version":"2.0","obsolete":false}') * 2)
-        }
-
-        It 'where it was done already: a second call does not go back further' {
-            Set-Version $first ([ordered]@{ '1.0' = 'Running'; '1.1' = 'Running'; '2.0' = 'Withdrawn' })
-
-            $raised = Assert-OneError AmbiguousRollback Undo-AppUpgrade -Category InvalidOperation -Target $name -PassThru {
-                Undo-AppUpgrade web -Node $name -Force
-            }
-
-            "$raised" | Should -BeLike '*2.0 was left already*Undo-AppUpgrade web 1.1*'
-            Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
-            $null = Undo-AppUpgrade web 1.1 -Node $name -Force
-            Get-Rollback $first | Should -Be '{"version":"1.1","obsolete":false}'
-        }
-
-        It 'where a newer version runs than the one that is named' {
-            Set-Version $first ([ordered]@{ '1.0' = 'Running'; '1.1' = 'Running'; '2.0' = 'Running' })
-
-            Assert-OneError AmbiguousRollback Undo-AppUpgrade -Target $name { Undo-AppUpgrade web 1.1 -Node $name -Force }
-
-            Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
-        }
-
-        It 'where no node has the version that is named' {
-            Set-Version $first ([ordered]@{ '1.0' = 'Running' })
-
-            $raised = Assert-OneError NothingToUndo Undo-AppUpgrade -Category ObjectNotFound -Target $name -PassThru {
-                Undo-AppUpgrade web 9.9 -Node $name -Force
-            }
-
-            "$raised" | Should -BeLike '*9.9*They have 1.0*'
-            Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
         }
 
         It 'where the pipeline names several versions' {

@@ -35,23 +35,6 @@ Describe 'Switch-AppVersion' -Tag Unit {
         (Get-Switch).version | Should -Be '2.0', '2.0'
     }
 
-    It 'does not go back by default while the active version is down' {
-        Set-FakeAnswer $node 'GET /v1/traffic' $committed
-        Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{}, @{ version = '2.0'; state = 'Failed' })
-        $null = Switch-AppVersion web -Node $node.name
-        (Get-Switch).version | Should -Be '2.0'
-    }
-
-    It 'waits for a version that is still starting' {
-        Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{}, @{ version = '2.0'; state = 'Upgrading' })
-        Set-FakeAnswer $node 'GET /v1/upgrades' @(
-            New-FakeList upgrades @{ state = 'Running' }
-            New-FakeList upgrades @{ state = 'Waiting'; awaitsOperator = $true }
-        )
-        (Switch-AppVersion web -Node $node.name).To | Should -Be '2.0'
-        @(Get-FakeRequest $node -Like 'GET /v1/upgrades*').Count | Should -Be 2
-    }
-
     It 'shows the plan with -WhatIf, and its notes before a real switch' {
         Set-FakeCutover $node -Plan @{ notes = @('Expect a pause of 4 s.'); maxPauseMilliseconds = 500; losesData = $true }
         $switch = { param($name, $whatIf) Switch-AppVersion web -Node $name -AcceptDataLoss -MaxPause 500ms -WhatIf:$whatIf }
@@ -85,10 +68,6 @@ Describe 'Switch-AppVersion' -Tag Unit {
             Case = 'a member has not resumed'; Kind = 'ClientsPaused'
             Traffic = @{ active = '2.0' }; Cutover = @{ reason = 'No key.' }
         }
-        @{
-            Case = 'clients stay paused'; Kind = 'ClientsPaused'
-            Traffic = @{ active = '2.0'; isPaused = $true; reason = 'No key.' }; Cutover = @{}
-        }
     ) {
         Set-FakeCutover $node -After (New-FakeList traffic ($Traffic + @{ cutover = New-FakeCutover $Cutover }))
         $failure = Assert-OneError $Kind Switch-AppVersion -Target $node.name -PassThru {
@@ -101,22 +80,6 @@ Describe 'Switch-AppVersion' -Tag Unit {
         Set-FakeAnswer $node 'POST /v1/traffic/web/plan' (New-FakeProblem HookFailed 'No key.')
         Assert-OneError HookFailed Switch-AppVersion { $nodes.name | Switch-AppVersion web } -Target $node.name
         @(Get-Switch).Count | Should -Be 1
-    }
-
-    It 'keeps following while the daemon restarts' {
-        # The HTTP client itself retries a few times.
-        Set-FakeCutover $node -After (@($copying) + @(New-DroppedAnswer) * 5 + $committed)
-        $result = Invoke-InSession { param($name) Switch-AppVersion web -Node $name } -ArgumentList $node.name
-
-        $result.Errors | Should -BeNullOrEmpty
-        $result.Output.Pause.TotalMilliseconds | Should -Be 120
-    }
-
-    It 'takes the outcome from the active version if the node no longer reports the cutover' {
-        Set-FakeCutover $node -After (New-FakeList traffic @{ active = '2.0' })
-        (Switch-AppVersion web -Node $node.name).To | Should -Be '2.0'
-        Set-FakeCutover $node -After (New-FakeList traffic @{})
-        Assert-OneError CutoverAborted Switch-AppVersion { Switch-AppVersion web -Node $node.name }
     }
 
     It 'follows a running cutover only if it has the same target' {

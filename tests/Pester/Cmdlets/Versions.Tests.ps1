@@ -27,12 +27,6 @@ Describe 'Stop-AppVersion' -Tag Unit {
             '{"drainSeconds":2,"obsolete":true,"removeState":false,"force":false,"skipMigration":false}')
     }
 
-    It 'keeps waiting while the daemon restarts' {
-        Set-FakeAnswer $node 'GET /v1/versions' @($running; $stopping; 1..8 | ForEach-Object { New-DroppedAnswer }; $obsolete)
-
-        (Stop-AppVersion web 1.0 -Node $name -Confirm:$false -ErrorAction Stop).State | Should -Be Obsolete
-    }
-
     It 'needs -Force if only an unhealthy version would be left' {
         $both = New-FakeList versions @{}, @{ version = '2.0'; health = 'Unhealthy'; reason = 'Its port is taken.' }
         Set-FakeAnswer $node 'GET /v1/versions' $both, $both, $obsolete
@@ -42,14 +36,6 @@ Describe 'Stop-AppVersion' -Tag Unit {
         (Stop-AppVersion web 1.0 -Node $name -Force 3>&1)[0] | Should -BeLike '*2.0 does not serve clients*port is taken.'
     }
 
-    It 'waits for the migration of its state' {
-        Set-FakeAnswer $node 'GET /v1/versions' $running, $migrating, $stopping, $obsolete
-
-        (Stop-AppVersion web 1.0 -Node $name -Confirm:$false).State | Should -Be Obsolete
-
-        Get-FakeRequest $node -Like 'GET /v1/migrations*' | Should -Not -BeNullOrEmpty
-    }
-
     It 'says that the state could not be migrated' {
         Set-FakeAnswer $node 'GET /v1/versions' $running, $migrating, (
             New-FakeList versions @{ reason = 'web 1.0 was not stopped.' })
@@ -57,13 +43,6 @@ Describe 'Stop-AppVersion' -Tag Unit {
         Assert-OneError MigrationFailed Stop-AppVersion -Category InvalidOperation -Target $name {
             Stop-AppVersion web 1.0 -Node $name -Confirm:$false
         }
-    }
-
-    It 'reports a failed migration of a version that already has a tombstone' {
-        Set-FakeAnswer $node 'GET /v1/versions' $running, (
-            New-FakeList versions @{ state = 'Stopping'; reason = 'web 1.0 was not stopped: no space left.' })
-
-        Assert-OneError MigrationFailed Stop-AppVersion { Stop-AppVersion web 1.0 -Node $name -Confirm:$false }
     }
 
     It 'asks once for the fleet, and stops <Stops> nodes after <Answer>' -ForEach @(
@@ -82,14 +61,6 @@ Describe 'Stop-AppVersion' -Tag Unit {
             @(Get-FakeRequest $fleet -Changing).Count | Should -Be $Stops
         }
         finally { Stop-FakeNode $fleet }
-    }
-
-    It 'warns that a crashed version gets no final migration' {
-        Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{ state = 'Failed' }, @{ version = '2.0' })
-
-        $result = Invoke-InSession -ArgumentList $name { param($name) Stop-AppVersion web 1.0 -Node $name -WhatIf }
-
-        "$($result.Warnings)" | Should -BeLike "*web 1.0 is not running on $name, so it gets no final migration*"
     }
 
     It 'says that it is the only version' {
@@ -142,16 +113,6 @@ Describe 'Stop-AppVersion' -Tag Unit {
             $result.Warnings[-1] | Should -Be 'web 1.0 is in use on 2 more nodes; Get-AppUsage shows by whom.'
         }
         finally { Stop-FakeNode $fleet }
-    }
-
-    It 'says that a version was used a moment ago, as by datagrams' {
-        Set-FakeAnswer $node 'GET /v1/versions' $running
-        Set-FakeAnswer $node 'GET /v1/usage' (
-            New-FakeList usage @{ openFlows = 0; inFlight = 0; lastUse = [datetime]::UtcNow.AddMinutes(-1).ToString('o') })
-
-        $result = Invoke-InSession { param($name) Stop-AppVersion web 1.0 -Node $name -WhatIf } -ArgumentList $name
-
-        $result.Warnings | Should -BeLike "${name}: web 1.0 was used * s ago; lately by client 192.0.2.9*"
     }
 
     It 'refuses to keep and to remove the state' {

@@ -3,7 +3,8 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $null = Get-Command Get-AppUpgrade
+    # Running a cmdlet loads its dependencies.
+    $null = Get-VmNode
     $enums = 'Fleet.NodeErrorKind', 'Fleet.ReleaseErrorKind', 'Contracts.Control.ProblemCode'
     $kinds = foreach ($name in $enums) {
         $type = [AppDomain]::CurrentDomain.GetAssemblies() | ForEach-Object { $_.GetType("VersionManager.$name") } |
@@ -16,7 +17,7 @@ BeforeAll {
         Where-Object FullName -NotMatch '/(obj|bin)/' | Get-Content -Raw
     $literals = [regex]::Matches($source, '(?:"(\w+)"|nameof\((?:\w+\.)*(\w+)\)),\s*ErrorCategory\.') |
         ForEach-Object { $_.Groups[1].Value + $_.Groups[2].Value }
-    $raised = [regex]::Matches($source, 'new ErrorRecord\(').Count
+    $raised = [regex]::Matches($source, 'new ErrorRecord\(|(?<!void )(Refuse|Load)Argument\(').Count
     $ids = $kinds + $literals | Sort-Object -Culture '' -Unique
 }
 

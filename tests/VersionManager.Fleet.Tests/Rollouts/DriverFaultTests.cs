@@ -30,9 +30,9 @@ public sealed class DriverFaultTests
             fleet.Nodes[4].ReturnsErrors = expected == RolloutState.RolledBack;
             var first = new ModelShell(fleet);
             Task<AppRollout> run = first.Driver().StartAsync(Token);
-            fleet.Until(() => first.Revisions.Count >= revisions);
+            fleet.Until(() => first.Revisions >= revisions || run.IsCompleted);
             first.IsCutOff = true;
-            bool isLast = first.Revisions[^1].IsFinished();
+            bool isLast = run.IsCompleted;
             // A renewal that is still in flight would be a sign of life.
             fleet.Pass(0.1);
 

@@ -1,16 +1,14 @@
-using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Signing;
 
 namespace VersionManager.Fleet.Tests.Rollouts;
 
 /// <summary>An operator's shell, with a slow network between it and the nodes.</summary>
-internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") : IRecordAuthor, IRolloutActions, IRolloutObserver
+internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") : RecordedOutput, IRolloutActions
 {
     private readonly ChangeSignal _time = new(fleet.Clock);
-
-    public string Name => name;
 
     /// <summary>Whether it reaches no node. To them, that is the same as a killed shell.</summary>
     public bool IsCutOff { get; set; }
@@ -21,31 +19,24 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
     public Func<GateContext, Task<string?>>? Gate { get; init; }
     public Func<IReadOnlyList<string>, Task<ShadowOutcome>>? Shadow { get; init; }
     public int ScriptGates => Gate is null ? 0 : 1;
-    public List<RolloutRecord> Revisions { get; } = [];
-    public List<GateResult> Results { get; } = [];
+    public int Revisions => Lines.Count(line => line.StartsWith('['));
 
-    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null) =>
-        new(
-            new RolloutFleet(
-                "web",
-                [.. fleet.Nodes.Select(node => new Connection(this, node))],
-                HasCoordinator: false,
-                this,
-                fleet.Clock
-            ),
-            fleet.Latest,
-            this,
-            this
-        )
-        {
-            Force = force,
-            ApprovalTimeout = approvalTimeout,
-        };
+    /// <summary>The gate results that nodes were given.</summary>
+    public HashSet<GateResult> Results { get; } = [];
 
-    public Task<RolloutEnvelope> SignAsync(RolloutRecord record, CancellationToken cancellation) =>
-        Task.FromResult(RolloutEnvelope.Of(record));
-
-    public Task<bool> TrustsAsync(RolloutEnvelope record, CancellationToken cancellation) => Task.FromResult(true);
+    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null)
+    {
+        var author = new RolloutAuthor(RecordSigner.None, []) { Name = name };
+        var members = new RolloutFleet(
+            "web",
+            [.. fleet.Nodes.Select(node => new Connection(this, node))],
+            HasCoordinator: false,
+            author,
+            fleet.Clock
+        );
+        var reporter = new RolloutReporter(members, fleet.Latest.Open(), this, CancellationToken.None);
+        return new(members, fleet.Latest, this, reporter) { Force = force, ApprovalTimeout = approvalTimeout };
+    }
 
     public Task UploadAsync(string member, CancellationToken cancellation) =>
         CallAsync(Find(member), () => fleet.IsUploaded = true, cancellation);
@@ -77,13 +68,6 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
     public Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation) => Gate!(context);
 
     public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) => Shadow!(members);
-
-    public void Revised(RolloutRecord record) => Revisions.Add(record);
-
-    public void Waiting(string reason) => Assert.NotEmpty(reason);
-
-    public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison) =>
-        Results.AddRange(results);
 
     private ModelNode Find(string member) => fleet.Nodes.Single(node => node.Name == member);
 
@@ -125,5 +109,11 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
 
         public Task UnlockAsync(string token, CancellationToken cancellation) =>
             shell.CallAsync(node, () => node.Release(token), cancellation);
+
+        public Task RecordGatesAsync(RecordGatesRequest request, CancellationToken cancellation)
+        {
+            shell.Results.UnionWith(request.Results);
+            return Task.CompletedTask;
+        }
     }
 }

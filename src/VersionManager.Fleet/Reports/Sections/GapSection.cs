@@ -1,5 +1,4 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Reports;
 
@@ -22,18 +21,18 @@ internal sealed class GapSection : IReportSection
                 .Select(member => member.Name),
         ];
         if (absent.Length > 0)
-            yield return $"There is no data from these members: {PlanText.Names(absent)}.";
+            yield return $"There is no data from these members: {NodeNames.Of(absent)}.";
 
         string[] restarted =
         [
             .. history.Nodes.Where(node => node.DaemonStarted > history.Period.Start).Select(node => node.Name),
         ];
         if (restarted.Length > 0)
-            yield return $"The charts lack what was measured before the daemon restarted on {PlanText.Names(restarted)}.";
+            yield return $"The charts lack what was measured before the daemon restarted on {NodeNames.Of(restarted)}.";
 
         string[] expired = [.. history.Nodes.Where(HasLostAVersion).Select(node => node.Name).Except(restarted)];
         if (expired.Length > 0)
-            yield return $"The measurements of {history.Version} have expired on {PlanText.Names(expired)}.";
+            yield return $"The measurements of {history.Version} have expired on {NodeNames.Of(expired)}.";
         if (history.Record is null)
             yield return "A later rollout has replaced the plan and the list of members. Only the nodes that were asked are shown.";
 

@@ -16,4 +16,6 @@ internal interface IRolloutNode
     Task<RolloutLock> LockAsync(RolloutLockRequest request, CancellationToken cancellation);
 
     Task UnlockAsync(string token, CancellationToken cancellation);
+
+    Task RecordGatesAsync(RecordGatesRequest request, CancellationToken cancellation);
 }

@@ -10,7 +10,7 @@ internal sealed record RolloutFleet(
     string Application,
     IReadOnlyList<IRolloutNode> Nodes,
     bool HasCoordinator,
-    IRecordAuthor Author,
+    RolloutAuthor Author,
     TimeProvider Clock
 )
 {

@@ -25,7 +25,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
             yield break;
         }
         if (fleet.OutsidePeers.Any())
-            yield return $"The peers {PlanText.Names(fleet.OutsidePeers)} are outside the rollout. {_version} cannot reach them "
+            yield return $"The peers {NodeNames.Of(fleet.OutsidePeers)} are outside the rollout. {_version} cannot reach them "
                 + "while it is open, and they follow without gates on completion.";
         if (Where(node => node.Active == _version) is { } ahead)
             yield return $"{_version} is already active on {ahead}. A rollback withdraws it there too.";
@@ -50,11 +50,11 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
             yield return $"Too many nodes are unreachable: {down.Length} of {fleet.Nodes.Count}. The failure budget is {budget}.";
         }
         foreach (var twins in fleet.Addressed.GroupBy(node => node.Address).Where(same => same.Count() > 1))
-            yield return $"{PlanText.Names(twins)} have the same address, {twins.Key}. Give each node once.";
+            yield return $"{NodeNames.Of(twins)} have the same address, {twins.Key}. Give each node once.";
         string[] outside = [.. fleet.OutsidePeers, .. fleet.Nodes.Except(fleet.Addressed).Select(node => node.Name)];
         if (outside.Length > 0 && (_planner.SwitchesTogether || _planner.Retired.Length > 0))
             yield return (_planner.SwitchesTogether ? "A clustered cutover" : "-Retire")
-                + $" affects every node of the application, but these are outside the rollout: {PlanText.Names(outside)}.";
+                + $" affects every node of the application, but these are outside the rollout: {NodeNames.Of(outside)}.";
     }
 
     private IEnumerable<string> Versions()
@@ -76,7 +76,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         fleet
             .Reachable.Where(node => node.Active == _version && node.Find(_version)?.Health == HealthState.Unhealthy)
             .GroupBy(node => node.Find(_version)!.Reason)
-            .Select(nodes => $"{_version} is already active on {PlanText.Names(nodes)}, but does not serve clients. {nodes.Key}");
+            .Select(nodes => $"{_version} is already active on {NodeNames.Of(nodes)}, but does not serve clients. {nodes.Key}");
 
     private IEnumerable<string> Safety()
     {
@@ -101,5 +101,5 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
                 or { HasServed: true, State: not (AppVersionState.Stopping or AppVersionState.Withdrawn) };
 
     private string? Where(Func<NodeSnapshot, bool> matches) =>
-        fleet.Reachable.Any(matches) ? PlanText.Names(fleet.Reachable.Where(matches)) : null;
+        fleet.Reachable.Any(matches) ? NodeNames.Of(fleet.Reachable.Where(matches)) : null;
 }

@@ -67,4 +67,6 @@ internal sealed record NodeSnapshot(string Name, string? Address)
     public AppVersionInfo? Find(Version version) => Versions.FirstOrDefault(known => known.Version == version);
 
     public bool Matches(string nameOrTag) => Tags.Append(Name).Contains(nameOrTag, StringComparer.OrdinalIgnoreCase);
+
+    public override string ToString() => Name;
 }

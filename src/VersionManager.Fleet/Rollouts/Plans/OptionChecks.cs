@@ -23,7 +23,7 @@ internal sealed class OptionChecks(ReleaseManifest release, FleetSnapshot fleet,
         if (WaveLayout.CanaryCount(options) is not null)
             yield break;
         foreach (string name in options.Canary.Where(IsUnknown))
-            yield return $"-Canary '{name}' is not the name or tag of a given node. The nodes are {PlanText.Names(fleet.Nodes)}.";
+            yield return $"-Canary '{name}' is not the name or tag of a given node. The nodes are {NodeNames.Of(fleet.Nodes)}.";
         foreach (NodeSnapshot node in fleet.Nodes.Where(node => node.Error is not null && options.Canary.Any(node.Matches)))
             yield return $"The canary {node.Name} is unreachable.";
     }

@@ -5,8 +5,6 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Describes plans for operators.</summary>
 internal static class PlanText
 {
-    private const int NamesInMessages = 12;
-
     /// <summary>The whole plan, for <c>-WhatIf</c> and prompts.</summary>
     public static IEnumerable<string> Lines(RolloutRecord record) =>
         record.IsFinished() ? [$"Nothing is left to do: it is {record.State}."]
@@ -39,10 +37,10 @@ internal static class PlanText
     }
 
     /// <summary>One step, as a sentence.</summary>
-    public static string Step(RolloutRecord record, RolloutPlan plan, int index, int maxNames = NamesInMessages)
+    public static string Step(RolloutRecord record, RolloutPlan plan, int index, int maxNames = NodeNames.InMessages)
     {
         PlanStep step = plan.Steps[index];
-        string nodes = Names(step.Nodes, maxNames);
+        string nodes = NodeNames.Of(step.Nodes, maxNames);
         string time = plan.ObservationOf(step) is > 0 and var seconds ? $" for {seconds} s" : "";
         string gates = step.Gate is null ? "" : $", then check the gates{time}";
         return step.Kind switch
@@ -59,15 +57,6 @@ internal static class PlanText
             _ => $"Retire {string.Join(", ", plan.Retired)} permanently, on every node.",
         };
     }
-
-    /// <summary>A list that is shortened if it is long.</summary>
-    public static string Names(IEnumerable<string> names, int max = NamesInMessages)
-    {
-        string[] all = [.. names];
-        return string.Join(", ", all.Take(max)) + (all.Length > max ? $" and {all.Length - max} more" : "");
-    }
-
-    public static string Names(IEnumerable<NodeSnapshot> nodes) => Names(nodes.Select(node => node.Name));
 
     /// <summary>Text from a node or script, as a sentence of bounded length.</summary>
     public static string Sentence(string text, int max) =>

@@ -67,7 +67,7 @@ internal static class Revisions
         return record with
         {
             Plan = (plan with { Failures = all }).ToJson(),
-            Message = $"Continue without {PlanText.Names(all.Keys)}.",
+            Message = $"Continue without {NodeNames.Of(all.Keys)}.",
         };
     }
 

@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
+using VersionManager.Fleet.Rollbacks;
 
 namespace VersionManager.Fleet.Rollouts;
 
@@ -10,8 +11,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
     public NodeSnapshot[] Pending { get; } = fleet.Pending(release.Version);
 
     /// <summary>Whether clients move only by cutover. An earlier release can require that too.</summary>
-    public bool IsCutover { get; } =
-        release.Strategy == ReleaseStrategy.Cutover || fleet.Nodes.Any(node => node.Traffic is { IsExclusive: true });
+    public bool IsCutover { get; } = release.NeedsCutover() || fleet.Nodes.Any(node => node.Traffic.NeedsCutover());
 
     public bool SwitchesTogether =>
         IsCutover && (release.Clustered || fleet.Nodes.Any(node => node.Traffic is { IsClustered: true }));
@@ -175,9 +175,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             .ToDictionary(node => node.Name, node => BaselineOf(node)!);
 
         Version? BaselineOf(NodeSnapshot node) =>
-            node.Error is not null ? usual
-            : node.Active == release.Version ? node.LiveVersions.Where(version => version < release.Version).Max()
-            : node.Active;
+            node.Error is null ? RollbackTargets.Baseline(node.Versions, node.Active, release.Version) : usual;
     }
 
     // Untrusted records count too, as after a change of keys, but one node must not be able to use up the numbers.

@@ -36,7 +36,7 @@ internal static class RolloutView
                 + (unserved.Length == 0 ? "" : $" It does not serve clients on {Names(unserved)}. {unserved[0].Reason}"),
         };
 
-        static string Names(AppRolloutNode[] nodes) => PlanText.Names(nodes.Select(node => node.Node));
+        static string Names(AppRolloutNode[] nodes) => NodeNames.Of(nodes.Select(node => node.Node));
     }
 
     public static AppRollout Of(RolloutRecord record, Func<RolloutMember, RolloutStatus?> statusOf)

@@ -53,5 +53,5 @@ internal sealed class ShadowChecks(ReleaseManifest release, FleetSnapshot fleet,
     }
 
     private string? Where(Func<NodeSnapshot, bool> matches) =>
-        _planner.ShadowNodes.Where(matches).ToArray() is [_, ..] nodes ? PlanText.Names(nodes) : null;
+        _planner.ShadowNodes.Where(matches).ToArray() is [_, ..] nodes ? NodeNames.Of(nodes) : null;
 }

@@ -47,12 +47,7 @@ internal static class ActionRetry
     private static bool IsTransient(Exception error) =>
         error switch
         {
-            NodeException node => node.Kind
-                is NodeErrorKind.ConnectionLost
-                    or NodeErrorKind.DaemonNotRunning
-                    or NodeErrorKind.HostUnreachable
-                    or NodeErrorKind.SuccessorUnhealthy
-                    or NodeErrorKind.TimedOut,
+            NodeException node => node.IsTransient || node.Kind == NodeErrorKind.SuccessorUnhealthy,
             ProblemException problem => problem.Code
                 is ProblemCode.CutoverInProgress
                     or ProblemCode.CutoverBlocked

@@ -64,7 +64,7 @@ internal sealed class GateSampler
             :
             [
                 .. results,
-                new GateResult("Nodes", GateOutcome.Inconclusive, $"There is no sample from {PlanText.Names(missing)}."),
+                new GateResult("Nodes", GateOutcome.Inconclusive, $"There is no sample from {NodeNames.Of(missing)}."),
             ];
     }
 
@@ -74,7 +74,7 @@ internal sealed class GateSampler
         GateResult[] failed = [.. results.Where(result => result.Outcome == GateOutcome.Failed)];
         if (failed.Length == 0)
             return null;
-        _context.Observer.Judged(_context.Record, results);
+        _context.Reporter.Judged(_context.Record, results);
         // The gates are then evaluated again without those members.
         return failed.Where(result => result.Node is not null).ToArray() is [_, ..] local
             ? _context.Record.Charge(local.Select(result => (result.Node!, result.Message)))

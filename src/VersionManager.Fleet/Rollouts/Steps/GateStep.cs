@@ -37,7 +37,7 @@ internal sealed class GateStep(StepContext context)
                 { } rejected
             )
                 return rejected;
-            context.Observer.Judged(context.Record, [await script.ConfigureAwait(false)]);
+            context.Reporter.Judged(context.Record, [await script.ConfigureAwait(false)]);
         }
         return await DecideAsync(cancellation).ConfigureAwait(false);
     }
@@ -70,12 +70,12 @@ internal sealed class GateStep(StepContext context)
             );
             if (hasPassed || context.Clock.GetElapsedTime(started).TotalSeconds >= timeout)
             {
-                context.Observer.Judged(context.Record, _results);
+                context.Reporter.Judged(context.Record, _results);
                 return hasPassed
                     ? context.Advance()
                     : context.Record.Pause($"The gates had too little data after {timeout} s. {missing}{SelectionHint}");
             }
-            context.Observer.Waiting($"Collecting samples. {missing}");
+            context.Reporter.Waiting($"Collecting samples. {missing}");
             await _sampler.SleepAsync(isUrgent: true, cancellation).ConfigureAwait(false);
         }
     }

@@ -5,7 +5,9 @@ namespace VersionManager.Fleet.Rollouts;
 
 /// <summary>The work of a rollout besides its record.
 /// Each action is safe to repeat, and names members as the record does.</summary>
-/// <remarks>They throw <see cref="NodeException"/>, <see cref="ProblemException"/> or <see cref="ReleaseException"/>.</remarks>
+/// <remarks>The tests implement it, to run whole rollouts on a simulated clock.
+/// The actions throw <see cref="NodeException"/>, <see cref="ProblemException"/> or
+/// <see cref="ReleaseException"/>.</remarks>
 internal interface IRolloutActions
 {
     /// <summary>Whether this shell has the release folder.</summary>
@@ -39,13 +41,3 @@ internal interface IRolloutActions
 /// <param name="Result">The result of its gate.</param>
 /// <param name="Comparison">The details; null if no responses were compared.</param>
 internal sealed record ShadowOutcome(GateResult Result, ComparisonSummary? Comparison = null);
-
-/// <summary>Receives the progress of a rollout. No method may block.</summary>
-internal interface IRolloutObserver
-{
-    void Revised(RolloutRecord record);
-
-    void Waiting(string reason);
-
-    void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison = null);
-}

@@ -18,7 +18,7 @@ internal sealed class RetireStep(StepContext context)
     public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
     {
         if (!await context.Session.Changed.UntilAsync(() => !Behind.Any(), CatchUpTimeout, cancellation).ConfigureAwait(false))
-            throw NotRetired($"It may still be needed on {PlanText.Names(Behind)}. {Waiting}".TrimEnd());
+            throw NotRetired($"It may still be needed on {NodeNames.Of(Behind)}. {Waiting}".TrimEnd());
         foreach (Version old in context.Plan.Retired)
         {
             if (

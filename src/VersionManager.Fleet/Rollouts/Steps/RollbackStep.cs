@@ -61,9 +61,7 @@ internal sealed class RollbackStep(RolloutSession session, IRolloutActions actio
             bool mayHaveSwitched = record.Members.Any(member =>
                 names.Contains(member.Name) && member.Stage == MemberStage.Promoted
             );
-            return mayHaveSwitched && !SkipsUnreachable
-                ? $"{PlanText.Names(names)} is unreachable, and may have switched."
-                : null;
+            return mayHaveSwitched && !SkipsUnreachable ? $"{NodeNames.Of(names)} is unreachable, and may have switched." : null;
         }
     }
 }

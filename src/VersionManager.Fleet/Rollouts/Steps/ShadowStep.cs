@@ -15,7 +15,7 @@ internal sealed class ShadowStep(StepContext context)
                 ? await context.Actions.RunShadowAsync(members, cancellation).ConfigureAwait(false)
                 : new(new GateResult(context.Plan.Shadow!.Gate, GateOutcome.Inconclusive, "None of its nodes is reachable."));
         GateResult result = outcome.Result;
-        context.Observer.Judged(context.Record, [result], outcome.Comparison);
+        context.Reporter.Judged(context.Record, [result], outcome.Comparison);
         return result.Outcome switch
         {
             GateOutcome.Passed => context.Advance(),

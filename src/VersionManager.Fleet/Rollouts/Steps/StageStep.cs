@@ -23,7 +23,7 @@ internal sealed class StageStep(StepContext context)
                 return context.Record.Charge(
                     behind.Select(link => (link.Name, $"It was not ready in {timeout} s. {link.Status?.Waiting}"))
                 );
-            context.Observer.Waiting($"Waiting for {PlanText.Names(behind.Select(link => link.Name))}. {first.Status?.Waiting}");
+            context.Reporter.Waiting($"Waiting for {NodeNames.Of(behind.Select(link => link.Name))}. {first.Status?.Waiting}");
             if (context.Actions.HasRelease && supplying.IsCompleted)
                 supplying = SupplyAsync(behind, cancellation);
         }
@@ -41,7 +41,7 @@ internal sealed class StageStep(StepContext context)
                 await context.Session.TryAsync(() => UploadIfMissingAsync(link.Name), cancellation).ConfigureAwait(false) is
                 { } failure
             )
-                context.Observer.Waiting(failure);
+                context.Reporter.Waiting(failure);
         }
 
         async Task UploadIfMissingAsync(string member)

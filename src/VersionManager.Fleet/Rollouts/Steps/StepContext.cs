@@ -6,9 +6,9 @@ namespace VersionManager.Fleet.Rollouts;
 /// A step returns the next revision, and never writes it.</summary>
 internal sealed class StepContext
 {
-    public StepContext(RolloutRecord record, RolloutSession session, IRolloutActions actions, IRolloutObserver observer)
+    public StepContext(RolloutRecord record, RolloutSession session, IRolloutActions actions, RolloutReporter reporter)
     {
-        (Record, Session, Actions, Observer) = (record, session, actions, observer);
+        (Record, Session, Actions, Reporter) = (record, session, actions, reporter);
         Plan = RolloutPlan.Require(record);
         Budget = new FailureBudget(record, Plan, session.Links);
         Targets = [.. session.Links.IntersectBy(Step.Nodes, link => link.Name)];
@@ -18,7 +18,7 @@ internal sealed class StepContext
     public RolloutPlan Plan { get; }
     public RolloutSession Session { get; }
     public IRolloutActions Actions { get; }
-    public IRolloutObserver Observer { get; }
+    public RolloutReporter Reporter { get; }
     public FailureBudget Budget { get; }
 
     /// <summary>The members that the step names.</summary>

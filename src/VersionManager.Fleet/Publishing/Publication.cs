@@ -1,0 +1,89 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Signing;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Fleet.Publishing;
+
+/// <summary>Publishes a release. All nodes complete the checks and learn the members before any of them gets it.</summary>
+internal sealed class Publication(ReleaseFolder folder, FleetWork work)
+{
+    /// <summary>How many nodes may run unsigned releases without comment. A few nodes are for trying the module out.</summary>
+    public const int MostUnsigned = 10;
+
+    private readonly ReleaseManifest _release = folder.Manifest;
+
+    /// <summary>Whether no more than a few of the nodes run any release; otherwise an error says so.</summary>
+    public static async Task<bool> AreGuardedAsync(NodeReference[] nodes, FleetWork work)
+    {
+        int unsigned = 0;
+        await work.OnEachAsync(
+                nodes,
+                async node =>
+                {
+                    await node.RefreshAsync(work.Cancellation).ConfigureAwait(false);
+                    if (node.RequiresSignature == false)
+                        Interlocked.Increment(ref unsigned);
+                },
+                // Sending the release there fails too, which is reported then.
+                (_, error) => work.Output.WriteVerbose(error.Message)
+            )
+            .ConfigureAwait(false);
+        if (unsigned <= MostUnsigned)
+            return true;
+        string message =
+            $"Nothing was published: {unsigned} nodes run any release that reaches them, also one of a stranger. "
+            + "Name the publishers whom they shall trust with Install-VmNode -AllowedSigner, or use -Force.";
+        work.Fail(new NodeException(NodeErrorKind.FleetUnsigned, string.Join<NodeReference>(", ", nodes), message), null);
+        return false;
+    }
+
+    /// <summary>Checks the daemons. An unreachable node passes, and fails when the release is sent.</summary>
+    /// <returns>The nodes that must not get the release: all of them if any daemon is too old.</returns>
+    public async Task<IReadOnlyList<NodeReference>> CheckDaemonsAsync(IReadOnlyList<NodeReference> nodes)
+    {
+        if (_release.NeededCapability() is not var (capability, feature))
+            return [];
+        SurveyResult<NodeInfo> result = await work.AskAsync(nodes, RequireSupportAsync).ConfigureAwait(false);
+        NodeException[] tooOld =
+        [
+            .. result.Failures.Select(f => f.Error).OfType<NodeException>().Where(e => e.Kind == NodeErrorKind.CapabilityMissing),
+        ];
+        foreach (NodeException error in tooOld)
+        {
+            string message = $"{_release.Application} {_release.Version} was not published to any node. {error.Message}";
+            work.Fail(new NodeException(error.Kind, error.Node, message), error.Node);
+        }
+        return tooOld.Length > 0 ? nodes : [];
+
+        async Task<NodeInfo> RequireSupportAsync(VmNode node, CancellationToken timeout)
+        {
+            NodeInfo info = await node.RefreshAsync(timeout).ConfigureAwait(false);
+            new NodeCapabilities(node.Name, info).Require(capability, feature);
+            return info;
+        }
+    }
+
+    /// <summary>Tells the nodes of a cluster about each other, so that the first one to start does not switch alone.</summary>
+    /// <returns>The nodes that must not get the release, because they could not be told.</returns>
+    public async Task<IReadOnlyList<NodeReference>> AddMembersAsync(IReadOnlyList<NodeReference> nodes)
+    {
+        if (!_release.NeedsCutover() || !_release.Clustered)
+            return [];
+        string[] members = [.. nodes.Select(node => node.KnownAddress).OfType<string>().Distinct()];
+        return await work.TellAsync(nodes, (node, timeout) => node.Client.AddMembersAsync(_release.Application, members, timeout))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Sends the release to one node, and shows the progress as that of <paramref name="item"/>.</summary>
+    public async Task<PublishedRelease> SendAsync(VmNode node, string item, bool start, TombstoneSignature? republication = null)
+    {
+        var progress = new TransferProgress(work.Output, item, $"Sending {_release.Application} {_release.Version}");
+        var publisher = new ReleasePublisher(folder, work.Output.WriteWarning) { Republication = republication };
+        PublishedRelease sent = await publisher
+            .PublishAsync(node, start, progress.Report, work.Cancellation)
+            .ConfigureAwait(false);
+        KnownFleet.Learn(_release.Application, _release.Version);
+        return sent;
+    }
+}

@@ -1,0 +1,107 @@
+using VersionManager.Fleet.Cutovers;
+
+namespace VersionManager.Fleet.Rollbacks;
+
+/// <summary>Plans the way back from a version, for <c>Undo-AppUpgrade</c> and for rollouts.</summary>
+internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
+{
+    private readonly CutoverPlanner _cutovers = new(options, work);
+
+    /// <summary>Plans a rollback without changing a node. Returns null if its errors have been written.</summary>
+    /// <exception cref="NodeException">The rollback is ambiguous, or a node would run nothing.</exception>
+    public async Task<RollbackPlan?> PlanUndoAsync(
+        string application,
+        IReadOnlyList<NodeReference> nodes,
+        Version?[] versions,
+        bool obsolete,
+        bool allowMixed
+    )
+    {
+        if (versions.Length > 1)
+        {
+            throw new NodeException(
+                NodeErrorKind.AmbiguousRollback,
+                application,
+                $"Nothing was changed: several versions of {application} were named: {string.Join<Version?>(", ", versions)}. "
+                    + "Name one with -Version."
+            );
+        }
+        TrafficSurvey survey = await SurveyAsync(application, nodes).ConfigureAwait(false);
+        // For a cutover, its planner reports unreachable nodes.
+        if (!survey.NeedsCutover)
+            work.Fail(survey.Failures);
+        var plan = RollbackPlan.Make(survey, versions[0], allowMixed);
+        NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
+        if (!obsolete && !CanWithdraw(affected))
+            return null;
+        if (!await new SigningCheck(options.Signer, work).AllowsAsync(application, affected).ConfigureAwait(false))
+            return null;
+        foreach (NodeReference node in plan.Absent)
+        {
+            string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
+            work.Fail(new NodeException(NodeErrorKind.NothingToUndo, node.Name, $"{node.Name}: {message}"), node.Name);
+        }
+        if (!survey.NeedsCutover)
+            return plan;
+        IReadOnlyList<PlannedCutover> cutovers = await _cutovers
+            .PlanAsync(survey, node => node.HoldsData(plan.From) ? plan.CutoverTarget(node) : null)
+            .ConfigureAwait(false);
+        if (!_cutovers.HasFailures)
+            return plan with { Cutovers = cutovers, Switching = Switching(survey, plan.From) };
+        work.Output.WriteWarning(
+            $"Nothing was changed: every node must be able to switch back before {application} {plan.From} is withdrawn."
+                + (survey.Failures.Count > 0 ? " Leave out nodes that are down with -Exclude." : "")
+        );
+        return null;
+    }
+
+    /// <summary>Cancels the cutovers to a rollout's version, and plans those back to its baseline.</summary>
+    public async Task<IReadOnlyList<PlannedCutover>> PlanSwitchBackAsync(
+        string application,
+        IReadOnlyList<NodeReference> nodes,
+        Version from,
+        Version baseline
+    )
+    {
+        TrafficSurvey survey = await SurveyAsync(application, nodes).ConfigureAwait(false);
+        if (Switching(survey, from) is [_, ..] switching)
+        {
+            await Task.WhenAll(switching.Select(CancelAsync)).ConfigureAwait(false);
+            survey = await SurveyAsync(application, nodes).ConfigureAwait(false);
+        }
+        return await _cutovers
+            .PlanAsync(survey, node => node.HoldsData(from) || node.IsSwitchingTo(from) ? baseline : null)
+            .ConfigureAwait(false);
+
+        async Task CancelAsync(NodeReference member)
+        {
+            VmNode node = await member.ConnectAsync(work.Cancellation).ConfigureAwait(false);
+            await node.Client.CancelSwitchAsync(application, work.Cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static NodeReference[] Switching(TrafficSurvey survey, Version version) =>
+        [.. survey.Nodes.Where(node => node.IsSwitchingTo(version)).Select(node => node.Node)];
+
+    private Task<TrafficSurvey> SurveyAsync(string application, IReadOnlyList<NodeReference> nodes) =>
+        TrafficSurvey.AskAsync(work, nodes, application, options.Exclude);
+
+    // Checked before any node changes: a daemon that cannot withdraw would keep the version after the others have left it.
+    private bool CanWithdraw(IEnumerable<NodeTraffic> nodes)
+    {
+        bool supported = true;
+        foreach (NodeTraffic node in nodes)
+        {
+            try
+            {
+                node.Capabilities.RequireWithdraw();
+            }
+            catch (NodeException missing)
+            {
+                supported = false;
+                work.Fail(new NodeException(missing.Kind, node.Name, $"Nothing was changed: {missing.Message}"), node.Name);
+            }
+        }
+        return supported;
+    }
+}

@@ -1,0 +1,40 @@
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet.Rollbacks;
+
+/// <summary>Chooses the version that a rollback gives a node's clients to.</summary>
+internal static class RollbackTargets
+{
+    /// <summary>The target when the node leaves a version now; null if no older version can take its clients.</summary>
+    public static Version? Of(IReadOnlyList<AppVersionInfo> versions, Version from) =>
+        Older(versions, from)
+            // A version that never had clients is no way back, however new it is.
+            .Where(v => !SwitchesBack(versions, from) || v.IsRollbackTarget == true)
+            .OrderByDescending(v => v.IsDefault)
+            .ThenByDescending(v => v.IsCurrent)
+            .ThenByDescending(v => v.Version)
+            .FirstOrDefault()
+            ?.Version;
+
+    /// <summary>The target that a rollout stores before it starts, so that any shell can roll back.</summary>
+    public static Version? Baseline(IReadOnlyList<AppVersionInfo> versions, Version? active, Version from) =>
+        active != from
+            ? active
+            : versions
+                .Where(v => v.State is AppVersionState.Running or AppVersionState.Upgrading && v.Version < from)
+                .Max(v => v.Version);
+
+    /// <summary>The newest older version that runs, if the node goes back by cutover.</summary>
+    public static Version? Unused(IReadOnlyList<AppVersionInfo> versions, Version from) =>
+        SwitchesBack(versions, from) ? Older(versions, from).Max(v => v.Version) : null;
+
+    // A version that is stopped for good serves until its last migration is over.
+    public static bool Serves(AppVersionInfo version) =>
+        version.State == AppVersionState.Running || version is { State: AppVersionState.Stopping, MigratingTo: not null };
+
+    private static IEnumerable<AppVersionInfo> Older(IReadOnlyList<AppVersionInfo> versions, Version from) =>
+        versions.Where(v => Serves(v) && v.Version < from);
+
+    private static bool SwitchesBack(IReadOnlyList<AppVersionInfo> versions, Version from) =>
+        versions.Any(v => v is { IsDefault: true, IsRollbackTarget: not null } && v.Version == from);
+}

@@ -1,0 +1,127 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Publishing;
+using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Rollbacks;
+using VersionManager.Fleet.Stopping;
+
+namespace VersionManager.Fleet.Rollouts;
+
+/// <summary>Carries out a rollout's actions with the code behind Publish-, Switch- and Stop-AppVersion.</summary>
+internal sealed class RolloutActions(RolloutTarget target, FleetWork work, DriverSettings settings) : IRolloutActions
+{
+    private readonly string _application = target.Record.Application;
+
+    public bool HasRelease => target.Release is not null;
+
+    public int ScriptGates => settings.Gates.Count;
+
+    private RolloutPlan Plan => field ??= RolloutPlan.Require(target.Record);
+
+    private NodeReference[] Nodes => [.. target.Members.Select(member => member.Reference)];
+
+    public async Task UploadAsync(string member, CancellationToken cancellation)
+    {
+        ReleaseFolder release = target.Release ?? throw new InvalidOperationException("This command has no release.");
+        await Step(cancellation)
+            .RequireAsync(step => new Publication(release, step).AddMembersAsync(Nodes))
+            .ConfigureAwait(false);
+        var publication = new Publication(release, Step(cancellation));
+        await target[member]
+            .UploadAsync(node => publication.SendAsync(node, _application, start: false), cancellation)
+            .ConfigureAwait(false);
+    }
+
+    public async Task<bool> LacksReleaseAsync(string member, CancellationToken cancellation)
+    {
+        VmNode node = await target[member].ConnectAsync(cancellation).ConfigureAwait(false);
+        return !(await NodeTraffic.ReadVersionsAsync(node, _application, cancellation).ConfigureAwait(false)).Any(known =>
+            known.Version == target.Record.Version && known is { ReleaseBytes: > 0 } or { State: AppVersionState.Upgrading }
+        );
+    }
+
+    public async Task SwitchAsync(IReadOnlyList<string> members, Version version, CancellationToken cancellation)
+    {
+        bool isRollback = version != target.Record.Version;
+        bool acceptsLoss = isRollback && (settings.AcceptDataLoss || Plan.RollbackLosesData);
+        TimeSpan? maxPause = settings.MaxPause ?? (Plan.Times.MaxPause * TimeSpan.FromSeconds(1));
+        var options = new CutoverOptions(maxPause, acceptsLoss, SkipMigration: false, [], []) { Signer = target.Author.Signer };
+        NodeReference[] nodes =
+        [
+            .. members.Select(name => target[name]).Where(node => node.IsGiven).Select(node => node.Reference),
+        ];
+        foreach (PlannedCutover cutover in await Step(cancellation).RequireAsync(PlanAsync).ConfigureAwait(false))
+            await RunAsync(cutover, cancellation).ConfigureAwait(false);
+
+        async Task<IReadOnlyList<PlannedCutover>> PlanAsync(FleetWork step)
+        {
+            if (isRollback)
+                return await new RollbackPlanner(options, step)
+                    .PlanSwitchBackAsync(_application, nodes, target.Record.Version, version)
+                    .ConfigureAwait(false);
+            TrafficSurvey survey = await TrafficSurvey.AskAsync(step, nodes, _application, []).ConfigureAwait(false);
+            return await new CutoverPlanner(options, step).PlanAsync(survey, _ => version).ConfigureAwait(false);
+        }
+    }
+
+    public async Task StopAsync(string member, CancellationToken cancellation)
+    {
+        var request = new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: true);
+        VmNode node = await target[member].ConnectAsync(cancellation).ConfigureAwait(false);
+        await new VersionStop(_application, target.Record.Version, request, target.Author.Signer, work.Output)
+            .RunAsync(node, cancellation)
+            .ConfigureAwait(false);
+    }
+
+    public async Task RetireAsync(Version version, CancellationToken cancellation)
+    {
+        TrafficSurvey survey = await TrafficSurvey.AskAsync(Step(cancellation), Nodes, _application, []).ConfigureAwait(false);
+        if (survey.Failures is [var failure, ..])
+            throw failure.Error;
+        if (StopCheck.FindUnserved(survey, version) is { } unserved)
+            throw new NodeException(NodeErrorKind.SuccessorUnhealthy, _application, unserved);
+        await new FleetDrain(_application, version, TimeSpan.FromSeconds(Plan.Times.Drain), Step(cancellation))
+            .RunAsync(FleetDrain.NodesOf(survey, version))
+            .ConfigureAwait(false);
+
+        var request = new StopVersionRequest(
+            Plan.Times.Drain,
+            Obsolete: true,
+            RemoveState: false,
+            Force: false,
+            $"{target.Record.Version} was rolled out."
+        );
+        var stop = new VersionStop(_application, version, request, target.Author.Signer, work.Output);
+        await Task.WhenAll(
+                survey
+                    .Nodes.Where(node => node.StateOf(version) is not null)
+                    .Select(async node =>
+                        await stop.RunAsync(await node.Node.ConnectAsync(cancellation).ConfigureAwait(false), cancellation)
+                            .ConfigureAwait(false)
+                    )
+            )
+            .ConfigureAwait(false);
+    }
+
+    public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) =>
+        new RolloutShadow(target, Plan, Step(cancellation)).RunAsync(members);
+
+    public Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation)
+    {
+        GateContext local = context with { Node = [.. context.Node.Select(member => target[member].Reference.Name)] };
+        return settings.Gates[index](local, cancellation);
+    }
+
+    private FleetWork Step(CancellationToken cancellation) => work with { Cancellation = cancellation };
+
+    private async Task RunAsync(PlannedCutover cutover, CancellationToken cancellation)
+    {
+        string node = cutover.Coordinator.Name;
+        if (cutover.LossWarning is { } loss)
+            work.Output.WriteWarning($"{node}: {loss}");
+        foreach (string note in cutover.Notes)
+            work.Output.WriteVerbose(note);
+        if (await new CutoverRunner(cutover, Step(cancellation)).RunAsync().ConfigureAwait(false) is { Pause: { } pause } done)
+            work.Output.WriteHost($"  {node}: switched to {done.To}; clients waited {pause.TotalMilliseconds:0} ms.");
+    }
+}

@@ -1,0 +1,165 @@
+using System.Diagnostics;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet.Upgrades;
+
+/// <summary>Follows a node's upgrades by long polls, and shows their progress. Cancelling a wait does not cancel them.</summary>
+internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
+{
+    private const int WaitSeconds = 25;
+
+    private readonly Stopwatch _waited = Stopwatch.StartNew();
+    private IReadOnlyList<AppUpgrade> _last = [];
+
+    /// <summary>Decides whether settled upgrades, or none, end <see cref="OverAsync"/>.</summary>
+    public Func<IReadOnlyList<AppUpgrade>, CancellationToken, Task<bool>>? Accepts { get; init; }
+
+    /// <summary>A node's upgrades as they are now. Null matches every application or version.</summary>
+    public static async Task<IEnumerable<AppUpgrade>> ListAsync(
+        VmNode node,
+        string? application,
+        Version? version,
+        CancellationToken cancellation
+    )
+    {
+        UpgradeList list = await node.Client.GetUpgradesAsync(application, version, null, 0, cancellation).ConfigureAwait(false);
+        return list.Items.Select(upgrade => new AppUpgrade(node.Name, upgrade));
+    }
+
+    /// <summary>Retries for as long as a wait may take; zero stands for no limit.</summary>
+    public RestartRetry Retry(TimeSpan limit) =>
+        new(node)
+        {
+            Timeout = limit > TimeSpan.Zero ? limit : TimeSpan.MaxValue,
+            Report = text => output.Progress(node.Name, text),
+        };
+
+    /// <summary>Waits until the matching upgrades are over or wait for the operator.</summary>
+    /// <exception cref="NodeException">The wait timed out.</exception>
+    public async Task<IReadOnlyList<AppUpgrade>> OverAsync(
+        string? application,
+        Version? version,
+        TimeSpan limit,
+        CancellationToken cancellation
+    )
+    {
+        RestartRetry retry = Retry(limit);
+        if (await WatchAsync(application, version, limit, retry, IsOverAsync, cancellation).ConfigureAwait(false))
+            return _last;
+
+        if (retry.Outage is { } outage)
+            throw outage;
+        AppUpgrade? open = _last.FirstOrDefault(u => !u.IsSettled);
+        throw new NodeException(
+            NodeErrorKind.TimedOut,
+            node.Name,
+            open is null
+                ? $"{node.Name}: no upgrade{Name(application, version)} began in {limit.TotalSeconds:0} s. Tell the node of the version with Sync-AppVersion."
+                : $"{node.Name}: the upgrade{Name(open.Application, open.Version)} is not over "
+                    + $"after {limit.TotalSeconds:0} s: it is {open.State} at {open.Step}"
+                    + (open.Reason is null ? "" : $" ({open.Reason})")
+                    + ". The upgrade goes on: see it with Get-AppUpgrade, or wait again with Wait-AppUpgrade."
+        );
+
+        async Task<bool> IsOverAsync(CancellationToken late) =>
+            _last.All(upgrade => upgrade.IsSettled)
+            && (Accepts is null || await retry.AskAsync(() => Accepts(_last, late), late).ConfigureAwait(false));
+    }
+
+    /// <summary>Waits until the version runs, or its first attempt has failed.</summary>
+    /// <exception cref="NodeException">The upgrade failed, or the wait timed out.</exception>
+    public async Task StartedAsync(string application, Version version, TimeSpan limit, CancellationToken cancellation)
+    {
+        if (!await WatchAsync(application, version, limit, Retry(limit), IsOver, cancellation).ConfigureAwait(false))
+        {
+            throw new NodeException(
+                NodeErrorKind.TimedOut,
+                node.Name,
+                $"{node.Name}: {application} {version} does not run after {limit.TotalSeconds:0} s. "
+                    + "The upgrade goes on: see it with Get-AppUpgrade."
+            );
+        }
+        if (_last.LastOrDefault(IsHalted) is { AwaitsCutover: false } halted)
+            throw Failure(halted);
+
+        Task<bool> IsOver(CancellationToken _) =>
+            Task.FromResult(_last.Any(IsHalted) || (_last.Count > 0 && _last.All(upgrade => upgrade.IsSettled)));
+
+        static bool IsHalted(AppUpgrade upgrade) =>
+            upgrade.State is UpgradeState.Waiting or UpgradeState.Failed or UpgradeState.Cancelled;
+    }
+
+    /// <summary>The error for an unsuccessful upgrade.</summary>
+    public static NodeException Failure(AppUpgrade upgrade) =>
+        new(
+            NodeErrorKind.UpgradeFailed,
+            upgrade.Node,
+            upgrade.IsRolledBack
+                ? $"{upgrade.Node}: {upgrade.Reason}"
+                : $"{upgrade.Node}: the upgrade{Name(upgrade.Application, upgrade.Version)} "
+                    + (upgrade.State == UpgradeState.Cancelled ? "was cancelled" : "failed")
+                    + $" at {upgrade.Step}: {upgrade.Reason ?? "the daemon's log says why"}"
+                    + (upgrade.NextAttempt is DateTimeOffset next ? $" It is tried again at {next.ToLocalTime():T}." : "")
+        );
+
+    // Returns false on timeout.
+    private Task<bool> WatchAsync(
+        string? application,
+        Version? version,
+        TimeSpan limit,
+        RestartRetry retry,
+        Func<CancellationToken, Task<bool>> isOver,
+        CancellationToken cancellation
+    )
+    {
+        TimeSpan left = limit - _waited.Elapsed;
+        return Waiting.WithinAsync(
+            limit <= TimeSpan.Zero ? Timeout.InfiniteTimeSpan
+                : left < TimeSpan.Zero ? TimeSpan.Zero
+                : left,
+            FollowAsync,
+            cancellation
+        );
+
+        async Task FollowAsync(CancellationToken late)
+        {
+            long? after = null;
+            do
+            {
+                UpgradeList list = await retry.AskAsync(PollAsync, late).ConfigureAwait(false);
+                after = list.Sequence;
+                _last = [.. list.Items.Where(Matches).Select(upgrade => new AppUpgrade(node.Name, upgrade))];
+                Show();
+            } while (!await isOver(late).ConfigureAwait(false));
+
+            Task<UpgradeList> PollAsync() =>
+                node.Client.GetUpgradesAsync(application, version, retry.Outage is null ? after : null, WaitSeconds, late);
+        }
+
+        bool Matches(UpgradeInfo upgrade) =>
+            (application is null || upgrade.Application == application) && (version is null || upgrade.Version == version);
+    }
+
+    private void Show()
+    {
+        foreach (AppUpgrade upgrade in _last)
+        {
+            KnownFleet.Learn(upgrade.Application, upgrade.Version);
+            if (!upgrade.IsOver)
+                output.Progress(node.Name, $"{upgrade.Application} {upgrade.Version}: {Status(upgrade)}", upgrade.Progress);
+        }
+    }
+
+    private static string Status(AppUpgrade upgrade) =>
+        upgrade switch
+        {
+            { AwaitsCutover: true } => upgrade.Reason ?? "waiting for the cutover",
+            { State: UpgradeState.Waiting } => "waiting to try again",
+            _ => upgrade.Step.ToString(),
+        };
+
+    private static string Name(string? application, Version? version) =>
+        application is null ? ""
+        : version is null ? $" of {application}"
+        : $" to {application} {version}";
+}
