@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Rollouts;
 
@@ -10,7 +11,8 @@ namespace VersionManager.Fleet.Dashboard;
 internal sealed class NodePoller(string name, Func<CancellationToken, Task<VmNode>> connect, Func<string, bool> shows)
 {
     private const int EventCount = 30;
-    private const int MaxBackoffSeconds = 30;
+
+    private static readonly Backoff Retries = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
     private volatile NodeStatus _status = new(name);
     private long? _lastEvent;
@@ -22,12 +24,12 @@ internal sealed class NodePoller(string name, Func<CancellationToken, Task<VmNod
 
     public async Task RunAsync(TimeSpan interval, CancellationToken cancellation)
     {
-        int backoff = 0;
+        TimeSpan backoff = TimeSpan.Zero;
         while (true)
         {
             await PollAsync(cancellation).ConfigureAwait(false);
-            backoff = _status.Error is null ? 0 : Math.Min(MaxBackoffSeconds, (2 * backoff) + 1);
-            await Task.Delay(interval + TimeSpan.FromSeconds(backoff), cancellation).ConfigureAwait(false);
+            backoff = _status.Error is null ? TimeSpan.Zero : Retries.Next(backoff);
+            await Task.Delay(interval + backoff, cancellation).ConfigureAwait(false);
         }
     }
 

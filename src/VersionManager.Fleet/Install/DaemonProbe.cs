@@ -1,24 +1,24 @@
 using System.Diagnostics;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Install;
 
 /// <summary>Tests whether a node's daemon responds.</summary>
 internal sealed class DaemonProbe(VmNode node, DaemonService service)
 {
-    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(60),
-        LongestPause = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan StartDeadline = TimeSpan.FromSeconds(60);
+    private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500));
 
     /// <summary>Waits until a daemon that was just started responds.</summary>
     /// <exception cref="NodeException">It does not; the message has the end of its log.</exception>
     public async Task WaitAsync(CancellationToken cancellation)
     {
         Stopwatch waited = Stopwatch.StartNew();
-        TimeSpan pause = TimeSpan.FromMilliseconds(20);
-        while (!await ServesAsync(cancellation).ConfigureAwait(false))
+        for (TimeSpan pause = Pauses.First; !await ServesAsync(cancellation).ConfigureAwait(false); pause = Pauses.Next(pause))
         {
             if (
                 waited.Elapsed > StartDeadline
-                || (pause >= LongestPause && await service.KeepsEndingAsync(cancellation).ConfigureAwait(false))
+                || (pause >= Pauses.Longest && await service.KeepsEndingAsync(cancellation).ConfigureAwait(false))
             )
             {
                 string log = await service.LogTailAsync(cancellation).ConfigureAwait(false);
@@ -30,7 +30,6 @@ internal sealed class DaemonProbe(VmNode node, DaemonService service)
                 );
             }
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            pause = TimeSpan.FromMilliseconds(Math.Min(LongestPause.TotalMilliseconds, pause.TotalMilliseconds * 2));
         }
     }
 

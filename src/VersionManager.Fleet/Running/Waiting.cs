@@ -1,22 +1,22 @@
+using VersionManager.Contracts;
+
 namespace VersionManager.Fleet;
 
 /// <summary>Ways to wait for a node.</summary>
 internal static class Waiting
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromSeconds(1));
 
     /// <summary>Where the control API has no long poll: polls until the result is not null, at first often and then once a
     /// second.</summary>
     public static async Task<T> UntilAsync<T>(Func<Task<T?>> ask, CancellationToken cancellation)
         where T : class
     {
-        TimeSpan pause = TimeSpan.FromMilliseconds(25);
-        while (true)
+        for (int attempt = 1; ; attempt++)
         {
             if (await ask().ConfigureAwait(false) is T answer)
                 return answer;
-            await Task.Delay(pause, cancellation).ConfigureAwait(false);
-            pause = TimeSpan.FromMilliseconds(Math.Min(LongestPause.TotalMilliseconds, pause.TotalMilliseconds * 1.5));
+            await Task.Delay(Pauses.After(attempt), cancellation).ConfigureAwait(false);
         }
     }
 
