@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Serilog;
 using Serilog.Events;
 using Serilog.Extensions.Logging;
@@ -36,30 +38,9 @@ internal static class GatewayHost
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         AddLogging(builder.Logging);
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = options.ShutdownTimeout);
-        builder
-            .Services.AddSingleton(TimeProvider.System)
-            .AddMessages(options.DataFolder, options.Bodies)
-            .AddUpstream()
-            .AddDaemon(new DaemonOptions(options.Application, options.ControlSocket))
-            .AddRoutes(options.DataFolder, options.Hold)
-            .AddIdempotency(options.DataFolder, options.Keys)
-            .AddDivergences(options.Application, options.DataFolder, options.Divergences)
-            .AddHandover(folder, options.Handover)
-            .AddTls(options.Connections.Tls)
-            .AddDoor()
-            .AddJournaling(options.DataFolder)
-            .AddTranslation()
-            .AddReads()
-            .AddPassThrough()
-            .AddServerSettings()
-            .AddWrites()
-            .AddVoting()
-            .AddSingleton(options.Mirror)
-            .AddSingleton<Mirror>()
-            .AddSingleton<ClientHandler>();
-        builder.WebHost.UseKestrelCore();
-        builder.AddConnections(options.Connections);
-        builder.AddControl(new ControlOptions(options.Application, options.OwnSocket));
+        AddState(builder.Services, options, folder);
+        AddHandlers(builder.Services, options);
+        AddServer(builder, options);
 
         WebApplication app = builder.Build();
         // Made first, so that the folder is released last, when nothing writes there any more.
@@ -79,6 +60,96 @@ internal static class GatewayHost
         });
         return app;
     }
+
+    // Hosted services start in this order, and stop in reverse.
+    private static void AddState(IServiceCollection services, GatewayOptions options, GatewayFolder folder)
+    {
+        TimeProvider time = TimeProvider.System;
+        string PathOf(string file) => Path.Combine(options.DataFolder, file);
+        services
+            .AddSingleton(time)
+            .AddSingleton(new DaemonOptions(options.Application, options.ControlSocket))
+            .AddSingleton<DaemonConnection>()
+            .AddSingleton(provider => new VersionMemory(PathOf("versions.json"), time, Logger<VersionMemory>(provider)))
+            .AddSingleton<LiveRoutes>()
+            .AddSingleton<UnreplicatedWrites>()
+            .AddSingleton<RouteWatcher>()
+            .AddHostedService(provider => provider.GetRequiredService<RouteWatcher>())
+            .AddSingleton(provider => new IdempotencyStore(
+                PathOf("keys.jsonl"),
+                options.Keys,
+                time,
+                Logger<IdempotencyStore>(provider)
+            ))
+            .AddSingleton(provider => new DivergenceLog(
+                PathOf("divergences.jsonl"),
+                options.Application,
+                time,
+                Logger<DivergenceLog>(provider)
+            ))
+            // By a factory, so that the services dispose of it.
+            .AddSingleton(_ => folder)
+            .AddSingleton(options.Handover)
+            .AddSingleton<HandoverState>()
+            .AddSingleton<HandoverToken>()
+            .AddHostedService<HandoverService>();
+        if (options.Connections.Tls is { } tls)
+            services
+                .AddSingleton(tls)
+                .AddSingleton<ServerCertificate>()
+                .AddHostedService(provider => provider.GetRequiredService<ServerCertificate>());
+        services
+            .AddSingleton(provider => new JournalWriter(
+                new JournalFile(options.DataFolder, time),
+                provider.GetRequiredService<VersionMemory>().Known,
+                time,
+                Logger<JournalWriter>(provider)
+            ))
+            .AddSingleton<WriteJournal>()
+            .AddHostedService(provider => provider.GetRequiredService<WriteJournal>());
+    }
+
+    private static void AddHandlers(IServiceCollection services, GatewayOptions options)
+    {
+        services.AddSingleton(options.Hold).AddSingleton<HoldQueue>().AddSingleton<Admission>().AddSingleton<LateRequests>();
+        services.AddSingleton(new BodyReader(options.DataFolder, options.Bodies)).AddSingleton<TranslatorClient>();
+        services.AddHttpForwarder().AddSingleton<UpstreamClient>().AddSingleton<UpstreamForwarder>();
+        services.AddSingleton<PlainReader>().AddSingleton<TranslatedReader>().AddSingleton<ReadForwarder>();
+        services.AddSingleton<PassThroughPolicy>().AddSingleton<PassThroughForwarder>();
+        services
+            .AddSingleton<WriteTranslator>()
+            .AddSingleton<WriteSender>()
+            .AddSingleton<WriteOrder>()
+            .AddSingleton<ResponseRecorder>()
+            .AddSingleton<WriteAnswer>()
+            .AddSingleton<WriteFailure>()
+            .AddSingleton<ExclusiveWriter>()
+            .AddSingleton<WriteFanOut>()
+            .AddSingleton<WriteForwarder>();
+        services.AddSingleton(options.Divergences).AddSingleton<Compensator>();
+        services.AddSingleton<BallotCollector>().AddSingleton<VoteTally>().AddSingleton<DissentJudge>().AddSingleton<Voter>();
+        services.AddSingleton(options.Mirror).AddSingleton<Mirror>();
+        services.AddSingleton<ClientHandler>().AddSingleton<ComparisonEndpoint>().AddSingleton<ControlEndpoint>();
+    }
+
+    private static void AddServer(WebApplicationBuilder builder, GatewayOptions options)
+    {
+        var http2 = new HandedOverListener();
+        builder.Services.AddServerSettings();
+        builder.WebHost.UseKestrelCore();
+        builder
+            .Services.AddSingleton(options.Connections)
+            .AddSingleton<SocketTransportFactory>()
+            .AddSingleton<IConnectionListenerFactory, HandoverTransport>()
+            .AddSingleton<IConnectionListenerFactory>(http2);
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            new ClientListeners(options.Connections, http2).AddTo(kestrel);
+            kestrel.ListenUnixSocket(options.OwnSocket, ControlConnection.Mark);
+        });
+    }
+
+    private static ILogger<T> Logger<T>(IServiceProvider provider) => provider.GetRequiredService<ILogger<T>>();
 
     private static void AddLogging(ILoggingBuilder logging)
     {

@@ -20,6 +20,9 @@ internal static class ServerSettings
     // The limits exceed those of common application servers, so that the application decides what is too large.
     private static void Configure(KestrelServerOptions kestrel)
     {
+        kestrel.AddServerHeader = false;
+        // The gateway has its own limit for bodies.
+        kestrel.Limits.MaxRequestBodySize = null;
         // Latin-1 maps every byte to one character and back.
         kestrel.RequestHeaderEncodingSelector = _ => Encoding.Latin1;
         kestrel.ResponseHeaderEncodingSelector = _ => Encoding.Latin1;

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.GatewayService.Daemon;
 using VersionManager.GatewayService.Divergences;
 using VersionManager.GatewayService.Idempotency;
 using VersionManager.GatewayService.Problems;
@@ -11,7 +12,7 @@ namespace VersionManager.GatewayService.Control;
 
 /// <summary>Answers the daemon's requests, on the gateway's own socket only (docs/gateway-internals.md).</summary>
 internal sealed class ControlEndpoint(
-    ControlOptions options,
+    DaemonOptions options,
     LiveRoutes routes,
     VersionMemory memory,
     HoldQueue queue,
