@@ -86,22 +86,8 @@ internal static class CommandLine
                     : "--address takes an IP address, such as 0.0.0.0."
             )
         );
-        TakeOver.Validators.Add(result =>
-            Check(
-                result,
-                result.GetValueOrDefault<int>() is >= 0 and <= MaximalHoldSeconds
-                    ? null
-                    : $"--take-over-seconds takes 0 to {MaximalHoldSeconds}."
-            )
-        );
-        HoldSeconds.Validators.Add(result =>
-            Check(
-                result,
-                result.GetValueOrDefault<int>() is >= 0 and <= MaximalHoldSeconds
-                    ? null
-                    : $"--hold-seconds takes 0 to {MaximalHoldSeconds}."
-            )
-        );
+        TakeOver.Validators.Add(CheckSeconds);
+        HoldSeconds.Validators.Add(CheckSeconds);
     }
 
     /// <summary>The command, which calls <paramref name="run"/> with its options.</summary>
@@ -156,6 +142,12 @@ internal static class CommandLine
     private static string? ListenFault(string? text) =>
         ReleaseRules.Port(text ?? "", out ManagedPort port)
         ?? (port.Protocol == TransportProtocol.Tcp ? null : $"{text} is not where HTTP is spoken. Write tcp/PORT.");
+
+    private static void CheckSeconds(OptionResult result)
+    {
+        if (result.GetValueOrDefault<int>() is < 0 or > MaximalHoldSeconds)
+            result.AddError($"{result.Option.Name} takes 0 to {MaximalHoldSeconds}.");
+    }
 
     private static void RequireCertificate(OptionResult result)
     {

@@ -148,29 +148,22 @@ internal sealed partial class VersionMemory : IDisposable
     /// <exception cref="IOException">The disk is full or failed; the changes stay in memory, to be saved later.</exception>
     public async Task SaveAsync()
     {
-        await _saving.WaitAsync();
-        try
+        using SemaphoreHold saving = await SemaphoreHold.EnterAsync(_saving, CancellationToken.None);
+        KnownVersion[] known;
+        long revision;
+        lock (_gate)
         {
-            KnownVersion[] known;
-            long revision;
-            lock (_gate)
-            {
-                if (_isClosed || _savedRevision == _revision)
-                    return;
-                (known, revision) = ([.. _versions.Select(version => new KnownVersion(version.Key, version.Value))], _revision);
-            }
-            AtomicFile.Write(
-                _path,
-                JsonSerializer.SerializeToUtf8Bytes(known, RoutesJson.Default.KnownVersionArray),
-                keepsRoom: true
-            );
-            lock (_gate)
-                _savedRevision = revision;
+            if (_isClosed || _savedRevision == _revision)
+                return;
+            (known, revision) = ([.. _versions.Select(version => new KnownVersion(version.Key, version.Value))], _revision);
         }
-        finally
-        {
-            _saving.Release();
-        }
+        AtomicFile.Write(
+            _path,
+            JsonSerializer.SerializeToUtf8Bytes(known, RoutesJson.Default.KnownVersionArray),
+            keepsRoom: true
+        );
+        lock (_gate)
+            _savedRevision = revision;
     }
 
     [LoggerMessage(
