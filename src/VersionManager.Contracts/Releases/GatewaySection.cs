@@ -23,26 +23,23 @@ internal static class GatewaySection
 
     private static readonly string[] RuleFields = ["method", "path"];
 
-    public static GatewayManifest? Read(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
+    public static GatewayManifest? Read(ReleaseCursor release)
     {
-        if (
-            !release.TryGetValue("gateway", out JsonElement element)
-            || cursor.Object("gateway", element, Fields) is not { } fields
-        )
+        if (release.Section("gateway", Fields) is not { } fields)
             return null;
-        cursor.Require("gateway.", fields, fields.ContainsKey("program") ? ["listen"] : ["listen", "upstream"]);
+        fields.Require(fields["program"].ValueKind == JsonValueKind.Undefined ? ["listen", "upstream"] : ["listen"]);
         return new GatewayManifest
         {
-            Listen = cursor.String(fields, "listen", "gateway.listen") ?? "",
-            Upstream = Number(cursor, fields, "upstream") ?? 0,
-            Protocol = cursor.String(fields, "protocol", "gateway.protocol"),
-            Reads = Rules(cursor, fields, "reads") ?? GatewayManifest.DefaultReads,
-            Writes = Rules(cursor, fields, "writes") ?? GatewayManifest.DefaultWrites,
-            Older = Statuses(cursor, fields) ?? GatewayManifest.DefaultOlder,
-            TimeoutSeconds = Number(cursor, fields, "timeoutSeconds") ?? GatewayManifest.DefaultTimeoutSeconds,
-            Ordered = cursor.Flag(fields, "ordered", "gateway.ordered") ?? true,
-            Program = cursor.Strings(fields, "program", "gateway.program"),
-            Translator = Translator(cursor, fields),
+            Listen = fields.String("listen") ?? "",
+            Upstream = fields.ClampedInteger("upstream") ?? 0,
+            Protocol = fields.String("protocol"),
+            Reads = Rules(fields, "reads") ?? GatewayManifest.DefaultReads,
+            Writes = Rules(fields, "writes") ?? GatewayManifest.DefaultWrites,
+            Older = Statuses(fields) ?? GatewayManifest.DefaultOlder,
+            TimeoutSeconds = fields.ClampedInteger("timeoutSeconds") ?? GatewayManifest.DefaultTimeoutSeconds,
+            Ordered = fields.Flag("ordered") ?? true,
+            Program = fields.Strings("program"),
+            Translator = Translator(fields),
         };
     }
 
@@ -62,13 +59,7 @@ internal static class GatewaySection
         json.WriteEndArray();
         json.WriteNumber("timeoutSeconds", gateway.TimeoutSeconds);
         json.WriteBoolean("ordered", gateway.Ordered);
-        if (gateway.Program is { } program)
-        {
-            json.WriteStartArray("program");
-            foreach (string word in program)
-                json.WriteStringValue(word);
-            json.WriteEndArray();
-        }
+        ReleaseManifestWriter.Strings(json, "program", gateway.Program);
         if (gateway.Translator is { } translator)
         {
             json.WriteStartObject("translator");
@@ -97,70 +88,46 @@ internal static class GatewaySection
         json.WriteEndArray();
     }
 
-    private static List<GatewayRule>? Rules(ReleaseCursor cursor, Dictionary<string, JsonElement> fields, string name)
+    private static List<GatewayRule>? Rules(ReleaseCursor fields, string name)
     {
-        if (!fields.TryGetValue(name, out JsonElement element))
+        if (fields.List(name, "a list of methods, such as [\"GET\"], or of objects with method and path") is not { } items)
             return null;
-        if (element.ValueKind != JsonValueKind.Array)
+        var rules = new List<GatewayRule>();
+        foreach (JsonElement item in items)
         {
-            cursor.Wrong("gateway." + name, element, "a list of methods, such as [\"GET\"], or of objects with method and path");
-            return null;
-        }
-        var rules = new List<GatewayRule>(element.GetArrayLength());
-        foreach (JsonElement item in element.EnumerateArray())
-        {
-            string at = $"gateway.{name}[{rules.Count}]";
             if (item.ValueKind == JsonValueKind.String)
             {
                 rules.Add(new GatewayRule(item.GetString()!, null));
-                continue;
             }
-            if (cursor.Object(at, item, RuleFields) is not { } rule)
-                continue;
-            cursor.Require(at + ".", rule, ["method"]);
-            rules.Add(
-                new GatewayRule(cursor.String(rule, "method", at + ".method") ?? "", cursor.String(rule, "path", at + ".path"))
-            );
+            else if (fields.Object($"{name}[{rules.Count}]", item, RuleFields) is { } rule)
+            {
+                rule.Require("method");
+                rules.Add(new GatewayRule(rule.String("method") ?? "", rule.String("path")));
+            }
         }
         return rules;
     }
 
-    private static List<int>? Statuses(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
+    private static List<int>? Statuses(ReleaseCursor fields)
     {
-        if (!fields.TryGetValue("older", out JsonElement element))
+        if (fields.List("older", "a list of statuses, such as [404]") is not { } items)
             return null;
-        if (element.ValueKind != JsonValueKind.Array)
-        {
-            cursor.Wrong("gateway.older", element, "a list of statuses, such as [404]");
-            return null;
-        }
-        var statuses = new List<int>(element.GetArrayLength());
-        foreach (JsonElement item in element.EnumerateArray())
+        var statuses = new List<int>();
+        foreach (JsonElement item in items)
         {
             if (item.ValueKind == JsonValueKind.Number && item.TryGetInt32(out int status))
                 statuses.Add(status);
             else
-                cursor.Wrong($"gateway.older[{statuses.Count}]", item, "a whole number with no quotes");
+                fields.Wrong($"older[{statuses.Count}]", item, "a whole number with no quotes");
         }
         return statuses;
     }
 
-    private static GatewayTranslator? Translator(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
+    private static GatewayTranslator? Translator(ReleaseCursor gateway)
     {
-        if (
-            !release.TryGetValue("translator", out JsonElement element)
-            || cursor.Object("gateway.translator", element, TranslatorFields) is not { } fields
-        )
+        if (gateway.Section("translator", TranslatorFields) is not { } fields)
             return null;
-        cursor.Require("gateway.translator.", fields, ["upstream"]);
-        return new GatewayTranslator(
-            Number(cursor, fields, "upstream", "translator.") ?? 0,
-            cursor.Flag(fields, "answers", "gateway.translator.answers") ?? true
-        );
+        fields.Require("upstream");
+        return new GatewayTranslator(fields.ClampedInteger("upstream") ?? 0, fields.Flag("answers") ?? true);
     }
-
-    private static int? Number(ReleaseCursor cursor, Dictionary<string, JsonElement> fields, string name, string within = "") =>
-        cursor.Integer(fields, name, "gateway." + within + name) is { } value
-            ? (int)Math.Max(int.MinValue, Math.Min(int.MaxValue, value))
-            : null;
 }

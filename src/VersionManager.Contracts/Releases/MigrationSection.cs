@@ -7,24 +7,19 @@ internal static class MigrationSection
 {
     private static readonly string[] Fields = ["start", "timeoutSeconds", "maxPauseMilliseconds", "oncePerFleet"];
 
-    public static ReleaseMigration? Read(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
+    public static ReleaseMigration? Read(ReleaseCursor release)
     {
-        if (
-            !release.TryGetValue("migration", out JsonElement element)
-            || cursor.Object("migration", element, Fields) is not { } fields
-        )
+        if (release.Section("migration", Fields) is not { } fields)
             return null;
-        string? start = cursor.String(fields, "start", "migration.start");
+        string? start = fields.String("start");
         if (start is not (null or "automatic" or "manual"))
-            cursor.Check("migration.start", $"'{start}' is not a way to start. Write \"automatic\" or \"manual\".");
+            fields.Check("start", $"'{start}' is not a way to start. Write \"automatic\" or \"manual\".");
         return new ReleaseMigration
         {
             Start = start == "manual" ? MigrationStart.Manual : MigrationStart.Automatic,
-            TimeoutSeconds = cursor.Integer(fields, "timeoutSeconds", "migration.timeoutSeconds") is { } value
-                ? (int)Math.Max(int.MinValue, Math.Min(int.MaxValue, value))
-                : null,
-            MaxPauseMilliseconds = cursor.Integer(fields, "maxPauseMilliseconds", "migration.maxPauseMilliseconds"),
-            OncePerFleet = cursor.Strings(fields, "oncePerFleet", "migration.oncePerFleet"),
+            TimeoutSeconds = fields.ClampedInteger("timeoutSeconds"),
+            MaxPauseMilliseconds = fields.Integer("maxPauseMilliseconds"),
+            OncePerFleet = fields.Strings("oncePerFleet"),
         };
     }
 

@@ -2,22 +2,12 @@ using System.Text.Json;
 
 namespace VersionManager.Contracts.Releases;
 
-/// <summary>Reads, writes and checks <c>cpus</c> and <c>stopSignal</c>.</summary>
+/// <summary>Writes and checks <c>cpus</c> and <c>stopSignal</c>.</summary>
 internal static class ProcessFields
 {
     // The kernel's smallest quota is 1 ms, and the period is 100 ms.
     private const double MinCpus = 0.01,
         MaxCpus = 1024;
-
-    public static double? ReadCpus(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
-    {
-        if (!fields.TryGetValue("cpus", out JsonElement element))
-            return null;
-        if (element.ValueKind == JsonValueKind.Number && element.TryGetDouble(out double cpus))
-            return cpus;
-        cursor.Wrong("cpus", element, "a number with no quotes, such as 1.5");
-        return null;
-    }
 
     public static void Write(Utf8JsonWriter json, ReleaseManifest manifest)
     {

@@ -3,132 +3,111 @@ using System.Text.Json;
 
 namespace VersionManager.Contracts.Releases;
 
-/// <summary>Reads typed values from JSON and collects every type error, instead of stopping at the first.</summary>
-internal sealed class ReleaseCursor
+/// <summary>Reads typed values from one JSON object and collects every type error, instead of stopping at the first.</summary>
+/// <param name="members">The object's members.</param>
+/// <param name="faults">The faults of the whole document.</param>
+/// <param name="prefix">The object's path with a final dot, such as <c>files[0].</c>; empty for the document.</param>
+internal sealed class ReleaseCursor(Dictionary<string, JsonElement> members, List<ReleaseFault> faults, string prefix = "")
 {
-    public List<ReleaseFault> Faults { get; } = [];
+    public int FaultCount => faults.Count;
 
-    public void Check(string field, string? message)
+    /// <summary>A member without any check; undefined if it is absent.</summary>
+    public JsonElement this[string name] => members.GetValueOrDefault(name);
+
+    public void Check(string name, string? message)
     {
         if (message is not null)
-            Faults.Add(new ReleaseFault(field, message));
+            faults.Add(new ReleaseFault(prefix + name, message));
     }
 
-    public void Wrong(string field, JsonElement element, string wanted) => Check(field, $"is {Kind(element)}. Write {wanted}.");
+    public void Wrong(string name, JsonElement element, string wanted) => Check(name, $"is {Kind(element)}. Write {wanted}.");
 
-    /// <summary>The members of an object; refuses members that are not <paramref name="known"/> and duplicates.</summary>
-    public Dictionary<string, JsonElement>? Object(string at, JsonElement element, string[]? known)
+    /// <summary>Enters an object; refuses members that are not <paramref name="known"/> and duplicates.</summary>
+    public ReleaseCursor? Object(string name, JsonElement element, string[]? known)
     {
         if (element.ValueKind != JsonValueKind.Object)
         {
-            if (at.Length == 0)
+            if (name.Length == 0)
                 Check("", $"The document is {Kind(element)}. Write one JSON object.");
             else
-                Wrong(at, element, "an object");
+                Wrong(name, element, "an object");
             return null;
         }
-        var members = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
+        var found = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
+        var inner = new ReleaseCursor(found, faults, name.Length == 0 ? "" : $"{prefix}{name}.");
         foreach (JsonProperty member in element.EnumerateObject())
         {
-            string field = at.Length == 0 ? member.Name : $"{at}.{member.Name}";
             if (known is not null && !known.Contains(member.Name))
-                Check(field, "is not a field of the format. " + NearestName.Hint(member.Name, known));
-            else if (members.ContainsKey(member.Name))
-                Check(field, "is there twice. Write it once.");
-            else
-                members.Add(member.Name, member.Value);
+                inner.Check(member.Name, "is not a field of the format. " + NearestName.Hint(member.Name, known));
+            else if (!found.TryAdd(member.Name, member.Value))
+                inner.Check(member.Name, "is there twice. Write it once.");
         }
-        return members;
+        return inner;
     }
 
-    public void Require(Dictionary<string, JsonElement> fields, params string[] names) => Require("", fields, names);
+    public ReleaseCursor? Section(string name, string[]? known) =>
+        members.TryGetValue(name, out JsonElement element) ? Object(name, element, known) : null;
 
-    public void Require(string prefix, Dictionary<string, JsonElement> fields, string[] names)
+    public void Require(params string[] names)
     {
-        foreach (string name in names)
-        {
-            if (!fields.ContainsKey(name))
-                Check(prefix + name, "is missing. Write it: docs/release-format.md says how.");
-        }
+        foreach (string name in names.Where(name => !members.ContainsKey(name)))
+            Check(name, "is missing. Write it: docs/release-format.md says how.");
     }
 
-    public string? String(Dictionary<string, JsonElement> fields, string name, string? at = null)
-    {
-        if (!fields.TryGetValue(name, out JsonElement element))
-            return null;
-        if (element.ValueKind == JsonValueKind.String)
-            return element.GetString();
-        Wrong(at ?? name, element, "a string in double quotes");
-        return null;
-    }
+    public string? String(string name) =>
+        Find(name, "a string in double quotes", value => value.ValueKind == JsonValueKind.String)?.GetString();
 
-    public Version? Version(Dictionary<string, JsonElement> fields, string name)
+    public long? Integer(string name) =>
+        Find(name, "a whole number with no quotes", value => value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out _))
+            ?.GetInt64();
+
+    public int? ClampedInteger(string name) => Integer(name) is { } value ? int.CreateSaturating(value) : null;
+
+    public double? Number(string name) =>
+        Find(
+            name,
+            "a number with no quotes, such as 1.5",
+            value => value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out _)
+        )
+            ?.GetDouble();
+
+    public bool? Flag(string name) =>
+        Find(name, "true or false with no quotes", value => value.ValueKind is JsonValueKind.True or JsonValueKind.False)
+            ?.GetBoolean();
+
+    public IEnumerable<JsonElement>? List(string name, string wanted) =>
+        Find(name, wanted, value => value.ValueKind == JsonValueKind.Array)?.EnumerateArray();
+
+    public Version? Version(string name)
     {
-        if (String(fields, name) is not { } text)
+        if (String(name) is not { } text)
             return null;
         Check(name, ReleaseRules.Version(text, out Version? version));
         return version;
     }
 
-    public string[]? Strings(Dictionary<string, JsonElement> fields, string name, string? at = null)
+    public string[]? Strings(string name)
     {
-        if (!fields.TryGetValue(name, out JsonElement element))
+        if (List(name, "a list of strings, such as [\"one\", \"two\"]") is not { } items)
             return null;
-        at ??= name;
-        if (element.ValueKind != JsonValueKind.Array)
-        {
-            Wrong(at, element, "a list of strings, such as [\"one\", \"two\"]");
-            return null;
-        }
         var values = new List<string>();
-        int index = 0;
-        foreach (JsonElement item in element.EnumerateArray())
+        foreach ((int index, JsonElement item) in items.Index())
         {
             if (item.ValueKind == JsonValueKind.String)
                 values.Add(item.GetString()!);
             else
-                Wrong($"{at}[{index}]", item, "a string in double quotes");
-            index++;
+                Wrong($"{name}[{index}]", item, "a string in double quotes");
         }
         return [.. values];
     }
 
-    public Dictionary<string, string>? Map(Dictionary<string, JsonElement> fields, string name)
-    {
-        if (!fields.TryGetValue(name, out JsonElement element) || Object(name, element, known: null) is not { } members)
-            return null;
-        var map = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (string key in members.Keys)
-        {
-            if (String(members, key, $"{name}.{key}") is { } value)
-                map.Add(key, value);
-        }
-        return map;
-    }
+    /// <summary>All members, each of which must be a string.</summary>
+    public Dictionary<string, string> Map() =>
+        members.Keys.ToDictionary(name => name, name => String(name) ?? "", StringComparer.Ordinal);
 
-    public long? Integer(Dictionary<string, JsonElement> fields, string name, string at)
+    public DateTimeOffset? Instant(string name)
     {
-        if (!fields.TryGetValue(name, out JsonElement element))
-            return null;
-        if (element.ValueKind == JsonValueKind.Number && element.TryGetInt64(out long value))
-            return value;
-        Wrong(at, element, "a whole number with no quotes");
-        return null;
-    }
-
-    public bool? Flag(Dictionary<string, JsonElement> fields, string name, string at)
-    {
-        if (!fields.TryGetValue(name, out JsonElement element))
-            return null;
-        if (element.ValueKind is JsonValueKind.True or JsonValueKind.False)
-            return element.GetBoolean();
-        Wrong(at, element, "true or false with no quotes");
-        return null;
-    }
-
-    public DateTimeOffset? Instant(Dictionary<string, JsonElement> fields, string name)
-    {
-        if (String(fields, name) is not { } text)
+        if (String(name) is not { } text)
             return null;
         if (
             text.Length >= 20
@@ -141,6 +120,16 @@ internal sealed class ReleaseCursor
             name,
             $"'{text}' is not an instant. Write date, time and zone as RFC 3339 has them, such as \"2031-01-31T12:00:00Z\"."
         );
+        return null;
+    }
+
+    private JsonElement? Find(string name, string wanted, Func<JsonElement, bool> fits)
+    {
+        if (!members.TryGetValue(name, out JsonElement element))
+            return null;
+        if (fits(element))
+            return element;
+        Wrong(name, element, wanted);
         return null;
     }
 

@@ -63,20 +63,20 @@ public static class ReleaseManifestReader
         if (JsonSyntax.FindError(utf8.Span) is { } error)
             throw new ReleaseFormatException([new ReleaseFault(error.Field, error.Message) { Line = error.Line }]);
         using var document = JsonDocument.Parse(utf8);
-        var cursor = new ReleaseCursor();
-        ReleaseManifest? manifest = Map(cursor, document.RootElement);
-        if (manifest is not null && cursor.Faults.Count == 0)
-            cursor.Faults.AddRange(ReleaseChecks.Find(manifest));
-        return cursor.Faults.Count == 0 ? manifest! : throw WithLines([.. cursor.Faults.Take(MaximalFaults)], utf8);
+        List<ReleaseFault> faults = [];
+        ReleaseManifest? manifest = Map(document.RootElement, faults);
+        if (manifest is not null && faults.Count == 0)
+            faults.AddRange(ReleaseChecks.Find(manifest));
+        return faults.Count == 0 ? manifest! : throw WithLines([.. faults.Take(MaximalFaults)], utf8);
     }
 
     /// <summary>Reads a <c>gateway</c> section by itself, without the checks against the rest of a release.</summary>
     /// <exception cref="ReleaseFormatException">It breaks the format; the exception lists every fault.</exception>
     public static GatewayManifest ReadGateway(JsonElement section)
     {
-        var cursor = new ReleaseCursor();
-        GatewayManifest? gateway = GatewaySection.Read(cursor, new Dictionary<string, JsonElement> { ["gateway"] = section });
-        return cursor.Faults.Count == 0 ? gateway! : throw new ReleaseFormatException(cursor.Faults);
+        List<ReleaseFault> faults = [];
+        GatewayManifest? gateway = GatewaySection.Read(new ReleaseCursor(new() { ["gateway"] = section }, faults));
+        return faults.Count == 0 ? gateway! : throw new ReleaseFormatException(faults);
     }
 
     private static ReleaseFormatException WithLines(ReleaseFault[] faults, ReadOnlyMemory<byte> json)
@@ -85,87 +85,79 @@ public static class ReleaseManifestReader
         return new ReleaseFormatException([.. faults.Select(fault => fault with { Line = lines.Of(fault.Field) })]);
     }
 
-    private static ReleaseManifest? Map(ReleaseCursor cursor, JsonElement root)
+    private static ReleaseManifest? Map(JsonElement root, List<ReleaseFault> faults)
     {
-        if (cursor.Object("", root, Fields) is not { } fields)
+        if (new ReleaseCursor([], faults).Object("", root, Fields) is not { } fields)
             return null;
-        cursor.Require(fields, "application", "version", "start", "files");
-        string? application = cursor.String(fields, "application");
+        fields.Require("application", "version", "start", "files");
+        string? application = fields.String("application");
         if (application is not null)
-            cursor.Check("application", ReleaseRules.Application(application));
-        Version? version = cursor.Version(fields, "version");
-        Version? predecessor = cursor.Version(fields, "predecessor");
+            fields.Check("application", ReleaseRules.Application(application));
+        Version? version = fields.Version("version");
+        Version? predecessor = fields.Version("predecessor");
         if (version is not null && predecessor is not null)
-            cursor.Check("predecessor", ReleaseRules.Predecessor(predecessor, version));
-        var manifest = new ReleaseManifest
+            fields.Check("predecessor", ReleaseRules.Predecessor(predecessor, version));
+        return new ReleaseManifest
         {
             Application = application ?? "",
             Version = version ?? new Version(0, 0),
-            Label = cursor.String(fields, "label"),
+            Label = fields.String("label"),
             Predecessor = predecessor,
-            Start = cursor.Strings(fields, "start") ?? [],
-            User = cursor.String(fields, "user") ?? "root",
-            Environment = cursor.Map(fields, "environment") ?? new Dictionary<string, string>(),
-            Path = cursor.String(fields, "path") ?? "/app",
-            WorkingFolder = cursor.String(fields, "workingFolder"),
-            Root = cursor.String(fields, "root"),
-            Ports = cursor.Strings(fields, "ports") ?? [],
-            HostPorts = cursor.Strings(fields, "hostPorts") ?? [],
-            State = cursor.Strings(fields, "state") ?? [],
-            Isolation = Isolation(cursor, fields),
-            Memory = cursor.String(fields, "memory"),
-            Cpus = ProcessFields.ReadCpus(cursor, fields),
-            StopSignal = cursor.String(fields, "stopSignal"),
-            Clustered = cursor.Flag(fields, "clustered", "clustered") ?? false,
-            Strategy = StrategyField.Read(cursor, fields),
-            StartupTimeoutSeconds = cursor.Integer(fields, "startupTimeoutSeconds", "startupTimeoutSeconds"),
-            StopTimeoutSeconds = cursor.Integer(fields, "stopTimeoutSeconds", "stopTimeoutSeconds"),
-            Hooks = Hooks(cursor, fields),
-            Migration = MigrationSection.Read(cursor, fields),
-            Gateway = GatewaySection.Read(cursor, fields),
-            Files = TreeSection.ReadFiles(cursor, fields),
-            Links = TreeSection.ReadLinks(cursor, fields),
-            EmptyFolders = TreeSection.ReadEmptyFolders(cursor, fields),
-            Expires = cursor.Instant(fields, "expires"),
+            Start = fields.Strings("start") ?? [],
+            User = fields.String("user") ?? "root",
+            Environment = fields.Section("environment", known: null)?.Map(),
+            Path = fields.String("path") ?? "/app",
+            WorkingFolder = fields.String("workingFolder"),
+            Root = fields.String("root"),
+            Ports = fields.Strings("ports") ?? [],
+            HostPorts = fields.Strings("hostPorts") ?? [],
+            State = fields.Strings("state") ?? [],
+            Isolation = Isolation(fields),
+            Memory = fields.String("memory"),
+            Cpus = fields.Number("cpus"),
+            StopSignal = fields.String("stopSignal"),
+            Clustered = fields.Flag("clustered") ?? false,
+            Strategy = StrategyField.Read(fields),
+            StartupTimeoutSeconds = fields.Integer("startupTimeoutSeconds"),
+            StopTimeoutSeconds = fields.Integer("stopTimeoutSeconds"),
+            Hooks = Hooks(fields),
+            Migration = MigrationSection.Read(fields),
+            Gateway = GatewaySection.Read(fields),
+            Files = TreeSection.ReadFiles(fields),
+            Links = TreeSection.ReadLinks(fields),
+            EmptyFolders = TreeSection.ReadEmptyFolders(fields),
+            Expires = fields.Instant("expires"),
         };
-        return manifest;
     }
 
-    private static Isolation Isolation(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
+    private static Isolation Isolation(ReleaseCursor fields)
     {
-        string? text = cursor.String(fields, "isolation");
-        switch (text)
-        {
-            case null or "namespace":
-                return Contracts.Isolation.Namespace;
-            case "uml":
-                return Contracts.Isolation.Uml;
-            default:
-                cursor.Check("isolation", $"'{text}' is not an isolation. Write \"namespace\" or \"uml\".");
-                return Contracts.Isolation.Namespace;
-        }
+        string? text = fields.String("isolation");
+        if (text is not (null or "namespace" or "uml"))
+            fields.Check("isolation", $"'{text}' is not an isolation. Write \"namespace\" or \"uml\".");
+        return text == "uml" ? Contracts.Isolation.Uml : Contracts.Isolation.Namespace;
     }
 
-    private static ReleaseHooks Hooks(ReleaseCursor cursor, Dictionary<string, JsonElement> fields)
+    private static ReleaseHooks Hooks(ReleaseCursor fields)
     {
-        if (!fields.TryGetValue("hooks", out JsonElement element) || cursor.Object("hooks", element, HookFields) is not { } hooks)
+        if (fields.Section("hooks", HookFields) is not { } hooks)
             return new ReleaseHooks();
         return new ReleaseHooks
         {
-            Health = cursor.Strings(hooks, "health", "hooks.health"),
-            Migrate = cursor.Strings(hooks, "migrate", "hooks.migrate"),
-            Verify = cursor.Strings(hooks, "verify", "hooks.verify"),
-            Compensate = cursor.Strings(hooks, "compensate", "hooks.compensate"),
-            Stop = cursor.Strings(hooks, "stop", "hooks.stop"),
-            Check = cursor.Strings(hooks, "check", "hooks.check"),
-            Reverse = cursor.Strings(hooks, "reverse", "hooks.reverse"),
-            Pause = cursor.Strings(hooks, "pause", "hooks.pause"),
-            Resume = cursor.Strings(hooks, "resume", "hooks.resume"),
-            Cleanup = cursor.Strings(hooks, "cleanup", "hooks.cleanup"),
-            Rejoin = cursor.Strings(hooks, "rejoin", "hooks.rejoin"),
-            Activate = cursor.Strings(hooks, "activate", "hooks.activate"),
-            Deactivate = cursor.Strings(hooks, "deactivate", "hooks.deactivate"),
-            Repair = cursor.Strings(hooks, "repair", "hooks.repair"),
+            Health = hooks.Strings("health"),
+            Migrate = hooks.Strings("migrate"),
+            Verify = hooks.Strings("verify"),
+            Compensate = hooks.Strings("compensate"),
+            Stop = hooks.Strings("stop"),
+            Check = hooks.Strings("check"),
+            Reverse = hooks.Strings("reverse"),
+            Pause = hooks.Strings("pause"),
+            Resume = hooks.Strings("resume"),
+            Cleanup = hooks.Strings("cleanup"),
+            Rejoin = hooks.Strings("rejoin"),
+            Activate = hooks.Strings("activate"),
+            Deactivate = hooks.Strings("deactivate"),
+            Repair = hooks.Strings("repair"),
         };
     }
 }

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace VersionManager.Contracts.Releases;
 
 /// <summary>Reads <c>strategy</c> in <c>release.json</c>, and checks the fields that depend on it.</summary>
@@ -9,11 +7,11 @@ internal static class StrategyField
     private static readonly string[] CutoverHooks = ["check", "reverse", "pause", "resume", "cleanup"];
     private static readonly string[] FleetHooks = ["migrate", "verify", .. CutoverHooks];
 
-    public static ReleaseStrategy? Read(ReleaseCursor cursor, Dictionary<string, JsonElement> release)
+    public static ReleaseStrategy? Read(ReleaseCursor release)
     {
-        string? text = cursor.String(release, "strategy");
+        string? text = release.String("strategy");
         if (text is not (null or "cutover" or "single"))
-            cursor.Check("strategy", $"'{text}' is not a strategy. Write \"single\" or \"cutover\", or remove the field.");
+            release.Check("strategy", $"'{text}' is not a strategy. Write \"single\" or \"cutover\", or remove the field.");
         return text switch
         {
             "cutover" => ReleaseStrategy.Cutover,

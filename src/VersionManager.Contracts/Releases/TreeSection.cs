@@ -15,31 +15,28 @@ internal static class TreeSection
     private const string Optional = "$schema",
         EmptyFolders = "emptyFolders";
 
-    public static ReleaseFile[] ReadFiles(ReleaseCursor cursor, Dictionary<string, JsonElement> fields) =>
+    public static ReleaseFile[] ReadFiles(ReleaseCursor fields) =>
         [
-            .. Entries(cursor, fields, "files", ["path", "mode", "size", "sha256"])
+            .. Entries(fields, "files", ["path", "mode", "size", "sha256"])
                 .Select(entry => new ReleaseFile(
-                    cursor.String(entry.Fields, "path", entry.At + ".path") ?? "",
-                    cursor.String(entry.Fields, "mode", entry.At + ".mode") ?? "",
-                    cursor.Integer(entry.Fields, "size", entry.At + ".size") ?? 0,
-                    cursor.String(entry.Fields, "sha256", entry.At + ".sha256") ?? ""
+                    entry.String("path") ?? "",
+                    entry.String("mode") ?? "",
+                    entry.Integer("size") ?? 0,
+                    entry.String("sha256") ?? ""
                 )),
         ];
 
-    public static ReleaseLink[] ReadLinks(ReleaseCursor cursor, Dictionary<string, JsonElement> fields) =>
+    public static ReleaseLink[] ReadLinks(ReleaseCursor fields) =>
         [
-            .. Entries(cursor, fields, "links", ["path", "target"])
-                .Select(entry => new ReleaseLink(
-                    cursor.String(entry.Fields, "path", entry.At + ".path") ?? "",
-                    cursor.String(entry.Fields, "target", entry.At + ".target") ?? ""
-                )),
+            .. Entries(fields, "links", ["path", "target"])
+                .Select(entry => new ReleaseLink(entry.String("path") ?? "", entry.String("target") ?? "")),
         ];
 
-    public static string[]? ReadEmptyFolders(ReleaseCursor cursor, Dictionary<string, JsonElement> fields) =>
-        fields.GetValueOrDefault(Optional) is { ValueKind: JsonValueKind.Object } element
-        && cursor.Object(Optional, element, known: null) is { } optional
-        && IsWithinLimit(cursor, EmptyFoldersField, optional.GetValueOrDefault(EmptyFolders))
-            ? cursor.Strings(optional, EmptyFolders, EmptyFoldersField)
+    public static string[]? ReadEmptyFolders(ReleaseCursor fields) =>
+        fields[Optional].ValueKind == JsonValueKind.Object
+        && fields.Section(Optional, known: null) is { } optional
+        && IsWithinLimit(optional, EmptyFolders)
+            ? optional.Strings(EmptyFolders)
             : null;
 
     public static void Write(Utf8JsonWriter json, ReleaseManifest manifest)
@@ -75,39 +72,30 @@ internal static class TreeSection
         }
     }
 
-    private static IEnumerable<(string At, Dictionary<string, JsonElement> Fields)> Entries(
-        ReleaseCursor cursor,
-        Dictionary<string, JsonElement> fields,
-        string name,
-        string[] required
-    )
+    private static IEnumerable<ReleaseCursor> Entries(ReleaseCursor fields, string name, string[] required)
     {
-        if (!fields.TryGetValue(name, out JsonElement list) || !IsWithinLimit(cursor, name, list))
+        if (
+            !IsWithinLimit(fields, name)
+            || fields.List(name, "a list of objects with " + string.Join(", ", required)) is not { } items
+        )
             yield break;
-        if (list.ValueKind != JsonValueKind.Array)
+        foreach ((int index, JsonElement item) in items.Index())
         {
-            cursor.Wrong(name, list, "a list of objects with " + string.Join(", ", required));
-            yield break;
-        }
-        int index = 0;
-        foreach (JsonElement item in list.EnumerateArray())
-        {
-            if (cursor.Faults.Count >= ReleaseManifestReader.MaximalFaults)
+            if (fields.FaultCount >= ReleaseManifestReader.MaximalFaults)
                 break;
-            string at = $"{name}[{index++}]";
-            if (cursor.Object(at, item, required) is not { } entry)
+            if (fields.Object($"{name}[{index}]", item, required) is not { } entry)
                 continue;
-            cursor.Require(at + ".", entry, required);
-            yield return (at, entry);
+            entry.Require(required);
+            yield return entry;
         }
     }
 
-    private static bool IsWithinLimit(ReleaseCursor cursor, string field, JsonElement list)
+    private static bool IsWithinLimit(ReleaseCursor fields, string name)
     {
         const int limit = ReleaseManifestReader.MaximalFiles;
-        if (list.ValueKind != JsonValueKind.Array || list.GetArrayLength() <= limit)
+        if (fields[name] is not { ValueKind: JsonValueKind.Array } list || list.GetArrayLength() <= limit)
             return true;
-        cursor.Check(field, $"has {list.GetArrayLength()} entries; a release has at most {limit}. Pack some together.");
+        fields.Check(name, $"has {list.GetArrayLength()} entries; a release has at most {limit}. Pack some together.");
         return false;
     }
 }
