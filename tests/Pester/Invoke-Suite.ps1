@@ -35,6 +35,10 @@ $configuration = New-PesterConfiguration
 $configuration.Run.Path = $Path
 $configuration.Run.PassThru = $true
 $configuration.Filter.Tag = @($Tag | ForEach-Object { $_ -split ',' })
+# Discovery takes seconds, so files that do not even mention a tag are left out.
+$mention = "\b($($Tag -replace ',', '|' -join '|'))\b"
+$configuration.Run.ExcludePath = [string[]]@(Get-ChildItem $Path -Recurse -Filter '*.Tests.ps1' |
+        Where-Object { -not (Select-String -LiteralPath $_ -Pattern $mention -Quiet) })
 # Each test as it ends: the last line says where a run hangs.
 $configuration.Output.Verbosity = 'Detailed'
 if ($ResultPath) {
