@@ -166,21 +166,16 @@ internal sealed class ReadAgreement(
     private async Task UntilTakenBackAsync(ReleaseKey key, Func<CancellationToken, Task> run, CancellationToken cancellation)
     {
         Version? before = versions.View.TrafficOf(key.Application).ReadWatermark;
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task agreed = run(over.Token),
-            gone = versions.WaitAsync(
-                view =>
-                    !view.Serves(key)
-                    || view.IsClosed(key)
-                    || view.NeedsCutover(key)
-                    || !view.TrafficOf(key.Application).ReplicatesWrites
-                    || view.TrafficOf(key.Application).ReadWatermark < before,
-                over.Token
-            );
-        Task first = await Task.WhenAny(agreed, gone);
-        await over.CancelAsync();
-        await (first == agreed ? gone : agreed).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first;
+        await versions.RunWhileAsync(
+            view =>
+                view.Serves(key)
+                && !view.IsClosed(key)
+                && !view.NeedsCutover(key)
+                && view.TrafficOf(key.Application) is { ReplicatesWrites: true } traffic
+                && !(traffic.ReadWatermark < before),
+            run,
+            cancellation
+        );
     }
 
     private async Task AgreeAsync(ReleaseKey key, CancellationToken cancellation)

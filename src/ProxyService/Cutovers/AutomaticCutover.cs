@@ -1,8 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Reconciling;
-using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -12,7 +11,7 @@ namespace VersionManager.ProxyService.Cutovers;
 internal sealed class AutomaticCutover(
     OwnAddress self,
     VersionTable versions,
-    ReleaseStore store,
+    CutoverObstacles obstacles,
     CutoverPlanner planner,
     CutoverRunner runner,
     StatusBoard board,
@@ -27,24 +26,10 @@ internal sealed class AutomaticCutover(
             view.Maximal(application) is { } newest
             && view.TrafficOf(application) is { NeedsOperator: false } record
             && record.Awaits(newest)
-            && FindObstacle(new ReleaseKey(application, newest), record) is null
+            && obstacles.FindObstacle(new ReleaseKey(application, newest), record) is null
             ? newest
             : null;
     }
-
-    /// <summary>Why only an operator can switch to a version that awaits its cutover; null if the nodes do.</summary>
-    public string? FindObstacle(ReleaseKey target, TrafficRecord record) =>
-        store.Find(target)?.Manifest switch
-        {
-            _ when record.Rollout is { IsOpen: true } or { IsRejected: true } && record.Rollout.Version == target.Version =>
-                "A rollout controls it.",
-            { Strategy: null } => "Its release has no strategy, but another version uses cutovers.",
-            { Strategy: ReleaseStrategy.Single } => "Its strategy is single, but another version uses cutovers.",
-            { Migration.Start: MigrationStart.Manual } => "Its migration.start is manual.",
-            _ when record.AttemptsLeft.GetValueOrDefault(target.Version, CutoverRules.AutomaticAttempts) <= 0 =>
-                "Its cutover was cancelled or aborted.",
-            _ => planner.FindMissingHook(target with { Version = record.Active! }, target),
-        };
 
     /// <summary>Starts the cutover if it is this node's to start, and otherwise records what it waits for.</summary>
     public async Task TryStartAsync(string application, Version target, CancellationToken cancellation)

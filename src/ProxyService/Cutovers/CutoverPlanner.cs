@@ -21,6 +21,7 @@ internal sealed class CutoverPlanner(
     OwnAddress self,
     VersionTable versions,
     ReleaseStore store,
+    CutoverObstacles obstacles,
     MemberSurvey survey,
     RecordExchange exchange,
     CoordinatorChecks coordinator,
@@ -78,17 +79,6 @@ internal sealed class CutoverPlanner(
         if (moves || changesMembers)
             cutover = cutover with { Store = await coordinator.SelectAsync(selection.Members, cancellation) };
         return new CutoverPlan(cutover, moves || changesMembers, [.. Notes(target, record, loss)]);
-    }
-
-    /// <summary>Why no hook can copy between two versions; null if one can, or there is no state to copy.</summary>
-    public string? FindMissingHook(ReleaseKey source, ReleaseKey target)
-    {
-        ReleaseManifest? from = store.Find(source)?.Manifest;
-        if (source.Version > target.Version)
-            return from?.Hooks.Reverse is null ? $"{source} has no reverse hook to copy its writes back." : null;
-        return store.Find(target)?.Manifest.Hooks.Migrate is null && from is not { State.Count: 0 }
-            ? $"{target} has no migrate hook to copy the state of {source.Version}."
-            : null;
     }
 
     private void Validate(ReleaseKey target, SwitchRequest request)
@@ -152,7 +142,7 @@ internal sealed class CutoverPlanner(
             return $"The writes of {source} are not copied.";
         return selection.Find(member => !member.Running.Contains(active)) is { } down
             ? $"{source} is not running on {down}, so its writes cannot be copied."
-            : FindMissingHook(source, target);
+            : obstacles.FindMissingHook(source, target);
     }
 
     private string? FindRejoinLoss(ReleaseKey active, string? members, SwitchRequest request)

@@ -11,23 +11,17 @@ using VersionManager.ProxyService.Events;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
-using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Metrics;
-using VersionManager.ProxyService.Migrations;
-using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
-using VersionManager.ProxyService.Repairs;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Rollouts;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Signing;
-using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Upgrades;
-using VersionManager.ProxyService.Versions;
 using VersionManager.ProxyService.Versions.Marks;
 
 namespace VersionManager.ProxyService.Daemon;
@@ -41,36 +35,7 @@ internal static class DaemonServices
     public static IServiceCollection AddDaemon(this IServiceCollection services, DaemonParts parts)
     {
         AddParts(services, parts);
-        services
-            .AddReleases(parts.RunFolder, parts.AllowedSigners, parts.Signatures, parts.SyncShell)
-            .AddSigning(parts.AllowedOperators, SyncFiles.Folder(parts.RunFolder))
-            .AddPorts(parts.Network.Address)
-            .AddVersions(parts.Upgrades.HeedMarks, parts.Upgrades.MarkedDrain, parts.Upgrades.MarkPatience)
-            .AddGateways(parts.RunFolder, parts.Identity.Id, parts.Network.Address.ToString(), parts.Gateways)
-            .AddSingleton<HookRunner>()
-            .AddMigrations()
-            .AddHealth(parts.Health)
-            .AddSingleton<RolloutSampler>()
-            .AddUpgrades()
-            .AddShadows(parts.Network.KnownAs)
-            .AddRoutes()
-            .AddSingleton<ClientCloser>()
-            .AddSingleton<TrafficHooks>()
-            .AddSingleton<TrafficReconciler>()
-            .AddCutovers(parts.Network.KnownAs)
-            .AddRepairs()
-            .AddReporting()
-            .AddStopping()
-            .AddRollouts()
-            .AddMetrics(new DaemonFacts(DaemonFacts.OwnVersion, parts.Clock.GetUtcNow()))
-            .AddControl(provider => new ControlSettings(
-                Path.Combine(parts.RunFolder, "vmproxy.sock"),
-                parts.GuestApi,
-                parts.MapGuestApi is { } map
-                    ? routes =>
-                        map(routes, provider.GetRequiredService<PortRegistry>(), provider.GetRequiredService<IRoutePublisher>())
-                    : null
-            ));
+        services.AddFeatures(parts);
         AddDataPath(services, parts);
         services.AddSingleton<Func<NodeInfo>>(provider =>
             () =>
@@ -171,7 +136,8 @@ internal static class DaemonServices
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<DataFolderGuard>(provider, parts));
         services.AddSingleton<IVersionPortStore, VersionPortStore>().AddSingleton<LostState>();
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Recovery>(provider, parts.RecoverGuests));
-        services.AddEvents();
+        services.AddHostedService<EventWriter>().AddHostedService<NodeEvents>();
+        services.AddHostedService<DissentEvents>().AddHostedService<RolloutEvents>();
         services.AddHostedService<Carrying>();
         services.AddHostedService(provider =>
             ActivatorUtilities.CreateInstance<NetworkReconciler>(provider, parts.NextNetworkRemoval)

@@ -15,7 +15,7 @@ internal sealed record GatewayParts(
     GatewayFolders Folders,
     GatewayCertificates Certificates,
     TimeProvider Clock,
-    ILogger Log
+    ILogger<GatewayProcesses> Log
 )
 {
     /// <summary>How much is left of a time that began then. Where the clock was put back meanwhile, the whole time begins

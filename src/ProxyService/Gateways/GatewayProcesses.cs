@@ -19,18 +19,18 @@ namespace VersionManager.ProxyService.Gateways;
 /// <param name="settings">The operator's settings for gateways.</param>
 /// <param name="folders">The folders of gateways.</param>
 /// <param name="records">The processes that run.</param>
-/// <param name="parts">What the operations of gateways work with; null where the node runs no gateways.</param>
 /// <param name="clock">The clock.</param>
 /// <param name="log">The log.</param>
+/// <param name="parts">What the operations of gateways work with; null where the node runs no gateways.</param>
 internal sealed class GatewayProcesses(
     VersionTable versions,
     ReleaseStore store,
     SettingStore settings,
     GatewayFolders folders,
     GatewayStore records,
-    GatewayParts? parts,
     TimeProvider clock,
-    ILogger<GatewayProcesses> log
+    ILogger<GatewayProcesses> log,
+    GatewayParts? parts = null
 ) : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);

@@ -57,16 +57,12 @@ internal sealed class ProbeSchedule(
         return isAwaited && QuickInterval < frequent ? QuickInterval : frequent;
     }
 
-    private async Task WaitForChangeAsync(VersionView seen, TimeSpan timeout, CancellationToken cancellation)
-    {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-
-        // Timers round down to milliseconds.
-        await Task.WhenAny(
-            versions.WaitAsync(view => !ReferenceEquals(view, seen), ended.Token),
-            Task.Delay(TimeSpan.FromMilliseconds(Math.Ceiling(timeout.TotalMilliseconds)), clock, ended.Token)
+    private async Task WaitForChangeAsync(VersionView seen, TimeSpan timeout, CancellationToken cancellation) =>
+        await Deadline.TryWaitAsync(
+            token => versions.WaitAsync(view => !ReferenceEquals(view, seen), token),
+            // Timers round down to milliseconds.
+            TimeSpan.FromMilliseconds(Math.Ceiling(timeout.TotalMilliseconds)),
+            clock,
+            cancellation
         );
-        await ended.CancelAsync();
-        cancellation.ThrowIfCancellationRequested();
-    }
 }

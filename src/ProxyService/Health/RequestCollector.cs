@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.ProxyService.Gateways;
@@ -29,13 +30,12 @@ internal sealed class RequestCollector(IGateways gateways, HealthTable table, Ti
 
     public async Task CollectAsync(string application, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(Timeout, clock);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(Timeout, clock, cancellation);
         try
         {
             // A reading that overtook another would look like a restart of the gateway.
-            using IDisposable held = await _locks.EnterAsync(application, either.Token);
-            if (await gateways.UsageAsync(application, either.Token) is { } usage)
+            using IDisposable held = await _locks.EnterAsync(application, deadline.Token);
+            if (await gateways.UsageAsync(application, deadline.Token) is { } usage)
                 Record(application, usage.Versions);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

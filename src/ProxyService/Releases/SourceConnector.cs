@@ -15,11 +15,10 @@ internal sealed class SourceConnector(SyncConnect connect, SyncOptions options, 
     /// <exception cref="SourceException">The node does not answer, does not have the release, or has no free slot.</exception>
     public async Task<PeerStream> ConnectAsync(IPAddress source, ReleaseKey release, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(options.ConnectPatience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(options.ConnectPatience, clock, cancellation);
         try
         {
-            return await connect(source, SyncServer.Purpose, release, both.Token);
+            return await connect(source, SyncServer.Purpose, release, deadline.Token);
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {

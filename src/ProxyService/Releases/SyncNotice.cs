@@ -30,8 +30,7 @@ internal sealed class SyncNotice(SyncConnect connect, SyncOptions options, TimeP
 
     private async Task TellAsync(ReleaseKey release, IPAddress node, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(options.ConnectPatience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        await using PeerStream stream = await connect(node, Purpose, release, both.Token);
+        using var deadline = new Deadline(options.ConnectPatience, clock, cancellation);
+        await using PeerStream stream = await connect(node, Purpose, release, deadline.Token);
     }
 }

@@ -132,11 +132,10 @@ internal sealed class RepairRunner(JournalReader journal, RepairHook hook, DataF
 
     private async Task<IDisposable> LockAsync(string application, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(LockTimeout, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(LockTimeout, clock, cancellation);
         try
         {
-            return await _running.EnterAsync(application, both.Token);
+            return await _running.EnterAsync(application, deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

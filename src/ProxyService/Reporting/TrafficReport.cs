@@ -1,7 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
-using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -15,18 +14,18 @@ internal sealed class TrafficReport
     private readonly OwnAddress _self;
     private readonly VersionTable _versions;
     private readonly StatusBoard _board;
-    private readonly AutomaticCutover _automatic;
+    private readonly CutoverObstacles _obstacles;
     private readonly ChangeFeed<bool> _changes;
 
     public TrafficReport(
         OwnAddress self,
         VersionTable versions,
         StatusBoard board,
-        AutomaticCutover automatic,
+        CutoverObstacles obstacles,
         TimeProvider clock
     )
     {
-        (_self, _versions, _board, _automatic) = (self, versions, board, automatic);
+        (_self, _versions, _board, _obstacles) = (self, versions, board, obstacles);
         _changes = new ChangeFeed<bool>(true, clock);
         versions.Changed += Publish;
         board.Changed += Publish;
@@ -82,7 +81,7 @@ internal sealed class TrafficReport
             return $"{key} is unhealthy, so {record.Active} has its clients. See Get-AppHealth.";
         if (record.Pending is not null || !record.Awaits(key.Version))
             return null;
-        return _automatic.FindObstacle(key, record) is { } obstacle
+        return _obstacles.FindObstacle(key, record) is { } obstacle
             ? $"{key} waits for the operator. {obstacle} Run: Get-VmNode | Switch-AppVersion {key.Application} {key.Version}"
             : _board.Of(key.Application).Blocker;
     }

@@ -2,7 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
-using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
@@ -19,7 +19,7 @@ internal sealed class UpgradeReport
     private readonly VersionTable _versions;
     private readonly ReleaseStore _store;
     private readonly TrafficReport _traffic;
-    private readonly AutomaticCutover _automatic;
+    private readonly CutoverObstacles _obstacles;
     private readonly GatewayProcesses _gateways;
     private readonly StatusBoard _board;
 
@@ -28,12 +28,12 @@ internal sealed class UpgradeReport
         VersionTable versions,
         ReleaseStore store,
         TrafficReport traffic,
-        AutomaticCutover automatic,
+        CutoverObstacles obstacles,
         GatewayProcesses gateways,
         StatusBoard board
     )
     {
-        (_upgrades, _versions, _store, _traffic, _automatic) = (upgrades, versions, store, traffic, automatic);
+        (_upgrades, _versions, _store, _traffic, _obstacles) = (upgrades, versions, store, traffic, obstacles);
         (_gateways, _board) = (gateways, board);
         gateways.Changed += upgrades.WakeWatchers;
         versions.Changed += upgrades.WakeWatchers;
@@ -127,7 +127,7 @@ internal sealed class UpgradeReport
     private UpgradeInfo DescribeStandby(UpgradeInfo upgrade, TrafficRecord record, CutoverInfo? last)
     {
         var key = new ReleaseKey(upgrade.Application, upgrade.Version);
-        bool awaitsOperator = _automatic.FindObstacle(key, record) is not null;
+        bool awaitsOperator = _obstacles.FindObstacle(key, record) is not null;
         string? failure =
             last is { State: CutoverState.Aborted } && record.AttemptsLeft.ContainsKey(key.Version)
                 ? $"The cutover was aborted, and {record.Active} is still active. {last.Reason}"

@@ -84,17 +84,6 @@ internal sealed class UsageReport(
         );
     }
 
-    private async Task<GatewayUsage?> AskAsync(string application, CancellationToken cancellation)
-    {
-        using var late = new CancellationTokenSource(GatewayPatience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
-        {
-            return await gateways.UsageAsync(application, both.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
+    private Task<GatewayUsage?> AskAsync(string application, CancellationToken cancellation) =>
+        Deadline.TryGetAsync(token => gateways.UsageAsync(application, token), GatewayPatience, clock, cancellation);
 }

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Gateways;
 
@@ -33,17 +34,6 @@ internal sealed class VersionDivergences(IGateways gateways, TimeProvider clock)
         ];
     }
 
-    private async Task<DivergenceList?> AskAsync(string application, CancellationToken cancellation)
-    {
-        using var late = new CancellationTokenSource(Patience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        try
-        {
-            return await gateways.DivergencesAsync(application, both.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return null;
-        }
-    }
+    private Task<DivergenceList?> AskAsync(string application, CancellationToken cancellation) =>
+        Deadline.TryGetAsync(token => gateways.DivergencesAsync(application, token), Patience, clock, cancellation);
 }

@@ -12,15 +12,13 @@ internal sealed class DefaultWait(VersionTable versions, UpgradeOptions options,
     /// <summary>Returns when the default version serves, is the given one or an older one, or the patience is over.</summary>
     /// <param name="key">The version that runs already.</param>
     /// <param name="cancellation">Gives up.</param>
-    public async Task WaitAsync(ReleaseKey key, CancellationToken cancellation)
-    {
-        using var late = new CancellationTokenSource(options.DefaultPatience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
-        await ((Task)versions.WaitAsync(view => !IsAwaited(view, key), both.Token)).ConfigureAwait(
-            ConfigureAwaitOptions.SuppressThrowing
+    public Task WaitAsync(ReleaseKey key, CancellationToken cancellation) =>
+        Deadline.TryWaitAsync(
+            token => versions.WaitAsync(view => !IsAwaited(view, key), token),
+            options.DefaultPatience,
+            clock,
+            cancellation
         );
-        cancellation.ThrowIfCancellationRequested();
-    }
 
     private static bool IsAwaited(VersionView view, ReleaseKey key) =>
         view.TrafficOf(key.Application).Active is { } version

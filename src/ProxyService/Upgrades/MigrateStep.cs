@@ -26,15 +26,14 @@ internal sealed class MigrateStep(
 
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task<string?> done = PromoteAsync(context, over.Token);
-        Task gone = versions.WaitAsync(view => !view.Running.Contains(context.Key), over.Token),
-            first = await Task.WhenAny(done, gone);
-        await over.CancelAsync();
-        await (first == done ? gone : done).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await first;
+        string? detail = null;
+        bool isDone = await versions.RunWhileAsync(
+            view => view.Running.Contains(context.Key),
+            async token => detail = await PromoteAsync(context, token),
+            cancellation
+        );
         // A migration goes on waiting for the guest, which the upgrade's next attempt boots again.
-        return first == done ? await done : throw Ended(context.Key);
+        return isDone ? detail : throw Ended(context.Key);
     }
 
     private async Task<string?> PromoteAsync(UpgradeContext context, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Versions;
@@ -29,8 +30,7 @@ internal sealed class NodeTraffic
     public TrafficPlan PlanOf(string application) => Plans.GetValueOrDefault(application, None);
 
     /// <summary>The guest of a version; null if it has none.</summary>
-    public GuestInfo? GuestOf(ReleaseKey key) =>
-        Guests.FirstOrDefault(guest => guest.Application == key.Application && guest.Version == key.Version);
+    public GuestInfo? GuestOf(ReleaseKey key) => Guests.Of(key);
 
     /// <summary>A version's release as it was when the plans were made; null if the node did not have it.</summary>
     public ReleaseManifest? ManifestOf(ReleaseKey key) => _manifests.GetOrAdd(key, _find);

@@ -39,6 +39,26 @@ public sealed class Deadline : IDisposable
         }
     }
 
+    /// <summary>Returns a result, or null if the timeout expires first.</summary>
+    public static async Task<T?> TryGetAsync<T>(
+        Func<CancellationToken, Task<T?>> get,
+        TimeSpan timeout,
+        TimeProvider clock,
+        CancellationToken cancellation
+    )
+        where T : class
+    {
+        using var deadline = new Deadline(timeout, clock, cancellation);
+        try
+        {
+            return await get(deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Signing;
 using VersionManager.ProxyService.Traffic;
@@ -8,15 +9,12 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Peers;
 
-/// <summary>Whether nothing on this node leaves the cutover to a version to the operator.</summary>
-internal delegate bool SwitchesAutomatically(ReleaseKey target, TrafficRecord record);
-
 /// <summary>Checks that an operator signed what moves or fences this node's clients, if the node requires that.</summary>
 internal sealed class CutoverAdmission(
     OwnAddress self,
     VersionTable versions,
     ReleaseStore store,
-    SwitchesAutomatically switchesAutomatically,
+    CutoverObstacles obstacles,
     TrustedOperators operators,
     IgnoredRecords ignored,
     TimeProvider clock
@@ -125,7 +123,7 @@ internal sealed class CutoverAdmission(
             && store.Find(target)?.Manifest is { } manifest
             && cutover.MaxPauseMilliseconds
                 == (manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds)
-            && switchesAutomatically(target, record);
+            && obstacles.FindObstacle(target, record) is null;
     }
 
     private SignedStatement StatementOf(string application, Cutover cutover) =>

@@ -138,9 +138,8 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             learned = false;
         try
         {
-            using var late = new CancellationTokenSource(Patience, clock);
-            using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, _stopping.Token);
-            learned = await TalkAsync(turn, peer, application, both.Token);
+            using var deadline = new Deadline(Patience, clock, _stopping.Token);
+            learned = await TalkAsync(turn, peer, application, deadline.Token);
             answered = true;
         }
         catch (PeerConnectException e) when (e.Status == StreamStatus.NoSuchVersion)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Peers;
 
@@ -34,17 +35,16 @@ internal sealed class MarkServer(MarkTable table, TimeProvider clock, ILogger<Ma
     /// <inheritdoc/>
     public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
     {
-        using var late = new CancellationTokenSource(Patience, clock);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(Patience, clock, cancellation);
         try
         {
-            if (await MarkStream.ReadAsync(stream, both.Token) is not { } told)
+            if (await MarkStream.ReadAsync(stream, deadline.Token) is not { } told)
             {
                 MarkLog.Malformed(log, request.Peer.ToString(), request.Application!);
                 return;
             }
-            await table.ReceiveAsync(request.Peer, request.Application!, told, both.Token);
-            await MarkStream.SendAsync(stream, table.Of(request.Application!, told.Format), both.Token);
+            await table.ReceiveAsync(request.Peer, request.Application!, told, deadline.Token);
+            await MarkStream.SendAsync(stream, table.Of(request.Application!, told.Format), deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {

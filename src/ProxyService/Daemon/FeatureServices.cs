@@ -1,0 +1,292 @@
+using System.Diagnostics.CodeAnalysis;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Signing;
+using VersionManager.DataPath;
+using VersionManager.ProxyService.Control;
+using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Local;
+using VersionManager.ProxyService.Cutovers.Peers;
+using VersionManager.ProxyService.Events;
+using VersionManager.ProxyService.Gates;
+using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Metrics;
+using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Repairs;
+using VersionManager.ProxyService.Reporting;
+using VersionManager.ProxyService.Rollouts;
+using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Shadows;
+using VersionManager.ProxyService.Signing;
+using VersionManager.ProxyService.Stopping;
+using VersionManager.ProxyService.Tracing;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+using VersionManager.ProxyService.Versions.Marks;
+
+namespace VersionManager.ProxyService.Daemon;
+
+/// <summary>Registers the classes of each feature. <see cref="DaemonServices"/> decides in which order they start.</summary>
+internal static class FeatureServices
+{
+    public static void AddFeatures(this IServiceCollection services, DaemonParts parts)
+    {
+        AddReleases(services, parts);
+        AddVersions(services, parts);
+        AddGateways(services, parts);
+        AddTraffic(services, parts);
+        AddOperations(services, parts);
+        AddRollouts(services);
+        AddReports(services, parts);
+        AddControl(services, parts);
+    }
+
+    private static void AddReleases(IServiceCollection services, DaemonParts parts)
+    {
+        string scratch = SyncFiles.Folder(parts.RunFolder);
+        var verifier = new SignatureVerifier(RecordSignature.Namespace, scratch, parts.Tools);
+        // The shell is the daemon's own program and one word.
+        var rsync = new ConfinedRsyncOptions(
+            parts.Tools,
+            [.. parts.SyncShell.SkipLast(1)],
+            scratch,
+            parts.Data.HiddenWith(parts.RunFolder)
+        );
+        services
+            .AddSingleton(_ => new TrustedPublishers(parts.AllowedSigners, parts.Signatures, scratch, parts.Tools, parts.Clock))
+            .AddSingleton(_ => new TrustedOperators(parts.AllowedOperators, verifier, parts.Clock))
+            .AddSingleton<IgnoredRecords>()
+            .AddSingleton<ReleaseStore>()
+            .AddSingleton<ReleaseAdmission>()
+            .AddSingleton<PeerReleases>()
+            .AddSingleton<ReleaseSources>()
+            .AddSingleton<SourceRotation>()
+            .AddSingleton<SyncNotice>()
+            .AddSingleton<SyncSlots>()
+            .AddSingleton<ReleaseSync>()
+            .AddSingleton<SourceConnector>()
+            .AddSingleton<IReleaseFetcher>(provider => new RsyncFetcher(
+                rsync,
+                parts.SyncShell,
+                provider.GetRequiredService<SourceConnector>(),
+                parts.Clock
+            ))
+            .AddWith<SyncServer>(parts.RunFolder);
+    }
+
+    private static void AddVersions(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton<VersionTable>()
+            .AddSingleton<FleetWrites>()
+            .AddSingleton<MarkExchange>()
+            .AddSingleton<FleetReads>()
+            .AddSingleton<MarkServer>()
+            .AddSingleton<TombstoneAdmission>()
+            .AddAlias<IReleaseVerdicts, VersionTable>()
+            .AddWith<MarkTable>(parts.Upgrades.HeedMarks, parts.Upgrades.MarkedDrain)
+            .AddWith<MarkRound>(parts.Upgrades.MarkPatience)
+            .AddWith<PortRegistry>(parts.Network.Address);
+
+    private static void AddGateways(IServiceCollection services, DaemonParts parts)
+    {
+        services
+            .AddSingleton<GatewayStore>()
+            .AddSingleton<GatewayConfigurator>()
+            .AddSingleton<GatewayPolls>()
+            .AddSingleton<GatewayFence>()
+            .AddSingleton<NodeGateways>()
+            .AddSingleton<Compensations>()
+            .AddAlias<IGateways, NodeGateways>()
+            .AddSingleton(_ => new GatewayFolders(parts.Data, parts.RunFolder, parts.Identity.Id))
+            .AddWith<GatewayCertificates>(parts.Gateways?.User ?? WellKnown.GatewayUser)
+            .AddSingleton(provider =>
+                ActivatorUtilities.CreateInstance<PublishedRoutes>(provider, provider.GetRequiredService<GatewayStore>().First)
+            )
+            .AddSingleton<GatewayProcesses>();
+        if (parts.Gateways is { } options)
+            services.AddWith<GatewayStarter>(options, parts.Network.Address.ToString()).AddWith<GatewayParts>(options);
+    }
+
+    private static void AddTraffic(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton(new OwnAddress(parts.Network.KnownAs.ToString()))
+            .AddSingleton<PeerStore>()
+            .AddSingleton<NetworkHealth>()
+            .AddSingleton<IPeerVersions, PeerVersions>()
+            .AddSingleton<PredecessorRoutes>()
+            .AddSingleton<RouteTableBuilder>()
+            .AddSingleton<RouteGenerations>()
+            .AddAlias<IRouterUsage, IDataPath>()
+            .AddAlias<IRoutePublisher, RouteGenerations>()
+            .AddSingleton<ClientCloser>()
+            .AddSingleton<TrafficHooks>()
+            .AddSingleton<TrafficReconciler>()
+            .AddSingleton<StatusBoard>()
+            .AddSingleton<CutoverHooks>()
+            .AddSingleton<CutoverChecks>()
+            .AddSingleton<CoordinatorChecks>()
+            .AddSingleton<SharedDecisions>()
+            .AddSingleton<CutoverCleanup>()
+            .AddSingleton<CutoverAdmission>()
+            .AddSingleton<RecordExchange>()
+            .AddSingleton<MemberSurvey>()
+            .AddSingleton<TrafficServer>()
+            .AddSingleton<CutoverPlanner>()
+            .AddSingleton<CutoverRunner>()
+            .AddSingleton<AutomaticCutover>()
+            .AddSingleton<TrafficWatch>()
+            .AddSingleton<CutoverObstacles>()
+            .AddSingleton<CreateMember>(provider =>
+                (application, cutover) => ActivatorUtilities.CreateInstance<LocalMember>(provider, application, cutover)
+            );
+
+    // The steps of an upgrade run in the order in which they are registered.
+    private static void AddOperations(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton<HookRunner>()
+            .AddSingleton<UpgradeTable>()
+            .AddSingleton<ListenWait>()
+            .AddSingleton<HealthWait>()
+            .AddSingleton<PeerWait>()
+            .AddSingleton<DefaultWait>()
+            .AddSingleton<IUpgradeStep, CopyStep>()
+            .AddSingleton<IUpgradeStep, SyncStep>()
+            .AddSingleton<IUpgradeStep, BootStep>()
+            .AddSingleton<IUpgradeStep, InstallStep>()
+            .AddSingleton<IUpgradeStep, StartStep>()
+            .AddSingleton<IUpgradeStep, RegisterStep>()
+            .AddSingleton<IUpgradeStep, MigrateStep>()
+            .AddSingleton<FetchTurns>()
+            .AddSingleton<UpgradeSources>()
+            .AddSingleton<UpgradeUndo>()
+            .AddSingleton<UpgradeRunner>()
+            .AddSingleton<HoldPolicy>()
+            .AddSingleton<MigrationTable>()
+            .AddSingleton<MigrationSources>()
+            .AddSingleton<MigrationParts>()
+            .AddSingleton<MigrationRunner>()
+            .AddSingleton<ShadowTable>()
+            .AddSingleton<ShadowDisk>()
+            .AddSingleton<ShadowGuests>()
+            .AddSingleton<ShadowHooks>()
+            .AddSingleton<ShadowParts>()
+            .AddSingleton<ShadowRunner>()
+            .AddWith<ShadowAdmission>(parts.Network.KnownAs.ToString())
+            .AddSingleton<JournalReader>()
+            .AddSingleton<RepairHook>()
+            .AddSingleton<RepairRunner>()
+            .AddSingleton<FinalMigration>()
+            .AddSingleton<VersionDrain>()
+            .AddSingleton<VersionRemoval>()
+            .AddSingleton<StopRunner>()
+            .AddSingleton<VersionRollback>()
+            .AddSingleton<IReplacedVersion, ReplacedVersion>()
+            .AddSingleton<ReleaseUploads>()
+            .AddSingleton<Func<ReleaseKey, StopOperation>>(provider =>
+                key => ActivatorUtilities.CreateInstance<StopOperation>(provider, key)
+            );
+
+    private static void AddRollouts(IServiceCollection services) =>
+        services
+            .AddSingleton<RolloutTable>()
+            .AddSingleton<RolloutTombstones>()
+            .AddSingleton<RolloutAdmission>()
+            .AddSingleton<RolloutIntake>()
+            .AddSingleton<RolloutExchange>()
+            .AddSingleton<RolloutGossip>()
+            .AddSingleton<RolloutPlacement>()
+            .AddSingleton<RolloutProgress>()
+            .AddSingleton<AppliedRoutes>()
+            .AddSingleton<RolloutReport>()
+            .AddSingleton<RolloutSampler>()
+            .AddSingleton<RolloutResponder>(provider => provider.GetRequiredService<RolloutExchange>().RespondAsync)
+            .TryAddSingleton<IRolloutCoordinator, LocalCoordinator>();
+
+    private static void AddReports(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton(parts.Health)
+            .AddSingleton<HealthTable>()
+            .AddSingleton<CrashCounts>()
+            .AddSingleton<RequestCollector>()
+            .AddSingleton<HealthProber>()
+            .AddSingleton<StorageCheck>()
+            .AddSingleton<ProbeSchedule>()
+            .AddSingleton<HealthReport>()
+            .AddSingleton<VersionReport>()
+            .AddSingleton<TrafficReport>()
+            .AddSingleton<UpgradeReport>()
+            .AddSingleton<UnsignedVersions>()
+            .AddSingleton<UsageReport>()
+            .AddSingleton<VersionDivergences>()
+            .AddSingleton<ClientTable>()
+            .AddSingleton<OpenFlows>()
+            .AddSingleton<VersionPresence>()
+            .AddAlias<IVersionPresence, VersionPresence>()
+            .AddSingleton<EventJournal>()
+            .AddSingleton<EventRecorder>()
+            .AddSingleton<RequestAudit>()
+            .AddSingleton(new DaemonFacts(DaemonFacts.OwnVersion, parts.Clock.GetUtcNow()))
+            .AddSingleton<RefusalCounts>()
+            .AddSingleton<MigrationMetrics>()
+            .AddSingleton<TrafficMetrics>()
+            .AddSingleton<RolloutMetrics>()
+            .AddSingleton<VotingMetrics>()
+            .AddSingleton<MetricsPage>()
+            .AddSingleton<NodeMetrics>();
+
+    private static void AddControl(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton(provider => new ControlSettings(
+                Path.Combine(parts.RunFolder, "vmproxy.sock"),
+                parts.GuestApi,
+                parts.MapGuestApi is { } map
+                    ? routes =>
+                        map(routes, provider.GetRequiredService<PortRegistry>(), provider.GetRequiredService<IRoutePublisher>())
+                    : null
+            ))
+            .AddSingleton<TraceTable>()
+            .AddSingleton<ProbeSender>()
+            .AddSingleton<Endpoints, CommitEndpoints>()
+            .AddSingleton<Endpoints, ComparisonEndpoints>()
+            .AddSingleton<Endpoints, CoordinatorEndpoints>()
+            .AddSingleton<Endpoints, EventEndpoints>()
+            .AddSingleton<Endpoints, FleetEndpoints>()
+            .AddSingleton<Endpoints, GatewayEndpoints>()
+            .AddSingleton<Endpoints, GatewaySettingEndpoints>()
+            .AddSingleton<Endpoints, GuestEndpoints>()
+            .AddSingleton<Endpoints, HealthEndpoints>()
+            .AddSingleton<Endpoints, InsideEndpoints>()
+            .AddSingleton<Endpoints, MigrationEndpoints>()
+            .AddSingleton<Endpoints, NodeEndpoints>()
+            .AddSingleton<Endpoints, PortEndpoints>()
+            .AddSingleton<Endpoints, ReleaseEndpoints>()
+            .AddSingleton<Endpoints, RolloutEndpoints>()
+            .AddSingleton<Endpoints, SettingEndpoints>()
+            .AddSingleton<Endpoints, ShadowEndpoints>()
+            .AddSingleton<Endpoints, SigningEndpoints>()
+            .AddSingleton<Endpoints, TraceEndpoints>()
+            .AddSingleton<Endpoints, TrafficEndpoints>()
+            .AddSingleton<Endpoints, UpgradeEndpoints>()
+            .AddSingleton<Endpoints, UsageEndpoints>()
+            .AddSingleton<Endpoints, VersionEndpoints>()
+            .AddSingleton<Endpoints, WriteEndpoints>()
+            .AddSingleton<ControlServer>();
+
+    /// <summary>Adds a class whose constructor takes these values besides services.</summary>
+    private static IServiceCollection AddWith<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+        this IServiceCollection services,
+        params object[] values
+    )
+        where T : class => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<T>(provider, values));
+
+    private static IServiceCollection AddAlias<TAlias, TService>(this IServiceCollection services)
+        where TAlias : class
+        where TService : TAlias => services.AddSingleton<TAlias>(provider => provider.GetRequiredService<TService>());
+}
