@@ -101,6 +101,9 @@ internal sealed class PublishedRoutes(
                 JournalBytes = settings.GatewayOf(application).JournalBytes,
                 Voting = settings.GatewayOf(application).Voting,
             };
+            // Ending the fence before the pause would cost the gateway one more poll in it.
+            if (routes is { IsPaused: true, FenceMilliseconds: null })
+                routes = routes with { FenceMilliseconds = old?.FenceMilliseconds };
             bool hasGateway = traffic.View.Running.Any(key => key.Application == application && traffic.IsRouted(key));
             if (old is null ? hasGateway || routes.FenceMilliseconds is not null : !AreEquivalent(old, routes))
                 next = next.SetItem(application, routes with { Sequence = first + ++_changes });

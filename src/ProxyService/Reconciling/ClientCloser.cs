@@ -70,7 +70,7 @@ internal sealed class ClientCloser(
         step.Target switch
         {
             Closure.Drain drain => DrainAsync(step.Key, drain.Cutover, cancellation),
-            Closure.Fence fence => FenceAsync(step.Key, fence, isDrained: step.Before is Closure.Drain, cancellation),
+            Closure.Fence fence => FenceAsync(step.Key, fence, step.Before, cancellation),
             _ => _drains.GetValueOrDefault(step.Key)?.Connections.WaitUntilReadyAsync(cancellation) ?? Task.CompletedTask,
         };
 
@@ -101,9 +101,10 @@ internal sealed class ClientCloser(
             await DisconnectAsync(key, cancellation);
     }
 
-    private async Task FenceAsync(ReleaseKey key, Closure.Fence fence, bool isDrained, CancellationToken cancellation)
+    private async Task FenceAsync(ReleaseKey key, Closure.Fence fence, Closure? before, CancellationToken cancellation)
     {
-        if (!isDrained)
+        // Looking for connections again would lengthen the pause.
+        if (before is not Closure.Drain && before != fence with { CutsOffGateway = !fence.CutsOffGateway })
         {
             // Clients reconnect at once, so the kernel must know the new default first.
             await generations.WaitAsync(generations.Requested, cancellation);

@@ -96,10 +96,9 @@ internal sealed class TrafficReconciler : SupervisedLoop
         Reconcile();
     }
 
-    /// <summary>Stops. The last rules stay in the kernel, and gateways keep their routes.</summary>
+    /// <summary>Stops. The last rules stay in the kernel. Steps of later generations fail, and so do waits for them.</summary>
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        _isStarted = false;
         await _tasks.DisposeAsync();
         await base.StopAsync(cancellationToken);
     }

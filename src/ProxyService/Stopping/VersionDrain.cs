@@ -88,7 +88,16 @@ internal sealed class VersionDrain(
     public async Task<bool> TryFenceAsync(ReleaseKey key, CancellationToken cancellation)
     {
         versions.Apply(key.Application, new TrafficEvent.FenceRequested(key.Version));
-        return await reconciler.WaitForAdmissionAsync(key, cancellation) == Admission.Fenced && !versions.View.IsDefault(key);
+        try
+        {
+            return await reconciler.WaitForAdmissionAsync(key, cancellation) == Admission.Fenced && !versions.View.IsDefault(key);
+        }
+        finally
+        {
+            // Only its rollout may take new clients from a canary.
+            if (versions.View.HoldOf(key) is not null)
+                versions.Apply(key.Application, new TrafficEvent.FenceLifted(key.Version));
+        }
     }
 
     private bool IsInUse(ReleaseKey key, Task requests) =>

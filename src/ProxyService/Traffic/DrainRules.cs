@@ -14,10 +14,7 @@ internal static class DrainRules
                 Draining = record.Draining.Remove(e.Version),
                 Fenced = record.Fenced.Remove(e.Version),
             },
-            TrafficEvent.RolloutChanged { Hold: { IsRejected: false } hold } => record with
-            {
-                Fenced = record.Fenced.Remove(hold.Version),
-            },
+            TrafficEvent.FenceLifted e => record with { Fenced = record.Fenced.Remove(e.Version) },
             _ => record,
         };
         return next.Active is { } active ? next with { Fenced = next.Fenced.Remove(active) } : next;

@@ -36,6 +36,9 @@ internal abstract record TrafficEvent
     /// <summary>A stop wants the clients of a version disconnected. The active version keeps them.</summary>
     internal sealed record FenceRequested(Version Version) : TrafficEvent;
 
+    /// <summary>A fenced version may be a canary again.</summary>
+    internal sealed record FenceLifted(Version Version) : TrafficEvent;
+
     /// <summary>A version has been migrated, or needs no migration.</summary>
     internal sealed record CaughtUp(Version Version) : TrafficEvent;
 

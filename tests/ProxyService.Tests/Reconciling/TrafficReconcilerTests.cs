@@ -95,6 +95,18 @@ public sealed class TrafficReconcilerTests
         await next.UntilOpenAsync(Two);
     }
 
+    [Fact]
+    public async Task Reconciler_ThatHasStopped_ConfirmsNoFence()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        TrafficReconciler reconciler = node.Get<TrafficReconciler>();
+        await reconciler.StopAsync(NodeHarness.Cancellation);
+        node.Get<VersionTable>().Apply("db", new TrafficEvent.RecordLost());
+        await Assert.ThrowsAsync<RefusalException>(() => reconciler.WaitForAdmissionAsync(One, NodeHarness.Cancellation));
+        Assert.NotNull(await reconciler.WaitForRoleAsync(One, NodeHarness.Cancellation));
+    }
+
     private static void Fail(NodeHarness node, string failing) =>
         node.DataPath.Before = call =>
         {

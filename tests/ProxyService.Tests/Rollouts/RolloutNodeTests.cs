@@ -48,6 +48,14 @@ public sealed class RolloutNodeTests
     }
 
     [Fact]
+    public async Task Canary_WhoseClientsAreDisconnected_StillGetsNewOnes()
+    {
+        await using NodeHarness node = await AtAsync(MemberStage.Canary);
+        Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("DELETE", "/v1/versions/web/2.0/clients")).Status);
+        Assert.Equal("1.0, 10 % to 2.0", Clients(node));
+    }
+
+    [Fact]
     public async Task Upgrade_OfAVersionThatAGateWithdrew_IsReportedAsRolledBack()
     {
         await using NodeHarness node = await AtAsync(MemberStage.Canary);

@@ -25,7 +25,7 @@ public sealed class AdmissionRulesTests
     [InlineData("none", Canary, "Open Full active, Draining Writes inactive")]
     [InlineData("none", Canary + "migrated 2", "Open Full active, Open Canary inactive")]
     [InlineData("none", Canary + "migrated 2; fence 2", "Open Full active, Fenced Writes inactive")]
-    [InlineData("none", Canary + "fence 2; migrated 2; rollout 2 Canary Running", "Open Full active, Open Canary inactive")]
+    [InlineData("none", Canary + "migrated 2; fence 2; lift 2", "Open Full active, Open Canary inactive")]
     [InlineData("none", Canary + "migrated 2; canary-failed", "Open Full active, Draining Withheld inactive")]
     [InlineData("single", Both, "Open Full active, Draining None inactive")]
     [InlineData("single", Both + "exit 1", "Draining None -, Draining None inactive")]

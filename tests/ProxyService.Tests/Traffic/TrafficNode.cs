@@ -163,6 +163,7 @@ internal sealed record TrafficNode(string Strategy, VersionView View)
             ["agreed", _] => Then(new TrafficEvent.FleetCaughtUp(version)),
             ["drain", _] => Then(new TrafficEvent.DrainRequested(version)),
             ["fence", _] => Then(new TrafficEvent.FenceRequested(version)),
+            ["lift", _] => Then(new TrafficEvent.FenceLifted(version)),
             ["sick" or "well", _] => Then(new TrafficEvent.HealthChanged(version, words[0] == "well")),
             ["activated"] => Then(new TrafficEvent.Activated(Record.Epoch)),
             ["lost"] => Then(new TrafficEvent.RecordLost()),
