@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.RegularExpressions;
 
 namespace VersionManager.Fleet.Ssh;
 
@@ -7,7 +7,7 @@ namespace VersionManager.Fleet.Ssh;
 /// <param name="Arguments">The arguments, at least one.</param>
 /// <param name="Text">The arguments as they are written.</param>
 /// <param name="Place">File and line number, for messages.</param>
-internal sealed record SshConfigLine(string Keyword, IReadOnlyList<string> Arguments, string Text, string Place)
+internal sealed partial record SshConfigLine(string Keyword, IReadOnlyList<string> Arguments, string Text, string Place)
 {
     /// <summary>Parses a line; null for an empty line or a comment.</summary>
     /// <exception cref="FormatException">The line is no keyword with arguments.</exception>
@@ -31,38 +31,13 @@ internal sealed record SshConfigLine(string Keyword, IReadOnlyList<string> Argum
 
     private static List<string> Split(string text, string place)
     {
-        List<string> arguments = [];
-        StringBuilder current = new();
-        bool quoted = false,
-            any = false;
-        foreach (char c in text)
-        {
-            if (c == '"')
-            {
-                quoted = !quoted;
-                any = true;
-            }
-            else if (!quoted && c == '#' && current.Length == 0 && !any)
-            {
-                break;
-            }
-            else if (!quoted && char.IsWhiteSpace(c))
-            {
-                if (any)
-                    arguments.Add(current.ToString());
-                current.Clear();
-                any = false;
-            }
-            else
-            {
-                current.Append(c);
-                any = true;
-            }
-        }
-        if (quoted)
-            throw new FormatException($"{place}: a quotation mark is not closed.");
-        if (any)
-            arguments.Add(current.ToString());
-        return arguments;
+        string[] words = [.. Word().Matches(text).Select(match => match.Value).TakeWhile(word => word[0] != '#')];
+        return words.Contains("\"")
+            ? throw new FormatException($"{place}: a quotation mark is not closed.")
+            : [.. words.Select(word => word.Replace("\"", "", StringComparison.Ordinal))];
     }
+
+    // A word, whose quoted parts may contain spaces, or a quotation mark that is not closed.
+    [GeneratedRegex("(\"[^\"]*\"|[^\\s\"])+|\"")]
+    private static partial Regex Word();
 }
