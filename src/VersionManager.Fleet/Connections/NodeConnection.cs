@@ -56,7 +56,7 @@ internal sealed class NodeConnection : IDisposable
         }
 
         Task<SshClient> ConnectAsync(CancellationToken token) =>
-            SshConnector.ConnectAsync(settings, options.Credential, options.KeyFiles is not null, token);
+            new SshConnector(settings, options.Credential, options.KeyFiles is not null).ConnectAsync(token);
     }
 
     /// <summary>Runs a command line on the node.</summary>

@@ -7,42 +7,27 @@ using Renci.SshNet.Common;
 namespace VersionManager.Fleet.Ssh;
 
 /// <summary>Opens SSH connections, and explains failures in plain words.</summary>
-internal static class SshConnector
+internal sealed class SshConnector(SshHostSettings settings, SshCredential credential, bool keysAreRequired)
 {
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(30);
 
     // Of a step on a connection that is up. It ends the connection, and a busy host may take long to begin a command.
     private static readonly TimeSpan StepPatience = TimeSpan.FromMinutes(2);
 
-    /// <summary>Connects and logs in.</summary>
+    private readonly HostKeyCheck _check = HostKeyCheck.For(settings);
+
+    /// <summary>Connects and logs in. Each connection needs its own connector.</summary>
     /// <exception cref="NodeException">The connection failed; the kind and the message say why.</exception>
-    public static async Task<SshClient> ConnectAsync(
-        SshHostSettings settings,
-        SshCredential credential,
-        bool keysAreRequired,
-        CancellationToken cancellation
-    )
+    public async Task<SshClient> ConnectAsync(CancellationToken cancellation)
     {
         if (settings.Proxy.Count > 0 && TestbedHost.Matches(settings))
             settings = settings with { Proxy = [] };
-        return await ConnectAsync(settings, credential, keysAreRequired, HostKeyCheck.For(settings), cancellation)
-            .ConfigureAwait(false);
-    }
-
-    private static async Task<SshClient> ConnectAsync(
-        SshHostSettings settings,
-        SshCredential credential,
-        bool keysAreRequired,
-        HostKeyCheck check,
-        CancellationToken cancellation
-    )
-    {
         (AuthenticationMethod[] methods, IReadOnlyList<string> notes) = SshAuthentication.Methods(
             settings,
             credential,
             keysAreRequired
         );
-        SshTunnel? tunnel = settings.Proxy.Count > 0 ? await OpenTunnelAsync(settings, cancellation).ConfigureAwait(false) : null;
+        SshTunnel? tunnel = settings.Proxy.Count > 0 ? await OpenTunnelAsync(cancellation).ConfigureAwait(false) : null;
         ConnectionInfo info = new(
             tunnel is null ? settings.HostName : "127.0.0.1",
             tunnel?.Port ?? settings.Port,
@@ -54,9 +39,9 @@ internal static class SshConnector
             // The server enforces its own limit, which SshSessionPool detects.
             MaxSessions = int.MaxValue,
         };
-        check.Prefer(info);
+        _check.Prefer(info);
         SshClient client = new(info) { KeepAliveInterval = KeepAlive };
-        client.HostKeyReceived += (_, e) => e.CanTrust = check.Accept(e);
+        client.HostKeyReceived += (_, e) => e.CanTrust = _check.Accept(e);
         try
         {
             // SSH.NET blocks while it connects; a separate thread keeps 32 of them from starving the thread pool.
@@ -69,7 +54,7 @@ internal static class SshConnector
                 )
                 .Unwrap()
                 .ConfigureAwait(false);
-            check.Remember();
+            _check.Remember();
             info.Timeout = StepPatience;
             return client;
         }
@@ -78,58 +63,40 @@ internal static class SshConnector
             client.Dispose();
             string? said = tunnel is null ? null : await tunnel.EndAsync().ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
-            if (check.FallBackToPlainKey())
-                return await ConnectAsync(settings, credential, keysAreRequired, check, cancellation).ConfigureAwait(false);
-            throw string.IsNullOrEmpty(said) ? Explain(settings, notes, check, error) : NoWay(settings, said, error);
+            if (_check.FallBackToPlainKey())
+                return await ConnectAsync(cancellation).ConfigureAwait(false);
+            throw string.IsNullOrEmpty(said) ? Explain(notes, error) : NoWay(said, error);
         }
     }
 
-    private static async Task<SshTunnel> OpenTunnelAsync(SshHostSettings settings, CancellationToken cancellation)
+    private async Task<SshTunnel> OpenTunnelAsync(CancellationToken cancellation)
     {
+        string port = settings.Port.ToString(CultureInfo.InvariantCulture);
+        (char, string)[] tokens = [('h', settings.HostName), ('p', port), ('r', settings.User), ('n', settings.Alias)];
+        string[] command = [.. settings.Proxy.Select(word => SshTokens.Expand(word, tokens))];
         try
         {
-            return await SshTunnel
-                .OpenAsync(
-                    [
-                        .. settings.Proxy.Select(word =>
-                            SshTokens.Expand(
-                                word,
-                                ('h', settings.HostName),
-                                ('p', settings.Port.ToString(CultureInfo.InvariantCulture)),
-                                ('r', settings.User),
-                                ('n', settings.Alias)
-                            )
-                        ),
-                    ],
-                    cancellation
-                )
-                .ConfigureAwait(false);
+            return await SshTunnel.OpenAsync(command, cancellation).ConfigureAwait(false);
         }
         catch (Win32Exception error)
         {
-            throw NoWay(settings, error.Message, error);
+            throw NoWay(error.Message, error);
         }
     }
 
-    private static NodeException NoWay(SshHostSettings settings, string said, Exception error) =>
+    private NodeException NoWay(string said, Exception error) =>
         Failure(
-            settings,
             NodeErrorKind.HostUnreachable,
             $"there is no way to {settings.HostName} port {settings.Port} by ssh_config's ProxyJump or ProxyCommand: {said}. "
                 + $"Try it with 'ssh {settings.Alias}', which must connect without asking anything.",
             error
         );
 
-    private static NodeException Explain(
-        SshHostSettings settings,
-        IReadOnlyList<string> notes,
-        HostKeyCheck check,
-        Exception error
-    )
+    private NodeException Explain(IReadOnlyList<string> notes, Exception error)
     {
         string where = $"{settings.HostName} port {settings.Port}";
         (NodeErrorKind kind, string message) =
-            check.Refusal
+            _check.Refusal
             ?? error switch
             {
                 SshAuthenticationException => (
@@ -162,10 +129,10 @@ internal static class SshConnector
             message +=
                 " The connection went through ssh_config's ProxyJump or ProxyCommand, which may be the cause. "
                 + $"Try it with 'ssh {settings.Alias}', or set 'ProxyCommand none' for this host.";
-        return Failure(settings, kind, message, error);
+        return Failure(kind, message, error);
     }
 
-    private static NodeException Failure(SshHostSettings settings, NodeErrorKind kind, string message, Exception error)
+    private NodeException Failure(NodeErrorKind kind, string message, Exception error)
     {
         string unheeded =
             settings.UndecidedSections.Count == 0
