@@ -20,6 +20,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
     public async Task<NodeInstallation> InstallAsync(bool force, Action<string> report, CancellationToken cancellation)
     {
         NodeConnection connection = node.Connection;
+        NodeLayout layout = connection.Layout;
         report("Examining the node");
         NodeFacts facts = await NodeFacts.ProbeAsync(connection, cancellation).ConfigureAwait(false);
         RemoteScript script = new(connection, facts, NodeErrorKind.InstallFailed);
@@ -30,20 +31,20 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         DaemonService service = new(connection, facts, script);
         INodePrograms programs = facts.UsesPackage
             ? await UsePackageAsync(facts, script, cancellation).ConfigureAwait(false)
-            : new CopiedPrograms(setup.Programs.For(facts)!, connection.Layout, facts, script, service);
+            : new CopiedPrograms(setup.Programs.For(facts)!, layout, facts, script, service);
 
         bool sameOperators = !await PlaceOperatorsAsync(facts, script, cancellation).ConfigureAwait(false);
         bool sameSigners = setup.Signers is null || facts.SignersSha256 == setup.Signers.Sha256;
         if (!sameSigners)
         {
             report("Copying the publishers that it trusts");
-            await setup.Signers!.PlaceAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
+            await setup.Signers!.PlaceAsync(script, layout, cancellation).ConfigureAwait(false);
         }
         if (setup.Settings?.Coordinator is { } coordinator)
-            await coordinator.PlaceFilesAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
+            await coordinator.PlaceFilesAsync(script, layout, cancellation).ConfigureAwait(false);
         bool sameConfiguration =
             setup.Settings is null
-            || !await setup.Settings.StageAsync(script, connection.Layout, cancellation).ConfigureAwait(false);
+            || !await setup.Settings.StageAsync(script, layout, cancellation).ConfigureAwait(false);
         bool same = programs.AreInPlace;
         InstallAction action =
             facts.DaemonSha256.Length == 0 ? InstallAction.Installed
@@ -57,36 +58,25 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         {
             if (!sameConfiguration)
                 await script
-                    .CommitAsync("writing the configuration", connection.Layout.ConfigurationPath, cancellation)
+                    .CommitAsync("writing the configuration", layout.ConfigurationPath, cancellation)
                     .ConfigureAwait(false);
-            return await CompleteAsync(
-                    sameSigners && sameOperators ? action : InstallAction.Configured,
-                    programs,
-                    script,
-                    service,
-                    report,
-                    cancellation
-                )
-                .ConfigureAwait(false);
+            if (!sameSigners || !sameOperators)
+                action = InstallAction.Configured;
         }
-
-        NodeLayout layout = connection.Layout;
-        FileChanges changes = await programs.StageAsync(report, cancellation).ConfigureAwait(false);
-        if (!sameConfiguration)
-            changes = changes with { Staged = [layout.ConfigurationPath, .. changes.Staged] };
-        await PrepareAsync(script, layout, cancellation).ConfigureAwait(false);
-        // A stopped daemon is started again without a check, so that it can recover from damaged state.
-        bool check = serves || action == InstallAction.Installed || changes.Staged.Contains(layout.DaemonPath);
-        await ActivateAsync(script, service, changes, serves, check, report, cancellation).ConfigureAwait(false);
-        return await CompleteAsync(
-                action == InstallAction.Unchanged ? InstallAction.Started : action,
-                programs,
-                script,
-                service,
-                report,
-                cancellation
-            )
-            .ConfigureAwait(false);
+        else
+        {
+            FileChanges changes = await programs.StageAsync(report, cancellation).ConfigureAwait(false);
+            if (!sameConfiguration)
+                changes = changes with { Staged = [layout.ConfigurationPath, .. changes.Staged] };
+            await PrepareAsync(script, layout, cancellation).ConfigureAwait(false);
+            // A stopped daemon is started again without a check, so that it can recover from damaged state.
+            bool check = serves || action == InstallAction.Installed || changes.Staged.Contains(layout.DaemonPath);
+            await ActivateAsync(script, service, changes, serves, check, report, cancellation).ConfigureAwait(false);
+            if (action == InstallAction.Unchanged)
+                action = InstallAction.Started;
+        }
+        action = await CompleteAsync(action, script, report, cancellation).ConfigureAwait(false);
+        return new(node.Name, action, node.DaemonVersion ?? "", node.IPAddress ?? "", service.Supervisor, programs.DaemonSha256);
     }
 
     private async Task<INodePrograms> UsePackageAsync(NodeFacts facts, RemoteScript script, CancellationToken cancellation)
@@ -208,14 +198,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             && (setup.Settings.RequireSignedRecords is not { } required || required == node.RequiresSignedRecords);
     }
 
-    private async Task<NodeInstallation> CompleteAsync(
-        InstallAction action,
-        INodePrograms programs,
-        RemoteScript script,
-        DaemonService service,
-        Action<string> report,
-        CancellationToken cancellation
-    )
+    private async Task<InstallAction> CompleteAsync(InstallAction action, RemoteScript script, Action<string> report, CancellationToken cancellation)
     {
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         if (setup.Settings?.Coordinator is { } coordinator)
@@ -233,13 +216,6 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             if (action == InstallAction.Unchanged)
                 action = InstallAction.Configured;
         }
-        return new NodeInstallation(
-            node.Name,
-            action,
-            node.DaemonVersion ?? "",
-            node.IPAddress ?? "",
-            service.Supervisor,
-            programs.DaemonSha256
-        );
+        return action;
     }
 }
