@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Releases;
@@ -14,45 +15,19 @@ public static class GatewayFields
     /// <exception cref="ReleaseFormatException">The section breaks the format; the exception lists every fault.</exception>
     public static GatewayManifest Read(IReadOnlyDictionary<string, object?> fields)
     {
-        using var stream = new MemoryStream();
-        using (var json = new Utf8JsonWriter(stream))
-            Write(json, fields);
-        using var document = JsonDocument.Parse(stream.ToArray());
+        using var document = JsonDocument.Parse(ToJson(fields)!.ToJsonString());
         return ReleaseManifestReader.ReadGateway(document.RootElement);
     }
 
-    private static void Write(Utf8JsonWriter json, object? value)
-    {
-        switch (value)
+    private static JsonNode? ToJson(object? value) =>
+        value switch
         {
-            case null:
-                json.WriteNullValue();
-                break;
-            case bool flag:
-                json.WriteBooleanValue(flag);
-                break;
-            case int or long or short or byte:
-                json.WriteNumberValue(Convert.ToInt64(value, CultureInfo.InvariantCulture));
-                break;
-            case IReadOnlyDictionary<string, object?> table:
-                json.WriteStartObject();
-                foreach (KeyValuePair<string, object?> entry in table)
-                {
-                    json.WritePropertyName(entry.Key);
-                    Write(json, entry.Value);
-                }
-                json.WriteEndObject();
-                break;
-            case IEnumerable items and not string:
-                json.WriteStartArray();
-                foreach (object? item in items)
-                    Write(json, item);
-                json.WriteEndArray();
-                break;
-            default:
-                // JSON has no such type: the reader's error says what to write instead.
-                json.WriteStringValue(Convert.ToString(value, CultureInfo.InvariantCulture));
-                break;
-        }
-    }
+            null => null,
+            bool flag => JsonValue.Create(flag),
+            int or long or short or byte => JsonValue.Create(Convert.ToInt64(value, CultureInfo.InvariantCulture)),
+            IReadOnlyDictionary<string, object?> table => new JsonObject(table.ToDictionary(field => field.Key, field => ToJson(field.Value))),
+            IEnumerable items and not string => new JsonArray([.. items.Cast<object?>().Select(ToJson)]),
+            // JSON has no such type: the reader's error says what to write instead.
+            _ => JsonValue.Create(Convert.ToString(value, CultureInfo.InvariantCulture)),
+        };
 }
