@@ -7,15 +7,8 @@ namespace VersionManager.Fleet;
 internal sealed record RemoteResult(int ExitStatus, string Output, string Error)
 {
     /// <summary>The reason of a failure, in one line.</summary>
-    public string Reason
-    {
-        get
-        {
-            string text = (Error.Trim().Length > 0 ? Error : Output).Trim();
-            string[] lines = text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-            return lines.Length == 0
-                ? $"exit status {ExitStatus}"
-                : string.Join(" ", lines.Skip(Math.Max(0, lines.Length - 3)).Select(l => l.Trim()));
-        }
-    }
+    public string Reason =>
+        (Error.Trim().Length > 0 ? Error : Output).Trim().Split('\n', StringSplitOptions.RemoveEmptyEntries) is [_, ..] lines
+            ? string.Join(" ", lines.TakeLast(3).Select(line => line.Trim()))
+            : $"exit status {ExitStatus}";
 }

@@ -6,7 +6,6 @@ namespace VersionManager.Fleet.Releases;
 internal static class LocalFileMode
 {
     private const UnixFileMode Permissions = (UnixFileMode)0x1FF;
-    private static readonly byte[] Elf = [0x7F, (byte)'E', (byte)'L', (byte)'F'];
 
     /// <summary>The permissions of a file, as <c>release.json</c> writes them.</summary>
     /// <exception cref="IOException">The file cannot be read.</exception>
@@ -22,7 +21,7 @@ internal static class LocalFileMode
     {
         using FileStream file = File.OpenRead(path);
         Span<byte> start = stackalloc byte[4];
-        int read = file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
-        return start.SequenceEqual(Elf) || (read >= 2 && start[0] == '#' && start[1] == '!');
+        start = start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)];
+        return start.StartsWith("\u007fELF"u8) || start.StartsWith("#!"u8);
     }
 }

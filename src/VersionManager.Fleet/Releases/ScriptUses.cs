@@ -16,20 +16,17 @@ internal static class ScriptUses
         var tree = new TreeIndex(manifest);
         Dictionary<string, ScriptUse> uses = [];
         foreach ((string field, IReadOnlyList<string>? command, string? workingFolder) in Commands(manifest))
-            Add(field, command, workingFolder);
-        return uses;
-
-        void Add(string field, IReadOnlyList<string>? command, string? workingFolder)
         {
             if (command is not [var program, ..])
-                return;
+                continue;
             if (tree.Resolve(program) is { } executed)
                 uses.TryAdd(executed, new ScriptUse(field, ByShell: false));
             if (ShellOperand(command) is not { } script)
-                return;
+                continue;
             if (tree.Resolve(script.StartsWith('/') ? script : $"{workingFolder ?? "."}/{script}") is { } read)
                 uses.TryAdd(read, new ScriptUse(field, ByShell: true));
         }
+        return uses;
     }
 
     /// <summary>The start command, hooks and gateway program, by their fields in <c>release.json</c>.</summary>

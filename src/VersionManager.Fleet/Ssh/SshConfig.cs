@@ -40,12 +40,11 @@ public sealed class SshConfig
 
     /// <summary>Reads a configuration.</summary>
     /// <param name="path">A file to read instead of the user's <c>~/.ssh/config</c> and the system's.</param>
-    /// <param name="home">The home folder; null for the user's own.</param>
     /// <exception cref="FormatException">A line is malformed; the message says which and why.</exception>
     /// <exception cref="IOException">A file cannot be read.</exception>
-    public static SshConfig Load(string? path = null, string? home = null)
+    public static SshConfig Load(string? path = null)
     {
-        home ??= Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
+        string home = Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
         return path is not null
             ? new SshConfig(home, path, SshConfigFile.Load(path, home))
             : new SshConfig(
