@@ -43,8 +43,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         if (setup.Settings?.Coordinator is { } coordinator)
             await coordinator.PlaceFilesAsync(script, layout, cancellation).ConfigureAwait(false);
         bool sameConfiguration =
-            setup.Settings is null
-            || !await setup.Settings.StageAsync(script, layout, cancellation).ConfigureAwait(false);
+            setup.Settings is null || !await setup.Settings.StageAsync(script, layout, cancellation).ConfigureAwait(false);
         bool same = programs.AreInPlace;
         InstallAction action =
             facts.DaemonSha256.Length == 0 ? InstallAction.Installed
@@ -198,7 +197,12 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             && (setup.Settings.RequireSignedRecords is not { } required || required == node.RequiresSignedRecords);
     }
 
-    private async Task<InstallAction> CompleteAsync(InstallAction action, RemoteScript script, Action<string> report, CancellationToken cancellation)
+    private async Task<InstallAction> CompleteAsync(
+        InstallAction action,
+        RemoteScript script,
+        Action<string> report,
+        CancellationToken cancellation
+    )
     {
         await node.RefreshAsync(cancellation).ConfigureAwait(false);
         if (setup.Settings?.Coordinator is { } coordinator)

@@ -25,7 +25,9 @@ public static class GatewayFields
             null => null,
             bool flag => JsonValue.Create(flag),
             int or long or short or byte => JsonValue.Create(Convert.ToInt64(value, CultureInfo.InvariantCulture)),
-            IReadOnlyDictionary<string, object?> table => new JsonObject(table.ToDictionary(field => field.Key, field => ToJson(field.Value))),
+            IReadOnlyDictionary<string, object?> table => new JsonObject(
+                table.ToDictionary(field => field.Key, field => ToJson(field.Value))
+            ),
             IEnumerable items and not string => new JsonArray([.. items.Cast<object?>().Select(ToJson)]),
             // JSON has no such type: the reader's error says what to write instead.
             _ => JsonValue.Create(Convert.ToString(value, CultureInfo.InvariantCulture)),
