@@ -91,7 +91,7 @@ internal sealed class ReleaseCursor(Dictionary<string, JsonElement> members, Lis
         if (List(name, "a list of strings, such as [\"one\", \"two\"]") is not { } items)
             return null;
         var values = new List<string>();
-        foreach ((int index, JsonElement item) in items.Index())
+        foreach ((int index, JsonElement item) in items.Select((item, index) => (index, item)))
         {
             if (item.ValueKind == JsonValueKind.String)
                 values.Add(item.GetString()!);

@@ -79,7 +79,7 @@ internal static class TreeSection
             || fields.List(name, "a list of objects with " + string.Join(", ", required)) is not { } items
         )
             yield break;
-        foreach ((int index, JsonElement item) in items.Index())
+        foreach ((int index, JsonElement item) in items.Select((item, index) => (index, item)))
         {
             if (fields.FaultCount >= ReleaseManifestReader.MaximalFaults)
                 break;
