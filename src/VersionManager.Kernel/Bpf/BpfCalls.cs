@@ -24,7 +24,7 @@ internal static unsafe partial class BpfCalls
     public static int Call(int command, ReadOnlySpan<byte> attribute)
     {
         fixed (byte* bytes = attribute)
-            return (int)SystemCallNative(Platform.Current.BpfCall, command, bytes, AttributeLength);
+            return (int)LibC.SystemCall(Platform.Current.BpfCall, command, (nint)bytes, AttributeLength);
     }
 
     /// <summary>Makes a map or a program. Before Linux 5.11 both count as locked memory, of which a process may have little: too
@@ -54,7 +54,7 @@ internal static unsafe partial class BpfCalls
             Write(attribute, 0, descriptor);
             Write(attribute, 4, description.Length);
             Write(attribute, 8, bytes);
-            Check(Call(describe, attribute), "describing a program or map");
+            LibC.Check(Call(describe, attribute), "describing a program or map");
         }
     }
 
@@ -76,7 +76,7 @@ internal static unsafe partial class BpfCalls
     {
         // struct timespec. The coarse clock's resolution is one tick.
         long* tick = stackalloc long[2];
-        Check(GetResolutionNative(CoarseClock, tick), "clock_getres");
+        LibC.Check(GetResolutionNative(CoarseClock, tick), "clock_getres");
         return (long)(time.TotalNanoseconds / tick[1]);
     }
 
@@ -84,7 +84,7 @@ internal static unsafe partial class BpfCalls
     public static long TicksNow()
     {
         long* now = stackalloc long[2];
-        Check(GetTimeNative(CoarseClock, now), "clock_gettime");
+        LibC.Check(GetTimeNative(CoarseClock, now), "clock_gettime");
         // They begin five minutes before their lower half is full; see INITIAL_JIFFIES.
         return (1L << 32) + Ticks(TimeSpan.FromSeconds(now[0]) - TimeSpan.FromMinutes(5));
     }
@@ -104,17 +104,7 @@ internal static unsafe partial class BpfCalls
     /// <summary>The name at the beginning of <paramref name="field"/>.</summary>
     public static string ReadName(ReadOnlySpan<byte> field) => Encoding.ASCII.GetString(field[..NameLength]).TrimEnd('\0');
 
-    /// <exception cref="Win32Exception"><paramref name="result"/> is negative.</exception>
-    public static int Check(int result, string what)
-    {
-        if (result >= 0)
-            return result;
-        int error = Marshal.GetLastPInvokeError();
-        throw new Win32Exception(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
-    }
 
-    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    private static partial nint SystemCallNative(nint number, nint command, byte* attribute, nint length);
 
     [LibraryImport("libc", EntryPoint = "clock_getres", SetLastError = true)]
     private static partial int GetResolutionNative(int clock, long* resolution);

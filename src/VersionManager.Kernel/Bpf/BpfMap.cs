@@ -36,7 +36,7 @@ internal sealed unsafe class BpfMap : IDisposable
         attribute.Clear();
         shape.WriteTo(attribute);
         BpfCalls.WriteName(attribute[28..], name);
-        return new BpfMap(BpfCalls.Check(BpfCalls.Make(CreateCommand, attribute), $"map {name}"), shape);
+        return new BpfMap(LibC.Check(BpfCalls.Make(CreateCommand, attribute), $"map {name}"), shape);
     }
 
     /// <summary>The map that programs of an earlier process still use; null where there is none of this name and shape.</summary>
@@ -78,7 +78,7 @@ internal sealed unsafe class BpfMap : IDisposable
             byte* keyBytes = key,
                 valueBytes = value
         )
-            BpfCalls.Check(Element(UpdateCommand, keyBytes, valueBytes), "changing a map");
+            LibC.Check(Element(UpdateCommand, keyBytes, valueBytes), "changing a map");
     }
 
     /// <summary>Deletes an element; a missing key is no error.</summary>

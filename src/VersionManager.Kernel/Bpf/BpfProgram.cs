@@ -55,7 +55,7 @@ internal sealed unsafe class BpfProgram : IDisposable
                 loaded = BpfCalls.Make(LoadCommand, attribute);
                 string said = Encoding.ASCII.GetString(log).TrimEnd('\0', '\n');
                 return new BpfProgram(
-                    BpfCalls.Check(loaded, $"program {Prefix}{name}: {string.Join(" / ", said.Split('\n').TakeLast(8))}")
+                    LibC.Check(loaded, $"program {Prefix}{name}: {string.Join(" / ", said.Split('\n').TakeLast(8))}")
                 );
             }
         }
@@ -102,7 +102,7 @@ internal sealed unsafe class BpfProgram : IDisposable
             BpfCalls.Write(attribute, 12, replace);
             BpfCalls.Write(attribute, 16, earlier.Descriptor);
         }
-        BpfCalls.Check(BpfCalls.Call(AttachCommand, attribute), $"attaching to interface {interfaceIndex}");
+        LibC.Check(BpfCalls.Call(AttachCommand, attribute), $"attaching to interface {interfaceIndex}");
     }
 
     /// <summary>Takes the program off an interface; that it is not there is no error.</summary>

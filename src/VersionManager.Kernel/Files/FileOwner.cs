@@ -1,3 +1,4 @@
+using VersionManager.Kernel.Native;
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
@@ -29,23 +30,18 @@ internal static unsafe partial class FileOwner
         Status status = Read(file, path);
         if (!S_ISDIR(status.stx_mode) && status.stx_nlink > 1)
             return false;
-        Check(ChangeOwner(file, "", user, group, AT_EMPTY_PATH), "chown " + path);
+        LibC.Check(ChangeOwner(file, "", user, group, AT_EMPTY_PATH), "chown " + path);
         return true;
     }
 
     private static Status Read(SafeFileHandle file, string path)
     {
         Status status;
-        Check(file.IsInvalid ? -1 : 0, "open " + path);
-        Check(StatusNative(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &status), "statx " + path);
+        LibC.Check(file.IsInvalid ? -1 : 0, "open " + path);
+        LibC.Check(StatusNative(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &status), "statx " + path);
         return status;
     }
 
-    private static void Check(int result, string what)
-    {
-        if (result != 0)
-            throw new Win32Exception(Marshal.GetLastPInvokeError(), $"{what}: {Marshal.GetLastPInvokeErrorMessage()}");
-    }
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial SafeFileHandle OpenNative(string path, int flags);

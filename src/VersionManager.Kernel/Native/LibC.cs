@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 using static Tmds.Linux.LibC;
@@ -93,9 +94,18 @@ internal static unsafe partial class LibC
     [LibraryImport(Library, EntryPoint = "unshare", SetLastError = true)]
     public static partial int Unshare(int kinds);
 
+    [LibraryImport(Library, EntryPoint = "syscall", SetLastError = true)]
+    public static partial nint SystemCall(nint number, nint first, nint second, nint third);
+
     /// <summary>The last failed call's errno.</summary>
     public static int Error => Marshal.GetLastPInvokeError();
 
     /// <summary>Whether the last call failed only because it would block, or was interrupted.</summary>
     public static bool ShouldRetry => Error == EAGAIN || Error == EINTR;
+
+    /// <summary>Returns the result of the last call, unless it is negative.</summary>
+    /// <exception cref="Win32Exception">The call failed; the message begins with <paramref name="what"/>.</exception>
+    public static int Check(int result, string what) => result >= 0 ? result : throw Failure(Error, what);
+
+    public static Win32Exception Failure(int error, string what) => new(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
 }

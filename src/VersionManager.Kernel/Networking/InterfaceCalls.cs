@@ -102,7 +102,7 @@ internal static unsafe class InterfaceCalls
         {
             if (name is not null)
                 *(byte**)(first + 88) = deviceName;
-            Check(LibC.Control((int)socket.Handle, SIOCADDRT, first), $"route to {destination}");
+            LibC.Check(LibC.Control((int)socket.Handle, SIOCADDRT, first), $"route to {destination}");
         }
     }
 
@@ -178,7 +178,7 @@ internal static unsafe class InterfaceCalls
         fill(buffer[NameLength..]);
         using Socket socket = NewSocket();
         fixed (byte* first = buffer)
-            Check(LibC.Control((int)socket.Handle, request, first), $"interface {name}");
+            LibC.Check(LibC.Control((int)socket.Handle, request, first), $"interface {name}");
         take?.Invoke(buffer[NameLength..]);
     }
 
@@ -191,11 +191,4 @@ internal static unsafe class InterfaceCalls
 
     private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
 
-    private static void Check(int result, string what)
-    {
-        if (result == 0)
-            return;
-        int error = Marshal.GetLastPInvokeError();
-        throw new Win32Exception(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
-    }
 }

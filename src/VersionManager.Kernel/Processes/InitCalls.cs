@@ -84,7 +84,7 @@ internal static unsafe partial class InitCalls
     public static void MakeDumpable()
     {
         const int setDumpable = 4;
-        ProcessCalls.Check(ProcessCalls.ControlNative(setDumpable, 1, 0, 0, 0), "prctl");
+        LibC.Check(ProcessCalls.ControlNative(setDumpable, 1, 0, 0, 0), "prctl");
     }
 
     private static void Require(int error)

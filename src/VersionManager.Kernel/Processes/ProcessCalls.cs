@@ -21,12 +21,12 @@ internal static unsafe partial class ProcessCalls
     /// <summary>Enters a new mount namespace, whose mounts are invisible outside and which ends with its last process.</summary>
     public static void UnshareMounts()
     {
-        Check(UnshareNative(CLONE_NEWNS), "unshare");
+        LibC.Check(LibC.Unshare(CLONE_NEWNS), "unshare");
         Mount(null, "/", null, MountFlags.Recursive | MountFlags.Private, null);
     }
 
     /// <summary>Gives the process its own host name and System V objects.</summary>
-    public static void UnshareNames() => Check(UnshareNative(CLONE_NEWUTS | CLONE_NEWIPC), "unshare");
+    public static void UnshareNames() => LibC.Check(LibC.Unshare(CLONE_NEWUTS | CLONE_NEWIPC), "unshare");
 
     /// <summary>Starts this program once more, with the same arguments, as the first process of a namespace of processes: it and
     /// its children see no other process, and end with it. This process must then end.</summary>
@@ -46,23 +46,23 @@ internal static unsafe partial class ProcessCalls
         string program = Environment.ProcessPath!;
         int process = 0;
         // From here on this process can start no thread.
-        Check(UnshareNative(CLONE_NEWPID), "unshare");
+        LibC.Check(LibC.Unshare(CLONE_NEWPID), "unshare");
         int error;
         fixed (
             nint* first = argumentVector,
                 second = environmentVector
         )
             error = SpawnNative(&process, program, 0, 0, first, second);
-        return error == 0 ? process : throw new Win32Exception(error, $"posix_spawn: {Marshal.GetPInvokeErrorMessage(error)}");
+        return error == 0 ? process : throw LibC.Failure(error, "posix_spawn");
     }
 
-    public static void ChangeFolder(string path) => Check(ChangeFolderNative(path), "chdir " + path);
+    public static void ChangeFolder(string path) => LibC.Check(ChangeFolderNative(path), "chdir " + path);
 
     /// <summary>The error of the last failed call.</summary>
     public static string LastError() => Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError());
 
     public static void Mount(string? source, string target, string? type, MountFlags flags, string? data) =>
-        Check(MountNative(source, target, type, (nuint)(uint)flags, data), $"mount {type ?? "bind"} on {target}");
+        LibC.Check(MountNative(source, target, type, (nuint)(uint)flags, data), $"mount {type ?? "bind"} on {target}");
 
     public static bool TryMount(string? source, string target, string? type, MountFlags flags, string? data) =>
         MountNative(source, target, type, (nuint)(uint)flags, data) == 0;
@@ -70,30 +70,23 @@ internal static unsafe partial class ProcessCalls
     /// <summary>Makes <paramref name="folder"/>, a mount point, the root of this mount namespace; the old root is gone.</summary>
     public static void PivotRoot(string folder)
     {
-        Check(ChangeFolderNative(folder), "chdir " + folder);
-        Check(PivotRootNative(".", "."), "pivot_root " + folder);
-        Check(UnmountNative(".", MNT_DETACH), "umount of the old root");
-        Check(ChangeFolderNative("/"), "chdir /");
+        LibC.Check(ChangeFolderNative(folder), "chdir " + folder);
+        LibC.Check(PivotRootNative(".", "."), "pivot_root " + folder);
+        LibC.Check(UnmountNative(".", MNT_DETACH), "umount of the old root");
+        LibC.Check(ChangeFolderNative("/"), "chdir /");
     }
 
     /// <summary>Copies standard error to a descriptor that <see cref="Execute"/> closes, for errors up to then.</summary>
-    public static int KeepStandardError()
-    {
-        int kept = LibC.FileControl(2, F_DUPFD_CLOEXEC, 3);
-        Check(kept, "fcntl");
-        return kept;
-    }
+    public static int KeepStandardError() => LibC.Check(LibC.FileControl(2, F_DUPFD_CLOEXEC, 3), "fcntl");
 
     /// <summary>Makes standard input empty, and standard output and error append to <paramref name="log"/>.</summary>
     public static void RedirectStandardStreams(string log)
     {
-        int none = OpenNative("/dev/null", O_RDWR, 0);
-        Check(none, "open /dev/null");
-        Check(LibC.DuplicateOver(none, 0), "dup2");
-        int file = OpenNative(log, O_WRONLY | O_APPEND | O_CREAT, 0x1a0);
-        Check(file, "open " + log);
-        Check(LibC.DuplicateOver(file, 1), "dup2");
-        Check(LibC.DuplicateOver(file, 2), "dup2");
+        int none = LibC.Check(OpenNative("/dev/null", O_RDWR, 0), "open /dev/null");
+        LibC.Check(LibC.DuplicateOver(none, 0), "dup2");
+        int file = LibC.Check(OpenNative(log, O_WRONLY | O_APPEND | O_CREAT, 0x1a0), "open " + log);
+        LibC.Check(LibC.DuplicateOver(file, 1), "dup2");
+        LibC.Check(LibC.DuplicateOver(file, 2), "dup2");
         _ = LibC.Close(file);
         if (none > 2)
             _ = LibC.Close(none);
@@ -103,7 +96,7 @@ internal static unsafe partial class ProcessCalls
     {
         byte[] bytes = System.Text.Encoding.UTF8.GetBytes(text + "\n");
         fixed (byte* first = bytes)
-            _ = WriteNative(descriptor, first, (nuint)bytes.Length);
+            _ = LibC.Write(descriptor, first, (nuint)bytes.Length);
     }
 
     /// <summary>Sets the umask to 022.</summary>
@@ -115,7 +108,7 @@ internal static unsafe partial class ProcessCalls
     public static void BecomeUser(uint user, uint group, IReadOnlyList<uint> groups)
     {
         SetRealUser(user, group, groups);
-        Check(SetUserNative(user), "setuid");
+        LibC.Check(SetUserNative(user), "setuid");
     }
 
     /// <summary>Changes the groups and the real user. The process keeps root's privileges.</summary>
@@ -124,9 +117,9 @@ internal static unsafe partial class ProcessCalls
         const uint unchanged = uint.MaxValue;
         uint[] all = [.. groups];
         fixed (uint* first = all)
-            Check(SetGroupsNative((nuint)all.Length, first), "setgroups");
-        Check(SetGroupNative(group), "setgid");
-        Check(SetUsersNative(user, unchanged, unchanged), "setresuid");
+            LibC.Check(SetGroupsNative((nuint)all.Length, first), "setgroups");
+        LibC.Check(SetGroupNative(group), "setgid");
+        LibC.Check(SetUsersNative(user, unchanged, unchanged), "setresuid");
     }
 
     /// <summary>Becomes another user for good, without any capability and any way to gain one, even as root.</summary>
@@ -142,8 +135,8 @@ internal static unsafe partial class ProcessCalls
         const uint version3 = 0x20080522;
         uint* header = stackalloc uint[] { version3, 0 };
         uint* none = stackalloc uint[] { 0, 0, 0, 0, 0, 0 };
-        Check(SetCapabilitiesNative(header, none), "capset");
-        Check(ControlNative(NoNewPrivileges, 1, 0, 0, 0), "prctl");
+        LibC.Check(SetCapabilitiesNative(header, none), "capset");
+        LibC.Check(ControlNative(NoNewPrivileges, 1, 0, 0, 0), "prctl");
     }
 
     /// <summary>Replaces this process's program; returns only by throwing.</summary>
@@ -158,14 +151,11 @@ internal static unsafe partial class ProcessCalls
                 second = environmentVector
         )
             ExecuteNative(path, first, second);
-        throw new Win32Exception(
-            Marshal.GetLastPInvokeError(),
-            $"exec {path}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}"
-        );
+        throw LibC.Failure(LibC.Error, "exec " + path);
     }
 
     public static void ChangeOwner(string path, uint user, uint group) =>
-        Check(ChangeOwnerNative(path, user, group), "chown " + path);
+        LibC.Check(ChangeOwnerNative(path, user, group), "chown " + path);
 
     /// <summary>Makes a character device that every user may use.</summary>
     public static void MakeDevice(string path, uint major, uint minor)
@@ -173,18 +163,18 @@ internal static unsafe partial class ProcessCalls
         const ushort forAll = 0b110_110_110;
         // glibc exports mknod only since 2.33. Tmds.LibC calls the older entry point.
         fixed (byte* name = System.Text.Encoding.UTF8.GetBytes(path + '\0'))
-            Check(mknod(name, S_IFCHR | forAll, (ulong)((major << 8) | minor)), "mknod " + path);
-        Check(ChangeModeNative(path, forAll), "chmod " + path);
+            LibC.Check(mknod(name, S_IFCHR | forAll, (ulong)((major << 8) | minor)), "mknod " + path);
+        LibC.Check(ChangeModeNative(path, forAll), "chmod " + path);
     }
 
     public static void SetHostName(string name) =>
-        Check(SetHostNameNative(name, (nuint)System.Text.Encoding.UTF8.GetByteCount(name)), "sethostname");
+        LibC.Check(SetHostNameNative(name, (nuint)System.Text.Encoding.UTF8.GetByteCount(name)), "sethostname");
 
     /// <summary>Raises the limit of open files, for this process and its children.</summary>
     public static void LimitOpenFilesTo(ulong count)
     {
         ulong* limit = stackalloc ulong[] { count, count };
-        Check(SetLimitNative(LimitOpenFiles, limit), "setrlimit");
+        LibC.Check(SetLimitNative(LimitOpenFiles, limit), "setrlimit");
     }
 
     /// <summary>Ends a process, and those that it forks from now on, when it writes a file beyond a size. Where it has ended
@@ -211,13 +201,13 @@ internal static unsafe partial class ProcessCalls
     public static void PowerOff()
     {
         SyncNative();
-        Check(RebootNative(RebootPowerOff), "reboot");
+        LibC.Check(RebootNative(RebootPowerOff), "reboot");
     }
 
     public static void Kill(int pid, int signal) => _ = KillNative(pid, signal);
 
     /// <summary>A descriptor that becomes readable when the process ends; -1 when there is no such process.</summary>
-    public static int OpenProcess(int pid) => (int)ProcessDescriptorNative(OpenProcessCall, pid, 0);
+    public static int OpenProcess(int pid) => (int)LibC.SystemCall(OpenProcessCall, pid, 0, 0);
 
     /// <summary>Waits until the process behind <see cref="OpenProcess"/>'s descriptor has ended; closes the descriptor.</summary>
     public static void WaitAndClose(int descriptor)
@@ -237,16 +227,7 @@ internal static unsafe partial class ProcessCalls
 
     internal static nint[] Vector(IReadOnlyList<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
 
-    internal static void Check(int result, string what)
-    {
-        if (result >= 0)
-            return;
-        int error = Marshal.GetLastPInvokeError();
-        throw new Win32Exception(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
-    }
 
-    [LibraryImport("libc", EntryPoint = "unshare", SetLastError = true)]
-    private static partial int UnshareNative(int flags);
 
     [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int MountNative(string? source, string target, string? type, nuint flags, string? data);
@@ -260,8 +241,6 @@ internal static unsafe partial class ProcessCalls
     [LibraryImport("libc", EntryPoint = "pivot_root", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int PivotRootNative(string newRoot, string oldRoot);
 
-    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    private static partial nint ProcessDescriptorNative(nint number, nint pid, nint flags);
 
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenNative(string path, int flags, int mode);
@@ -269,8 +248,6 @@ internal static unsafe partial class ProcessCalls
     [LibraryImport("libc", EntryPoint = "signal")]
     internal static partial nint SignalNative(int signal, nint handler);
 
-    [LibraryImport("libc", EntryPoint = "write")]
-    private static partial nint WriteNative(int descriptor, byte* bytes, nuint count);
 
     [LibraryImport("libc", EntryPoint = "setsid")]
     private static partial int SetSessionNative();

@@ -11,7 +11,7 @@ internal sealed unsafe record StandardPipe(SafeFileHandle Reader, SafeFileHandle
     public static StandardPipe Create()
     {
         int* ends = stackalloc int[2];
-        ProcessCalls.Check(LibC.Pipe(ends, O_CLOEXEC), "pipe");
+        LibC.Check(LibC.Pipe(ends, O_CLOEXEC), "pipe");
         var pipe = new StandardPipe(new(ends[0], ownsHandle: true), new(ends[1], ownsHandle: true));
         File.SetUnixFileMode(pipe.Writer, (UnixFileMode)0b110_110_110);
         return pipe;
@@ -20,8 +20,8 @@ internal sealed unsafe record StandardPipe(SafeFileHandle Reader, SafeFileHandle
     /// <summary>Makes the pipe this process's standard output and error.</summary>
     public void ReplaceOutput()
     {
-        ProcessCalls.Check(LibC.DuplicateOver((int)Writer.DangerousGetHandle(), 1), "dup2");
-        ProcessCalls.Check(LibC.DuplicateOver(1, 2), "dup2");
+        LibC.Check(LibC.DuplicateOver((int)Writer.DangerousGetHandle(), 1), "dup2");
+        LibC.Check(LibC.DuplicateOver(1, 2), "dup2");
     }
 
     /// <summary>Blocks until the pipe has data.</summary>
@@ -33,7 +33,7 @@ internal sealed unsafe record StandardPipe(SafeFileHandle Reader, SafeFileHandle
     {
         int source = (int)Reader.DangerousGetHandle(),
             available = 0;
-        ProcessCalls.Check(LibC.Control(source, FIONREAD, &available), "ioctl");
+        LibC.Check(LibC.Control(source, FIONREAD, &available), "ioctl");
         fixed (byte* bytes = buffer)
         {
             nint left = available;

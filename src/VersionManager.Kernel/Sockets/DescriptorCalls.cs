@@ -6,7 +6,7 @@ using static Tmds.Linux.LibC;
 namespace VersionManager.Kernel.Sockets;
 
 /// <summary>Listening sockets that several processes share, so that no connection is lost when one of them ends.</summary>
-internal static unsafe partial class DescriptorCalls
+internal static unsafe class DescriptorCalls
 {
     // pidfd_getfd. System calls since Linux 5.1 have one number on all architectures.
     private const int GetDescriptor = 438;
@@ -19,7 +19,7 @@ internal static unsafe partial class DescriptorCalls
         int owner = ProcessCalls.OpenProcess(process);
         if (owner < 0)
             return -1;
-        int copy = (int)SystemCallNative(GetDescriptor, owner, descriptor, 0);
+        int copy = (int)LibC.SystemCall(GetDescriptor, owner, descriptor, 0);
         _ = LibC.Close(owner);
         return copy;
     }
@@ -73,6 +73,4 @@ internal static unsafe partial class DescriptorCalls
         return LibC.GetSocketName(descriptor, &address, &length) == 0 && address.HasPort ? address.Port : 0;
     }
 
-    [LibraryImport("libc", EntryPoint = "syscall", SetLastError = true)]
-    private static partial nint SystemCallNative(nint number, nint first, nint second, nint third);
 }
