@@ -37,40 +37,19 @@ internal static unsafe class InterfaceCalls
             return LibC.Control((int)socket.Handle, SIOCGIFNAME, first) == 0;
     }
 
-    public static void Rename(string from, string to) => Call(SIOCSIFNAME, from, request => Encoding.ASCII.GetBytes(to, request));
+    public static void Rename(string from, string to) => Call(SIOCSIFNAME, from, Encoding.ASCII.GetBytes(to));
 
     public static void BringUp(string name)
     {
-        short flags = 0;
-        Call(SIOCGIFFLAGS, name, static _ => 0, request => flags = BinaryPrimitives.ReadInt16LittleEndian(request));
-        Call(
-            SIOCSIFFLAGS,
-            name,
-            request =>
-            {
-                BinaryPrimitives.WriteInt16LittleEndian(request, (short)(flags | Up));
-                return 2;
-            }
-        );
+        short flags = BinaryPrimitives.ReadInt16LittleEndian(Call(SIOCGIFFLAGS, name));
+        Call(SIOCSIFFLAGS, name, BitConverter.GetBytes((short)(flags | Up)));
     }
 
     public static void Address(string name, IPAddress address, int prefixLength, int mtu)
     {
-        Call(
-            SIOCSIFMTU,
-            name,
-            request =>
-            {
-                BinaryPrimitives.WriteInt32LittleEndian(request, mtu);
-                return 4;
-            }
-        );
-        Call(SIOCSIFADDR, name, request => WriteSocketAddress(request, address));
-        Call(
-            SIOCSIFNETMASK,
-            name,
-            request => WriteSocketAddress(request, Ipv4.ToAddress(prefixLength == 0 ? 0 : uint.MaxValue << (32 - prefixLength)))
-        );
+        Call(SIOCSIFMTU, name, BitConverter.GetBytes(mtu));
+        Call(SIOCSIFADDR, name, SocketAddressOf(address));
+        Call(SIOCSIFNETMASK, name, SocketAddressOf(Ipv4.ToAddress(prefixLength == 0 ? 0 : uint.MaxValue << (32 - prefixLength))));
     }
 
     /// <summary>A route to one address, straight through an interface, or by a gateway behind it.</summary>
@@ -89,9 +68,9 @@ internal static unsafe class InterfaceCalls
         Span<byte> device = stackalloc byte[NameLength];
         route.Clear();
         device.Clear();
-        WriteSocketAddress(route[8..], destination);
-        WriteSocketAddress(route[24..], gateway ?? IPAddress.Any);
-        WriteSocketAddress(route[40..], mask);
+        SocketAddressOf(destination).CopyTo(route[8..]);
+        SocketAddressOf(gateway ?? IPAddress.Any).CopyTo(route[24..]);
+        SocketAddressOf(mask).CopyTo(route[40..]);
         BinaryPrimitives.WriteInt16LittleEndian(route[56..], flags);
         Encoding.ASCII.GetBytes(name ?? "", device);
         using Socket socket = NewSocket();
@@ -109,11 +88,9 @@ internal static unsafe class InterfaceCalls
     /// <summary>The number of the interface of this name; null when there is none.</summary>
     public static int? Index(string name)
     {
-        int index = 0;
         try
         {
-            Call(SIOCGIFINDEX, name, static _ => 0, request => index = BinaryPrimitives.ReadInt32LittleEndian(request));
-            return index;
+            return BinaryPrimitives.ReadInt32LittleEndian(Call(SIOCGIFINDEX, name));
         }
         catch (Win32Exception error) when (error.NativeErrorCode == ENODEV)
         {
@@ -125,9 +102,7 @@ internal static unsafe class InterfaceCalls
     public static bool IsEthernet(string name)
     {
         const short ethernet = 1;
-        short type = 0;
-        Call(SIOCGIFHWADDR, name, static _ => 0, request => type = BinaryPrimitives.ReadInt16LittleEndian(request));
-        return type == ethernet;
+        return BinaryPrimitives.ReadInt16LittleEndian(Call(SIOCGIFHWADDR, name)) == ethernet;
     }
 
     /// <summary>Whether the interface is one end of a veth pair.</summary>
@@ -140,15 +115,7 @@ internal static unsafe class InterfaceCalls
         byte* information = stackalloc byte[length];
         new Span<byte>(information, length).Clear();
         *(int*)information = getDriver;
-        Call(
-            EthernetTool,
-            name,
-            request =>
-            {
-                BinaryPrimitives.WriteUInt64LittleEndian(request, (ulong)information);
-                return sizeof(ulong);
-            }
-        );
+        Call(EthernetTool, name, BitConverter.GetBytes((ulong)information));
         return new ReadOnlySpan<byte>(information + driver, driverLength).StartsWith("veth\0"u8);
     }
 
@@ -164,30 +131,24 @@ internal static unsafe class InterfaceCalls
         _ = LibC.Control(descriptor, TCSETS, terminal);
     }
 
-    private delegate int Fill(Span<byte> request);
 
-    private delegate void Take(ReadOnlySpan<byte> request);
 
-    private static void Call(int request, string name, Fill fill, Take? take = null)
+    /// <summary>Passes a <c>struct ifreq</c> with a value to the kernel, and returns the value that it has afterwards.</summary>
+    private static byte[] Call(int request, string name, ReadOnlySpan<byte> value = default)
     {
-        Span<byte> buffer = stackalloc byte[RequestLength];
-        buffer.Clear();
+        byte[] buffer = new byte[RequestLength];
         if (name.Length >= NameLength)
             throw new ArgumentException($"'{name}' is too long for an interface's name.", nameof(name));
         Encoding.ASCII.GetBytes(name, buffer);
-        fill(buffer[NameLength..]);
+        value.CopyTo(buffer.AsSpan(NameLength));
         using Socket socket = NewSocket();
         fixed (byte* first = buffer)
             LibC.Check(LibC.Control((int)socket.Handle, request, first), $"interface {name}");
-        take?.Invoke(buffer[NameLength..]);
+        return buffer[NameLength..];
     }
 
-    private static int WriteSocketAddress(Span<byte> target, IPAddress address)
-    {
-        BinaryPrimitives.WriteInt16LittleEndian(target, 2);
-        address.TryWriteBytes(target[4..], out _);
-        return 16;
-    }
+    // struct sockaddr_in: the family, no port, the address.
+    private static byte[] SocketAddressOf(IPAddress address) => [2, 0, 0, 0, .. address.GetAddressBytes()];
 
     private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
 
