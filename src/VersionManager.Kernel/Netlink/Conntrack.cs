@@ -13,8 +13,6 @@ namespace VersionManager.Kernel.Netlink;
 internal static class Conntrack
 {
     private const ushort Original = 1,
-        Addresses = 1,
-        Protocol = 2,
         Zone = 3;
 
     /// <summary>
@@ -38,40 +36,15 @@ internal static class Conntrack
     /// <summary>Deletes one flow; that it has ended meanwhile is no error.</summary>
     public static void Forget(TrackedFlow flow)
     {
-        const ushort source = 1,
-            destination = 2,
-            number = 1,
-            sourcePort = 2,
-            destinationPort = 3;
-        byte[] tuple =
-        [
-            .. Attribute(
-                Addresses | Nested,
-                [.. Attribute(source, BigEndian(flow.Source)), .. Attribute(destination, BigEndian(flow.Destination))]
-            ),
-            .. Attribute(
-                Protocol | Nested,
-                [
-                    .. Attribute(number, [flow.Protocol]),
-                    .. Attribute(sourcePort, BigEndian(flow.SourcePort)),
-                    .. Attribute(destinationPort, BigEndian(flow.DestinationPort)),
-                ]
-            ),
-            .. flow.Zone == 0 ? [] : Attribute(Zone, BigEndian(flow.Zone)),
-        ];
-        Forget(FlowDump.Ip4, tuple);
+        var from = new IPEndPoint(Ipv4.ToAddress(flow.Source), flow.SourcePort);
+        var to = new IPEndPoint(Ipv4.ToAddress(flow.Destination), flow.DestinationPort);
+        byte[] zone = flow.Zone == 0 ? [] : Attribute(Zone, [(byte)(flow.Zone >> 8), (byte)flow.Zone]);
+        Forget(FlowDump.Ip4, [.. ConntrackEntry.KeyOf(flow.Protocol, from, to), .. zone]);
     }
 
     /// <summary>Deletes the flow with the given original tuple.</summary>
     private static void Forget(byte family, byte[] tuple) =>
         _ = ConntrackSocket.Request(ConntrackSocket.Delete, ConntrackSocket.One, family, Attribute(Original | Nested, tuple));
 
-    private static byte[] BigEndian(uint value)
-    {
-        byte[] bytes = new byte[4];
-        BinaryPrimitives.WriteUInt32BigEndian(bytes, value);
-        return bytes;
-    }
 
-    private static byte[] BigEndian(ushort value) => [(byte)(value >> 8), (byte)value];
 }

@@ -54,7 +54,11 @@ internal sealed record ConntrackEntry(
 
     /// <summary>The flow that has these endpoints in either direction; null if there is none.</summary>
     /// <exception cref="IOException">The kernel refused.</exception>
-    public static ConntrackEntry? Lookup(TransportProtocol protocol, IPEndPoint from, IPEndPoint to)
+    public static ConntrackEntry? Lookup(TransportProtocol protocol, IPEndPoint from, IPEndPoint to) =>
+        Lookup(FamilyOf(from.Address), KeyOf((byte)protocol, from, to));
+
+    /// <summary>The attributes that identify a flow in the default zone to the kernel.</summary>
+    public static byte[] KeyOf(byte protocol, IPEndPoint from, IPEndPoint to)
     {
         byte family = FamilyOf(from.Address);
         (ushort Source, ushort Destination) types = family == Ip4 ? ((ushort)1, (ushort)2) : ((ushort)3, (ushort)4);
@@ -65,12 +69,11 @@ internal sealed record ConntrackEntry(
         ];
         byte[] transport =
         [
-            .. Attribute(ProtocolNumber, [(byte)protocol]),
+            .. Attribute(ProtocolNumber, [protocol]),
             .. Attribute(SourcePort, [(byte)(from.Port >> 8), (byte)from.Port]),
             .. Attribute(DestinationPort, [(byte)(to.Port >> 8), (byte)to.Port]),
         ];
-        byte[] tuple = [.. Attribute(Addresses | Nested, addresses), .. Attribute(Transport | Nested, transport)];
-        return Lookup(family, tuple);
+        return [.. Attribute(Addresses | Nested, addresses), .. Attribute(Transport | Nested, transport)];
     }
 
     /// <summary>The current entry with the same endpoints; null if there is none.</summary>

@@ -34,10 +34,7 @@ internal sealed unsafe class ConntrackSocket
     /// <returns>0, or the error number. A missing entry is no error.</returns>
     public static int Request(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes, FlowDump.Taker? take = null)
     {
-        byte[] message = [.. new byte[HeaderLength], family, 0, 0, 0, .. attributes];
-        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), flags);
+        byte[] message = NetlinkRequest.Message(type, flags, [family, 0, 0, 0, .. attributes]);
         bool isReusable = new FileInfo("/proc/thread-self/ns/net").LinkTarget == s_ownNamespace;
         ConntrackSocket socket = isReusable && s_idle.TryDequeue(out ConntrackSocket? idle) ? idle : new ConntrackSocket();
         if (socket._descriptor < 0)

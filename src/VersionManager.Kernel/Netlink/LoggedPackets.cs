@@ -58,12 +58,14 @@ public sealed unsafe class LoggedPackets : IDisposable
             int size = 8 << 20;
             _ = LibC.SetOption(Descriptor, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(int));
             // Each packet is told of at once, and not with the next ones.
-            Send([
+            byte[] settings = [
                 .. new byte[] { 0, 0, (byte)(group >> 8), (byte)group },
                 .. Attribute(command, [bind]),
                 .. Attribute(mode, [0, 0, 0xff, 0xff, copyPacket, 0]),
                 .. Attribute(threshold, [0, 0, 0, 1]),
-            ]);
+            ];
+            if (SendOn(Descriptor, Configure, settings) is not 0 and var error)
+                throw new Win32Exception(error, "The kernel does not tell of logged packets.");
         }
 
         internal override void Ready(int events)
@@ -88,30 +90,6 @@ public sealed unsafe class LoggedPackets : IDisposable
             }
         }
 
-        private void Send(byte[] content)
-        {
-            const ushort request = 1,
-                acknowledge = 4;
-            byte[] message = [.. new byte[HeaderLength], .. content];
-            BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
-            BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), Configure);
-            BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), request | acknowledge);
-            fixed (
-                byte* first = message,
-                    answer = _buffer
-            )
-            {
-                if (
-                    Descriptor < 0
-                    || LibC.Send(Descriptor, first, (nuint)message.Length, 0) < 0
-                    || LibC.Receive(Descriptor, answer, BufferSize, 0) < 0
-                )
-                    throw new Win32Exception(LibC.Error, "The kernel does not tell of logged packets.");
-            }
-            // An acknowledgement is an error message with the number 0.
-            int error = -BitConverter.ToInt32(_buffer, HeaderLength);
-            if (error != 0)
-                throw new Win32Exception(error, "The kernel does not tell of logged packets.");
-        }
+        
     }
 }

@@ -31,29 +31,37 @@ internal static unsafe class NetlinkRequest
     /// <returns>0, or the number of the error.</returns>
     public static int Send(int protocol, ushort type, ReadOnlySpan<byte> content, ushort flags = 0)
     {
-        byte[] message = [.. new byte[HeaderLength], .. content];
-        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
-        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), (ushort)(Request | Acknowledge | flags));
         int socket = LibC.Socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol);
         if (socket < 0)
             return LibC.Error;
-        try
-        {
-            byte* answer = stackalloc byte[AnswerLength];
-            fixed (byte* first = message)
-            {
-                if (LibC.Send(socket, first, (nuint)message.Length, 0) < 0 || LibC.Receive(socket, answer, AnswerLength, 0) < 0)
-                    return LibC.Error;
-            }
+        int error = SendOn(socket, type, content, flags);
+        _ = LibC.Close(socket);
+        return error;
+    }
 
-            // An acknowledgement is an error message with the number 0.
-            return -*(int*)(answer + HeaderLength);
-        }
-        finally
+    /// <summary>As <see cref="Send"/>, on a socket that stays open.</summary>
+    public static int SendOn(int socket, ushort type, ReadOnlySpan<byte> content, ushort flags = 0)
+    {
+        byte[] message = Message(type, (ushort)(Request | Acknowledge | flags), content);
+        byte* answer = stackalloc byte[AnswerLength];
+        fixed (byte* first = message)
         {
-            _ = LibC.Close(socket);
+            if (LibC.Send(socket, first, (nuint)message.Length, 0) < 0 || LibC.Receive(socket, answer, AnswerLength, 0) < 0)
+                return LibC.Error;
         }
+
+        // An acknowledgement is an error message with the number 0.
+        return -*(int*)(answer + HeaderLength);
+    }
+
+    /// <summary>A message with its header.</summary>
+    public static byte[] Message(ushort type, ushort flags, ReadOnlySpan<byte> content)
+    {
+        byte[] message = [.. new byte[HeaderLength], .. content];
+        BinaryPrimitives.WriteInt32LittleEndian(message, message.Length);
+        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(4), type);
+        BinaryPrimitives.WriteUInt16LittleEndian(message.AsSpan(6), flags);
+        return message;
     }
 
     /// <summary>An attribute, filled up to a multiple of 4 bytes.</summary>
