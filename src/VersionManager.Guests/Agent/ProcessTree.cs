@@ -48,28 +48,13 @@ internal sealed class ProcessTree(int root)
     {
         var parents = new Dictionary<int, int>();
         var found = new HashSet<int>();
-        foreach (string folder in Directory.EnumerateDirectories("/proc"))
+        foreach (int pid in ProcessStatus.Ids())
         {
-            if (
-                !int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out int pid)
-                || pid == Environment.ProcessId
-            )
+            if (pid == Environment.ProcessId || ProcessStatus.Read(pid) is not { } status)
                 continue;
-            try
-            {
-                // State, parent, process group, session (proc(5)).
-                string stat = File.ReadAllText(folder + "/stat");
-                string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ', 5);
-                if (fields[0] is "Z" or "X")
-                    continue;
-                parents[pid] = int.Parse(fields[1], CultureInfo.InvariantCulture);
-                if (int.Parse(fields[3], CultureInfo.InvariantCulture) == root)
-                    found.Add(pid);
-            }
-            catch (IOException)
-            {
-                // The process has ended in the meantime.
-            }
+            parents[pid] = status.Parent;
+            if (status.Session == root)
+                found.Add(pid);
         }
         if (found.Contains(root))
             found.UnionWith(parents.Keys.Where(pid => DescendsFromRoot(pid, parents)));

@@ -16,13 +16,11 @@ internal static class GuestProcesses
     {
         string layers = string.Concat(mountPoint.Select(AsInMountOptions)) + "/layers/";
         var found = new List<int>();
-        foreach (string folder in Directory.EnumerateDirectories("/proc"))
+        foreach (int pid in ProcessStatus.Ids())
         {
-            if (!int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out int pid))
-                continue;
             try
             {
-                string mounts = File.ReadAllText(folder + "/mountinfo").Replace(@"\134", "", StringComparison.Ordinal);
+                string mounts = File.ReadAllText($"/proc/{pid}/mountinfo").Replace(@"\134", "", StringComparison.Ordinal);
                 if (mounts.Contains(layers, StringComparison.Ordinal))
                     found.Add(pid);
             }

@@ -43,20 +43,10 @@ internal sealed record LiveGuest(Isolation Isolation, NodeProcess Process, IRead
 
     private static Entry? Read(int id)
     {
-        const int parent = 1,
-            session = 3;
         try
         {
-            string folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{id}");
-            string stat = File.ReadAllText(folder + "/stat");
-            string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            return NodeProcess.Find(id) is { } process
-                ? new Entry(
-                    process,
-                    int.Parse(fields[parent], CultureInfo.InvariantCulture),
-                    int.Parse(fields[session], CultureInfo.InvariantCulture),
-                    File.ReadAllText(folder + "/cmdline")
-                )
+            return ProcessStatus.Read(id) is { } status && NodeProcess.Find(id) is { } process
+                ? new Entry(process, status.Parent, status.Session, File.ReadAllText($"/proc/{id}/cmdline"))
                 : null;
         }
         catch (IOException)

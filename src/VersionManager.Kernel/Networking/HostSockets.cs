@@ -1,3 +1,4 @@
+using VersionManager.Kernel.Processes;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
@@ -132,14 +133,12 @@ public static class HostSockets
 
     private static string? FindProgram(string socket)
     {
-        foreach (string folder in Directory.EnumerateDirectories("/proc"))
+        foreach (int pid in ProcessStatus.Ids())
         {
-            if (!int.TryParse(Path.GetFileName(folder), NumberStyles.None, CultureInfo.InvariantCulture, out _))
-                continue;
             try
             {
-                if (Directory.EnumerateFiles(folder + "/fd").Any(file => new FileInfo(file).LinkTarget == socket))
-                    return $"{File.ReadAllText(folder + "/comm").Trim()} (process {Path.GetFileName(folder)})";
+                if (Directory.EnumerateFiles($"/proc/{pid}/fd").Any(file => new FileInfo(file).LinkTarget == socket))
+                    return $"{File.ReadAllText($"/proc/{pid}/comm").Trim()} (process {pid})";
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {

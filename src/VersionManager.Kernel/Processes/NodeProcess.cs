@@ -13,25 +13,7 @@ namespace VersionManager.Kernel.Processes;
 internal sealed record NodeProcess(int Id, long StartTicks, string BootId)
 {
     /// <summary>The process that has the number now; null where there is none, or it has ended.</summary>
-    public static NodeProcess? Find(int id)
-    {
-        string stat;
-        try
-        {
-            stat = File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{id}/stat"));
-        }
-        catch (IOException)
-        {
-            return null;
-        }
-        // The name is in brackets and may contain any character; fields 3 and on follow the last bracket.
-        string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-        const int state = 0,
-            startTime = 19;
-        return fields[state] is "Z" or "X"
-            ? null
-            : new NodeProcess(id, long.Parse(fields[startTime], CultureInfo.InvariantCulture), ReadBootId());
-    }
+    public static NodeProcess? Find(int id) => ProcessStatus.Read(id) is { } status ? new NodeProcess(id, status.StartTicks, ReadBootId()) : null;
 
     /// <summary>Whether the host has been restarted since.</summary>
     public bool IsOfEarlierBoot() => BootId != ReadBootId();
