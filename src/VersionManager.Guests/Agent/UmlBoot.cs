@@ -58,7 +58,7 @@ internal static class UmlBoot
         InterfaceCalls.HostRoute(Interface, daemon);
         InterfaceCalls.HostRoute(Interface, IPAddress.Parse(WellKnown.PredecessorAddress), daemon);
         IPAddress gateway = IPAddress.Parse(Environment.GetEnvironmentVariable(GatewayVariable)!);
-        if (!gateway.Equals(daemon) && !new IPNetwork(Network(host, prefix), prefix).Contains(gateway))
+        if (!gateway.Equals(daemon) && !new IPNetwork(host, prefix).Contains(gateway))
             InterfaceCalls.HostRoute(Interface, gateway);
         InterfaceCalls.DefaultRoute(gateway);
     }
@@ -69,6 +69,4 @@ internal static class UmlBoot
         ProcessCalls.Mount(type, path, type, flags, options);
     }
 
-    private static IPAddress Network(IPAddress address, int prefix) =>
-        Ipv4.ToAddress(prefix == 0 ? 0 : Ipv4.ToUInt32(address) & (uint.MaxValue << (32 - prefix)));
 }

@@ -32,14 +32,7 @@ public sealed record Ip6Network(IPAddress Address, IPNetwork Reach)
             return null;
         var host = IPAddress.Parse(own.Local!);
         bool hasDefault = routesJson.Trim().Length > 0 && IpRoute.Parse(routesJson).Any(route => route.Dev is not null);
-        return new Ip6Network(host, hasDefault ? Everything : NetworkOf(host, own.Prefixlen));
+        return new Ip6Network(host, hasDefault ? Everything : new IPNetwork(host, own.Prefixlen));
     }
 
-    private static IPNetwork NetworkOf(IPAddress host, int prefix)
-    {
-        byte[] bytes = host.GetAddressBytes();
-        for (int bit = prefix; bit < 8 * bytes.Length; bit++)
-            bytes[bit / 8] &= (byte)~(0x80 >> (bit % 8));
-        return new IPNetwork(new IPAddress(bytes), prefix);
-    }
 }

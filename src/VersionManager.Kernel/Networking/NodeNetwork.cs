@@ -15,7 +15,7 @@ public sealed record NodeNetwork(IPAddress Address, int PrefixLength, IPAddress?
 {
     /// <summary>The address's network, such as <c>10.1.2.0/24</c>.</summary>
     public IPNetwork Subnet { get; } =
-        new(Ipv4.ToAddress(Ipv4.ToUInt32(Address) & (uint)(0xFFFF_FFFF_0000_0000 >> PrefixLength)), PrefixLength);
+        new(Address, PrefixLength);
 
     /// <summary>The node's place in its IPv6 network; null where guests have no IPv6.</summary>
     public Ip6Network? Ip6 { get; init; }
