@@ -199,7 +199,7 @@ internal sealed class ControlServer(
 
     private static void Allow(string socket)
     {
-        if (UserGroups.Find(WellKnown.ControlGroup) is { } group)
+        if (HostUser.FindGroup(WellKnown.ControlGroup) is { } group)
             FileSystemCalls.TrySetGroup(socket, group);
         File.SetUnixFileMode(socket, OwnerAndGroup);
     }

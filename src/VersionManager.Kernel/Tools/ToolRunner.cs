@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
@@ -26,16 +27,13 @@ public sealed class ToolRunner
 
     private static readonly ConcurrentDictionary<string, string> Found = new(StringComparer.Ordinal);
 
-    private readonly TimeProvider _time;
 
     /// <summary>Runs tools in a network namespace.</summary>
     /// <param name="networkNamespace">Path of the namespace; null for the daemon's own. Tests use it to run several nodes in one
     /// process.</param>
-    /// <param name="timeProvider">The clock by which tools take too long; null for the system's.</param>
-    public ToolRunner(string? networkNamespace = null, TimeProvider? timeProvider = null)
+    public ToolRunner(string? networkNamespace = null)
     {
         NetworkNamespace = networkNamespace;
-        _time = timeProvider ?? TimeProvider.System;
         Nft = new NftSession(this);
     }
 
@@ -107,14 +105,13 @@ public sealed class ToolRunner
     {
         using Process process = Start(tool, arguments);
         TimeSpan limit = timeout ?? DefaultTimeout;
-        using var late = new CancellationTokenSource(limit, _time);
-        using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
+        using var deadline = new Deadline(limit, TimeProvider.System, cancellation);
         try
         {
-            Task<string> output = process.StandardOutput.ReadToEndAsync(both.Token);
-            Task<string> error = process.StandardError.ReadToEndAsync(both.Token);
-            await WriteInputAsync(process, input, both.Token);
-            await process.WaitForExitAsync(both.Token);
+            Task<string> output = process.StandardOutput.ReadToEndAsync(deadline.Token);
+            Task<string> error = process.StandardError.ReadToEndAsync(deadline.Token);
+            await WriteInputAsync(process, input, deadline.Token);
+            await process.WaitForExitAsync(deadline.Token);
             return new ToolResult(process.ExitCode, await output, await error);
         }
         catch (OperationCanceledException)
@@ -145,28 +142,15 @@ public sealed class ToolRunner
     /// <exception cref="ToolMissingException">The tool is not on this node.</exception>
     public Process Start(string tool, IReadOnlyList<string> arguments)
     {
-        var start = new ProcessStartInfo
-        {
+        string path = Find(tool);
+        string[] command = NetworkNamespace is null ? [path, .. arguments] : [Find("nsenter"), "--net=" + NetworkNamespace, "--", path, .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..]) {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
             StandardInputEncoding = new UTF8Encoding(false),
             UseShellExecute = false,
         };
-        string path = Find(tool);
-        if (NetworkNamespace is null)
-        {
-            start.FileName = path;
-        }
-        else
-        {
-            start.FileName = Find("nsenter");
-            start.ArgumentList.Add("--net=" + NetworkNamespace);
-            start.ArgumentList.Add("--");
-            start.ArgumentList.Add(path);
-        }
-        foreach (string argument in arguments)
-            start.ArgumentList.Add(argument);
         // The daemon matches messages, so they must be in one language.
         start.Environment["LC_ALL"] = "C";
         var process = new ToolProcess { StartInfo = start };

@@ -32,6 +32,15 @@ internal sealed record HostUser(string Name, uint Id, uint Group, string Home, I
         return Read("/etc/passwd").FirstOrDefault(f => f.Length > 2 && f[2] == text)?[0] ?? text;
     }
 
+    /// <summary>The id of the group named <paramref name="name"/>; null when the node has no such group.</summary>
+    public static uint? FindGroup(string name)
+    {
+        foreach (string[] fields in Read("/etc/group"))
+            if (fields.Length >= 3 && fields[0] == name && TryId(fields[2], out uint id))
+                return id;
+        return null;
+    }
+
     /// <summary>The home folder of every user who has one.</summary>
     public static IEnumerable<(string User, string Folder)> ReadHomes() =>
         Read("/etc/passwd").Where(f => f.Length >= 6 && f[5].Length > 1).Select(f => (f[0], f[5]));
