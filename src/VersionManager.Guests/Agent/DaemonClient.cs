@@ -18,9 +18,9 @@ internal sealed record DaemonAnswer(int Status, byte[] Body)
 /// The guest API's client, in a guest. It speaks HTTP/1.0 with a connection for each request: the agent lives in as little as
 /// 64 MB beside the application, and .NET's HTTP client would take most of the agent's memory and of the time that it starts in.
 /// </summary>
-internal sealed class DaemonClient
+internal static class DaemonClient
 {
-    private readonly IPEndPoint _daemon = new(IPAddress.Parse(WellKnown.DaemonAddress), WellKnown.GuestApiPort);
+    private static readonly IPEndPoint Daemon = new(IPAddress.Parse(WellKnown.DaemonAddress), WellKnown.GuestApiPort);
 
     /// <summary>Sends a request and returns the answer.</summary>
     /// <param name="method">Such as GET.</param>
@@ -29,12 +29,12 @@ internal sealed class DaemonClient
     /// <param name="patience">How long the daemon may be silent.</param>
     /// <exception cref="SocketException">The daemon cannot be reached, or is silent for too long.</exception>
     /// <exception cref="IOException">What it answers is not HTTP.</exception>
-    public DaemonAnswer Send(string method, string path, byte[]? body, TimeSpan patience)
+    public static DaemonAnswer Send(string method, string path, byte[]? body, TimeSpan patience)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.ReceiveTimeout = socket.SendTimeout = (int)patience.TotalMilliseconds;
         socket.NoDelay = true;
-        socket.Connect(_daemon);
+        socket.Connect(Daemon);
         string head = string.Create(
             CultureInfo.InvariantCulture,
             $"{method} {path} HTTP/1.0\r\nHost: {WellKnown.DaemonAddress}\r\nContent-Type: application/json\r\nContent-Length: {body?.Length ?? 0}\r\n\r\n"

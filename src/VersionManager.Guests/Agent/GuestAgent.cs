@@ -27,7 +27,6 @@ internal sealed class GuestAgent : IDisposable
         PollWait = TimeSpan.FromSeconds(30);
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
 
-    private readonly DaemonClient _daemon = new();
     private readonly Lock _lock = new();
     private readonly AgentSpec _spec;
     private readonly AgentProcesses _processes;
@@ -55,10 +54,7 @@ internal sealed class GuestAgent : IDisposable
         new(
             log,
             Persist(
-                new DaemonClient(),
-                "GET",
                 "/v1/guest/spec",
-                null,
                 Patience,
                 answer => JsonSerializer.Deserialize(answer.Body, AgentJson.Default.AgentSpec)
             )!
@@ -130,13 +126,11 @@ internal sealed class GuestAgent : IDisposable
         while (!_over.IsSet)
         {
             GuestCommand? command = Persist(
-                _daemon,
-                "GET",
+                
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"/v1/guest/command?after={last}&wait={PollWait.TotalSeconds}&stage={_stage}"
                 ),
-                null,
                 PollWait + Patience,
                 answer => answer.Body.Length == 0 ? null : JsonSerializer.Deserialize(answer.Body, AgentJson.Default.GuestCommand)
             );
@@ -160,7 +154,6 @@ internal sealed class GuestAgent : IDisposable
                 GuestCommandKind.Run when command.Streams => new StreamedCommand(
                     _processes,
                     _streamed,
-                    _daemon,
                     command
                 ).Execute(),
                 GuestCommandKind.Run => Execute(command),
@@ -246,7 +239,7 @@ internal sealed class GuestAgent : IDisposable
         return CommandResult.Done;
     }
 
-    private void Report(GuestCommand command, CommandProgress said) =>
+    private static void Report(GuestCommand command, CommandProgress said) =>
         TrySend(
             $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}/progress",
             JsonSerializer.SerializeToUtf8Bytes(said, AgentJson.Default.CommandProgress)
@@ -299,14 +292,14 @@ internal sealed class GuestAgent : IDisposable
     }
 
     // Tried for a while only: the daemon may be down, and the guest's log says why a guest ended, too.
-    private void TrySend(string path, byte[] body)
+    private static void TrySend(string path, byte[] body)
     {
         const int attempts = 5;
         for (int attempt = 1; attempt <= attempts; attempt++)
         {
             try
             {
-                _daemon.Send("POST", path, body, Patience);
+                DaemonClient.Send("POST", path, body, Patience);
                 return;
             }
             catch (Exception error) when (error is SocketException or IOException)
@@ -317,10 +310,7 @@ internal sealed class GuestAgent : IDisposable
     }
 
     private static T? Persist<T>(
-        DaemonClient daemon,
-        string method,
         string path,
-        byte[]? body,
         TimeSpan patience,
         Func<DaemonAnswer, T?> read
     )
@@ -329,7 +319,7 @@ internal sealed class GuestAgent : IDisposable
         {
             try
             {
-                DaemonAnswer answer = daemon.Send(method, path, body, patience);
+                DaemonAnswer answer = DaemonClient.Send("GET", path, body: null, patience);
                 if (answer.Succeeded)
                     return read(answer);
             }

@@ -37,11 +37,10 @@ public static class RegisterCommand
             }
             parsed.Add(port);
         }
-        var daemon = new DaemonClient();
         int status = 0;
         foreach (ManagedPort port in parsed)
         {
-            string? refusal = await Task.Run(() => Send(daemon, unregister ? "DELETE" : "POST", port), cancellation);
+            string? refusal = await Task.Run(() => Send( unregister ? "DELETE" : "POST", port), cancellation);
             if (refusal is null)
                 continue;
             status = 1;
@@ -50,11 +49,11 @@ public static class RegisterCommand
         return status;
     }
 
-    private static string? Send(DaemonClient daemon, string method, ManagedPort port)
+    private static string? Send( string method, ManagedPort port)
     {
         try
         {
-            DaemonAnswer answer = daemon.Send(method, "/v1/ports/" + port, null, Patience);
+            DaemonAnswer answer = DaemonClient.Send(method, "/v1/ports/" + port, null, Patience);
             if (answer.Succeeded)
                 return null;
             Problem? problem = JsonSerializer.Deserialize(answer.Body, ContractsJson.Default.Problem);

@@ -17,7 +17,7 @@ namespace VersionManager.Guests.Agent;
 internal sealed class StreamedCommand(
     AgentProcesses processes,
     StreamedCommands running,
-    DaemonClient daemon,
+    
     GuestCommand command
 )
 {
@@ -73,8 +73,7 @@ internal sealed class StreamedCommand(
     {
         try
         {
-            return daemon
-                .Send(
+            return DaemonClient.Send(
                     "POST",
                     $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}/output",
                     JsonSerializer.SerializeToUtf8Bytes(part, AgentJson.Default.GuestCommandOutput),
