@@ -109,12 +109,7 @@ public static class GuestApi
         {
             await RefuseAsync(
                 http,
-                new Problem(
-                    ProblemCode.InvalidRequest,
-                    "'stage', 'after' and 'wait' are needed.",
-                    null,
-                    StatusCodes.Status400BadRequest
-                )
+                Invalid("'stage', 'after' and 'wait' are needed.")
             );
             return;
         }
@@ -133,25 +128,19 @@ public static class GuestApi
     private static async Task CompleteAsync(HttpContext http, Guest guest)
     {
         if (await ReadAsync(http, AgentJson.Default.CommandResult) is { } result)
-            http.Response.StatusCode = guest.Channel.Complete(Number(http), result)
-                ? StatusCodes.Status204NoContent
-                : StatusCodes.Status410Gone;
+            http.Response.StatusCode = StatusOf(guest.Channel.Complete(Number(http), result));
     }
 
     private static async Task AdvanceAsync(HttpContext http, Guest guest)
     {
         if (await ReadAsync(http, AgentJson.Default.CommandProgress) is { } progress)
-            http.Response.StatusCode = guest.Channel.Advance(Number(http), progress)
-                ? StatusCodes.Status204NoContent
-                : StatusCodes.Status410Gone;
+            http.Response.StatusCode = StatusOf(guest.Channel.Advance(Number(http), progress));
     }
 
     private static async Task PassAsync(HttpContext http, Guest guest)
     {
         if (await ReadAsync(http, AgentJson.Default.GuestCommandOutput) is { } output)
-            http.Response.StatusCode = await guest.Channel.PassAsync(Number(http), output)
-                ? StatusCodes.Status204NoContent
-                : StatusCodes.Status410Gone;
+            http.Response.StatusCode = StatusOf(await guest.Channel.PassAsync(Number(http), output));
     }
 
     private static async Task EndAsync(HttpContext http, Guest guest)
@@ -173,17 +162,16 @@ public static class GuestApi
         Problem? problem = ManagedPort.TryParse(text, out ManagedPort port)
             // A shadow's ports are those of its manifest, and the node registers none of them.
             ? (guest.Spec.Shadow is null ? await change(guest, port, http.RequestAborted) : null)
-            : new Problem(
-                ProblemCode.InvalidRequest,
-                $"'{text}' is not a port.",
-                "Write tcp/PORT or udp/PORT with PORT from 1 to 65535.",
-                StatusCodes.Status400BadRequest
-            );
+            : Invalid($"'{text}' is not a port.", "Write tcp/PORT or udp/PORT with PORT from 1 to 65535.");
         if (problem is null)
             http.Response.StatusCode = StatusCodes.Status204NoContent;
         else
             await RefuseAsync(http, problem);
     }
+
+    private static int StatusOf(bool isAwaited) => isAwaited ? StatusCodes.Status204NoContent : StatusCodes.Status410Gone;
+
+    private static Problem Invalid(string title, string? detail = null) => new(ProblemCode.InvalidRequest, title, detail, StatusCodes.Status400BadRequest);
 
     private static long Number(HttpContext http) =>
         long.Parse((string)http.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
@@ -202,12 +190,7 @@ public static class GuestApi
         }
         await RefuseAsync(
             http,
-            new Problem(
-                ProblemCode.InvalidRequest,
-                "The body is not what this path takes.",
-                null,
-                StatusCodes.Status400BadRequest
-            )
+            Invalid("The body is not what this path takes.")
         );
         return null;
     }

@@ -1,3 +1,4 @@
+using VersionManager.Storage;
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Links;
@@ -94,15 +95,8 @@ public sealed class Guest
     /// <summary>Makes or removes something of the guest while nobody else does (<see cref="Gate"/>).</summary>
     internal async Task AloneAsync(Func<Task> work)
     {
-        await Gate.WaitAsync();
-        try
-        {
-            await work();
-        }
-        finally
-        {
-            Gate.Release();
-        }
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(Gate, CancellationToken.None);
+        await work();
     }
 
     /// <summary>Kills every process of a shadow, without waiting.</summary>

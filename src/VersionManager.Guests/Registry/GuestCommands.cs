@@ -26,7 +26,8 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
     {
         using var both = CancellationTokenSource.CreateLinkedTokenSource(cancellation, guest.Stopping.Token);
         Task<CommandResult> sent = guest.Channel.SendAsync(guest.WithSettings(command), both.Token);
-        return await GuestWait.BeforeEndAsync(guest, sent, patience, what, time);
+        await GuestWait.BeforeEndAsync(guest, sent, patience, what, time);
+        return await sent;
     }
 
     /// <inheritdoc cref="GuestManager.RunAsync"/>

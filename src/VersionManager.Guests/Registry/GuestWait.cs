@@ -9,16 +9,9 @@ internal static class GuestWait
     public static string WhyEnded(Guest guest) =>
         $"{guest.EndReason ?? "The guest ended by itself."} {guest.LastOutput()}".Trim();
 
-    /// <summary>The result of <paramref name="work"/>.</summary>
+    /// <summary>Awaits <paramref name="work"/>.</summary>
     /// <exception cref="GuestException">The guest ended first, or did not <paramref name="what"/> within
     /// <paramref name="timeout"/>.</exception>
-    public static async Task<T> BeforeEndAsync<T>(Guest guest, Task<T> work, TimeSpan timeout, string what, TimeProvider time)
-    {
-        await BeforeEndAsync(guest, (Task)work, timeout, what, time);
-        return await work;
-    }
-
-    /// <inheritdoc cref="BeforeEndAsync{T}"/>
     public static async Task BeforeEndAsync(Guest guest, Task work, TimeSpan timeout, string what, TimeProvider time)
     {
         using var late = new CancellationTokenSource();
