@@ -71,7 +71,7 @@ public sealed class Router : IAsyncDisposable
             _context.Ip6 = _ip6 = new Ip6Flows(
                 _context,
                 new Ip6Rules(RuleOptions, ip6, options.Tools),
-                () => _offload?.Labelled,
+                () => _offload?.Cache?.Labelled,
                 ip6
             );
         _unversioned = new UnversionedPackets(options.Tools, hasIp6: _ip6 is not null);
@@ -196,8 +196,7 @@ public sealed class Router : IAsyncDisposable
         ];
         if (restored.Count > 0)
             await CountDropsAsync(cancellation);
-        await _turn.WaitAsync(cancellation);
-        try
+        using (await SemaphoreHold.EnterAsync(_turn, cancellation))
         {
             restored = [.. restored, .. await _hold.RepairAsync(cancellation)];
             if (!thorough)
@@ -210,10 +209,6 @@ public sealed class Router : IAsyncDisposable
                 _held = held;
                 await RenderAsync([], cancellation);
             }
-        }
-        finally
-        {
-            _turn.Release();
         }
         return _offload is { } offload ? [.. restored, .. offload.RestoreCache()] : restored;
     }
@@ -327,7 +322,7 @@ public sealed class Router : IAsyncDisposable
         foreach (RouteGuest left in _applied.Guests.Concat(_applied.Shadows).Where(guest => !table.StillHas(guest)))
         {
             Conntrack.Forget(left.PrivateAddress);
-            _offload?.EndStreamsOf(left);
+            _offload?.Cache?.EndStreams(_options.LinkOf(left));
             _ip6?.Forget(left);
         }
         _applied = table;
@@ -347,14 +342,14 @@ public sealed class Router : IAsyncDisposable
     private void PeerChanged(uint address, PeerState state, TimeSpan lifetime)
     {
         if (state == PeerState.Node)
-            _sets.IsNode(address);
+            _sets.Queue(RuleChange.Node(address));
         else if (state == PeerState.Unknown)
         {
-            _sets.IsForgotten(address);
+            _sets.Queue(RuleChange.Forgotten(address));
             _ip6?.Forget(address);
         }
         else if (_options.Unmanaged == UnmanagedPolicy.Allow)
-            _sets.IsUnmanaged(address, lifetime);
+            _sets.Queue(RuleChange.Unmanaged(address, lifetime));
         _log.PeerChanged(Ipv4.ToAddress(address), state);
     }
 

@@ -1,3 +1,4 @@
+using VersionManager.Storage;
 namespace VersionManager.DataPath;
 
 /// <summary>
@@ -23,15 +24,10 @@ internal sealed class SharedRefresh<TChange>(SemaphoreSlim turn, Func<IReadOnlyC
             batch.Changes.AddRange(changes);
         }
 
-        await turn.WaitAsync(cancellation);
-        try
+        using (await SemaphoreHold.EnterAsync(turn, cancellation))
         {
             if (Take(batch))
                 await RenderAsync(batch);
-        }
-        finally
-        {
-            turn.Release();
         }
 
         // The caller that had the turn before took this batch along, and is done.

@@ -107,13 +107,11 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
         return damage;
     }
 
-    /// <summary>What the kernel carried, in packets.</summary>
-    internal Task<IReadOnlyList<RuleCounter>> ReadUsageAsync(CancellationToken cancellation) =>
-        ReadAsync(OffloadRuleScript.Usage, cancellation);
 
-    /// <summary>The flows that the kernel carried, each by its first packet.</summary>
-    internal Task<IReadOnlyList<RuleCounter>> ReadOpenedAsync(CancellationToken cancellation) =>
-        ReadAsync(OffloadRuleScript.Opened, cancellation);
+
+    /// <summary>The counters of a set, such as <see cref="OffloadRuleScript.Usage"/>.</summary>
+    internal async Task<IReadOnlyList<RuleCounter>> ReadCountersAsync(string set, CancellationToken cancellation) =>
+        RuleCounter.Parse(await tools.Nft.CheckAsync($"list set ip {Table} {set}", NftFormat.Json, cancellation));
 
     /// <summary>Removes the rules, the route and the daemon's address, and puts back the kernel's settings.</summary>
     /// <exception cref="ToolException">nft failed; the rules stay.</exception>
@@ -191,6 +189,4 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
             .Select(set => $"the elements of '{set.Name}' in the nft table 'ip {Table}'");
     }
 
-    private async Task<IReadOnlyList<RuleCounter>> ReadAsync(string set, CancellationToken cancellation) =>
-        RuleCounter.Parse(await tools.Nft.CheckAsync($"list set ip {Table} {set}", NftFormat.Json, cancellation));
 }

@@ -20,8 +20,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     /// <summary>The flow cache; null if the node has none.</summary>
     public FlowCache? Cache => _cache;
 
-    /// <summary>What the cache knows of flows over IPv6; null where there is none.</summary>
-    public LabelledFlows? Labelled => _cache?.Labelled;
 
     /// <summary>Empties the cache, since the kernel now has the elements of <paramref name="table"/>, and attaches it to the
     /// guests' links.</summary>
@@ -67,8 +65,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     /// <summary>Empties the cache, since connection tracking has deleted flows.</summary>
     public void Forget() => _cache?.Forget();
 
-    /// <summary>Ends the streams past the rules of a guest that left.</summary>
-    public void EndStreamsOf(RouteGuest guest) => _cache?.EndStreams(options.LinkOf(guest));
 
     /// <summary>The packets carried, and for which guest of <paramref name="table"/>; null where it left.</summary>
     public IEnumerable<(RouteGuest? Guest, CachedUsage Usage)> ReadUsage(RouteTable table)
@@ -79,8 +75,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
         return _cache.ReadUsage().Select(usage => (guests[usage.Link].FirstOrDefault(), usage));
     }
 
-    /// <summary>Removes the counters of these peers.</summary>
-    public void ForgetUsage(IReadOnlyCollection<uint> peers) => _cache?.ForgetUsage(peers);
 
     /// <summary>The open streams that the guests of <paramref name="table"/> have past the rules.</summary>
     public IEnumerable<(RouteGuest Guest, OpenStreams Open)> CountStreams(RouteTable table)

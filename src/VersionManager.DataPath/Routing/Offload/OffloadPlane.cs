@@ -48,8 +48,6 @@ internal sealed class OffloadPlane : IDisposable
     /// <summary>The usage of offloaded flows.</summary>
     public OffloadUsage Usage { get; }
 
-    /// <summary>What the flow cache knows of flows over IPv6; null where there is none.</summary>
-    public LabelledFlows? Labelled => _cached.Labelled;
 
     /// <summary>Whether there was an agreement with any peer, in either direction, or there are streams by an agreement of an
     /// earlier daemon.</summary>
@@ -96,8 +94,6 @@ internal sealed class OffloadPlane : IDisposable
     /// <inheritdoc cref="FlowCacheKeeper.Cache"/>
     public FlowCache? Cache => _cached.Cache;
 
-    /// <summary>Ends the streams past the rules of a guest that left: the next one may have its link.</summary>
-    public void EndStreamsOf(RouteGuest guest) => _cached.EndStreamsOf(guest);
 
     /// <summary>Puts back what other programs removed of the flow cache; answers what that was.</summary>
     public IEnumerable<string> RestoreCache() => _cached.Restore();
@@ -146,7 +142,7 @@ internal sealed class OffloadPlane : IDisposable
         if (forgotten.Length == 0)
             return;
         await RefreshAsync([], cancellation);
-        _cached.ForgetUsage(forgotten);
+        Cache?.ForgetUsage(forgotten);
         // Should one come back, its counters begin at 0: what was read of the earlier ones must not be taken off them.
         await Usage.ReadAsync(_context.Table, cancellation);
     }

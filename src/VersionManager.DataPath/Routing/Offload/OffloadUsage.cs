@@ -1,3 +1,4 @@
+using VersionManager.Storage;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.DataPath.FlowCaching;
@@ -54,11 +55,11 @@ internal sealed class OffloadUsage(
     /// later.</summary>
     public async Task ReadAsync(RouteTable table, CancellationToken cancellation)
     {
-        await _turn.WaitAsync(cancellation);
+        using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
         try
         {
-            IReadOnlyList<RuleCounter> usage = await rules.ReadUsageAsync(cancellation);
-            IReadOnlyList<RuleCounter> opened = await rules.ReadOpenedAsync(cancellation);
+            IReadOnlyList<RuleCounter> usage = await rules.ReadCountersAsync(OffloadRuleScript.Usage, cancellation);
+            IReadOnlyList<RuleCounter> opened = await rules.ReadCountersAsync(OffloadRuleScript.Opened, cancellation);
             _round++;
             foreach ((Counted counted, RuleCounter more) in Increases(table, "usage", usage))
                 Carried(counted, more.Flows.Protocol == TransportProtocol.Udp, more.Packets, more.Bytes);
@@ -90,10 +91,6 @@ internal sealed class OffloadUsage(
         catch (Exception error) when (error is ToolException or ToolMissingException or JsonException)
         {
             log.UsageNotRead(error);
-        }
-        finally
-        {
-            _turn.Release();
         }
     }
 
