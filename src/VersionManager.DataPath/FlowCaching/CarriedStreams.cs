@@ -65,18 +65,7 @@ internal sealed class CarriedStreams(BpfMap ways)
     }
 
     /// <summary>Removes the streams of the guest behind an interface.</summary>
-    public void End(int guestLink)
-    {
-        List<byte[]> its = [];
-        ways.ForEach(
-            (key, way) =>
-            {
-                if (GuestOf(way) == guestLink)
-                    its.Add(key.ToArray());
-            }
-        );
-        its.ForEach(key => ways.Delete(key));
-    }
+    public void End(int guestLink) => Remove(guestLink, _ => true);
 
     /// <summary>Removes the matching connections of the guest behind an interface, and returns them.</summary>
     public IReadOnlyCollection<CachedConnection> Remove(int guestLink, Func<CachedConnection, bool> matches)

@@ -24,11 +24,8 @@ internal static class EarlierDatagrams
                 .Guests.Where(guest => guest.Ready && now.GuestAt(guest.Address) is { Ready: false })
                 .Select(guest => guest.Address),
         ];
-        if (guests.Count == 0)
-            return;
-        foreach (TrackedFlow flow in TrackedFlows.Read())
-            if (flow.Protocol == (byte)TransportProtocol.Udp && guests.Contains(flow.Answerer))
-                Conntrack.Forget(flow);
+        if (guests.Count > 0)
+            ForgetUdp(flow => guests.Contains(flow.Answerer));
     }
 
     /// <summary>Sends the UDP clients of a version that was rolled back, but still runs, to the older version.</summary>
@@ -44,17 +41,9 @@ internal static class EarlierDatagrams
                 && active < next.Version
             select guest.Address,
         ];
-        if (guests.Count == 0)
-            return;
-
         // Peers send to version ports, and stay.
-        foreach (TrackedFlow flow in TrackedFlows.Read())
-            if (
-                flow.Protocol == (byte)TransportProtocol.Udp
-                && guests.Contains(flow.Answerer)
-                && flow.DestinationPort == flow.AnswererPort
-            )
-                Conntrack.Forget(flow);
+        if (guests.Count > 0)
+            ForgetUdp(flow => guests.Contains(flow.Answerer) && flow.DestinationPort == flow.AnswererPort);
     }
 
     /// <summary>Has the rules decide such flows of these ports anew. The other flows go on.</summary>
@@ -69,9 +58,7 @@ internal static class EarlierDatagrams
         [
             .. HostSockets.Addresses().Where(a => a.AddressFamily == AddressFamily.InterNetwork).Select(Ipv4.ToUInt32),
         ];
-        foreach (TrackedFlow flow in TrackedFlows.Read())
-            if (flow.Protocol == (byte)TransportProtocol.Udp && (IsOfHost(flow) || IsOfGuest(flow)))
-                Conntrack.Forget(flow);
+        ForgetUdp(flow => IsOfHost(flow) || IsOfGuest(flow));
 
         // What the host's own program sent or got at the port.
         bool IsOfHost(TrackedFlow flow) =>
@@ -84,5 +71,12 @@ internal static class EarlierDatagrams
             && flow.Source == guest
             && flow.AnswererPort == flow.DestinationPort
             && (flow.Seen == flow.Source || flow.SeenPort != flow.SourcePort);
+    }
+
+    private static void ForgetUdp(Func<TrackedFlow, bool> which)
+    {
+        foreach (TrackedFlow flow in TrackedFlows.Read())
+            if (flow.Protocol == (byte)TransportProtocol.Udp && which(flow))
+                Conntrack.Forget(flow);
     }
 }

@@ -35,13 +35,13 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
     {
         // Of all tables: one that holds nothing is an error to ip.
         string[] answers = await tools.AskIpAsync(
-            ["route show table all", "addr show dev lo"],
+            [IpRoute.Query, "addr show dev lo"],
             networkNamespace: null,
             cancellation
         );
         (string routes, string addresses) = (answers[0], answers[1]);
         List<string> damage = [.. settings.FindDamage()];
-        if (!Any(routes, route => Says(route, "dst", "default") && Says(route, "dev", "lo") && Says(route, "table", TableNumber)))
+        if (!IpRoute.Parse(routes).Any(route => route is { Dst: "default", Dev: "lo" } && route.Table == TableNumber))
             damage.Add($"the local route of table {TableNumber}");
         if (!addresses.Contains($"\"{WellKnown.DaemonAddress}\"", StringComparison.Ordinal))
             damage.Add($"the address {WellKnown.DaemonAddress} of lo");
@@ -58,12 +58,5 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
 
     private static string[] Address(string verb) => ["addr", verb, WellKnown.DaemonAddress + "/32", "dev", "lo"];
 
-    private static bool Any(string json, Func<JsonElement, bool> predicate)
-    {
-        using JsonDocument document = JsonDocument.Parse(json);
-        return document.RootElement.EnumerateArray().Any(predicate);
-    }
 
-    private static bool Says(JsonElement item, string name, string value) =>
-        item.TryGetProperty(name, out JsonElement said) && said.ValueKind == JsonValueKind.String && said.GetString() == value;
 }

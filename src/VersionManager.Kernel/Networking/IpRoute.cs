@@ -20,6 +20,9 @@ internal sealed record IpRoute(string? Dst, string? Gateway, string? Dev, string
     /// <summary>Whether the route leads to other hosts.</summary>
     public bool IsUnicast => Type is null;
 
+    /// <summary>The routing table; null for the main one.</summary>
+    public string? Table { get; init; }
+
     /// <summary>Whether the route leads to a guest of this node.</summary>
     public bool IsToGuest => Dev?.StartsWith(GuestLinkName.Prefix, StringComparison.Ordinal) == true;
 
