@@ -1,4 +1,5 @@
 using VersionManager.Storage;
+
 namespace VersionManager.DataPath;
 
 /// <summary>

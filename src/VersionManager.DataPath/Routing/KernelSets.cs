@@ -16,14 +16,11 @@ internal sealed class KernelSets(NodeRules rules, RouterLog log) : IAsyncDisposa
     );
     private Task _worker = Task.CompletedTask;
 
-
     /// <summary>Begins to carry out what is queued; the table must be up.</summary>
     public void Start() => _worker = Task.Run(WorkAsync);
 
     /// <summary>Queues a change; it is dropped if the queue is full.</summary>
     public void Queue(RuleChange change) => _changes.Writer.TryWrite(change);
-
-
 
     /// <summary>A peer refused: for a moment the kernel refuses that guest's connections itself, before they seem to
     /// succeed.</summary>
@@ -36,7 +33,6 @@ internal sealed class KernelSets(NodeRules rules, RouterLog log) : IAsyncDisposa
         _changes.Writer.TryComplete();
         await _worker;
     }
-
 
     private async Task WorkAsync()
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
@@ -34,11 +33,7 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
     public async Task<IReadOnlyList<string>> FindDamageAsync(CancellationToken cancellation)
     {
         // Of all tables: one that holds nothing is an error to ip.
-        string[] answers = await tools.AskIpAsync(
-            [IpRoute.Query, "addr show dev lo"],
-            networkNamespace: null,
-            cancellation
-        );
+        string[] answers = await tools.AskIpAsync([IpRoute.Query, "addr show dev lo"], networkNamespace: null, cancellation);
         (string routes, string addresses) = (answers[0], answers[1]);
         List<string> damage = [.. settings.FindDamage()];
         if (!IpRoute.Parse(routes).Any(route => route is { Dst: "default", Dev: "lo" } && route.Table == TableNumber))
@@ -57,6 +52,4 @@ internal sealed class NodeRouting(KernelSettings settings, ToolRunner tools)
     }
 
     private static string[] Address(string verb) => ["addr", verb, WellKnown.DaemonAddress + "/32", "dev", "lo"];
-
-
 }

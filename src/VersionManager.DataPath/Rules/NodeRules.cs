@@ -107,8 +107,6 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
         return damage;
     }
 
-
-
     /// <summary>The counters of a set, such as <see cref="OffloadRuleScript.Usage"/>.</summary>
     internal async Task<IReadOnlyList<RuleCounter>> ReadCountersAsync(string set, CancellationToken cancellation) =>
         RuleCounter.Parse(await tools.Nft.CheckAsync($"list set ip {Table} {set}", NftFormat.Json, cancellation));
@@ -188,5 +186,4 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
             .Where(set => !elements[set.Name].SetEquals(set.Elements))
             .Select(set => $"the elements of '{set.Name}' in the nft table 'ip {Table}'");
     }
-
 }

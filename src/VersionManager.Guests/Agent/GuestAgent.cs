@@ -53,11 +53,7 @@ internal sealed class GuestAgent : IDisposable
     public static GuestAgent Connect(LogPipe log) =>
         new(
             log,
-            Persist(
-                "/v1/guest/spec",
-                Patience,
-                answer => JsonSerializer.Deserialize(answer.Body, AgentJson.Default.AgentSpec)
-            )!
+            Persist("/v1/guest/spec", Patience, answer => JsonSerializer.Deserialize(answer.Body, AgentJson.Default.AgentSpec))!
         );
 
     /// <summary>What the daemon says of the guest.</summary>
@@ -126,7 +122,6 @@ internal sealed class GuestAgent : IDisposable
         while (!_over.IsSet)
         {
             GuestCommand? command = Persist(
-                
                 string.Create(
                     CultureInfo.InvariantCulture,
                     $"/v1/guest/command?after={last}&wait={PollWait.TotalSeconds}&stage={_stage}"
@@ -151,11 +146,7 @@ internal sealed class GuestAgent : IDisposable
                 GuestCommandKind.Install => Install(),
                 GuestCommandKind.Start => Start(command),
                 GuestCommandKind.Run when command.Identity is not null => _named.Run(command, said => Report(command, said)),
-                GuestCommandKind.Run when command.Streams => new StreamedCommand(
-                    _processes,
-                    _streamed,
-                    command
-                ).Execute(),
+                GuestCommandKind.Run when command.Streams => new StreamedCommand(_processes, _streamed, command).Execute(),
                 GuestCommandKind.Run => Execute(command),
                 GuestCommandKind.End => End(command),
                 GuestCommandKind.Stop => Stop(command),
@@ -309,11 +300,7 @@ internal sealed class GuestAgent : IDisposable
         }
     }
 
-    private static T? Persist<T>(
-        string path,
-        TimeSpan patience,
-        Func<DaemonAnswer, T?> read
-    )
+    private static T? Persist<T>(string path, TimeSpan patience, Func<DaemonAnswer, T?> read)
     {
         for (int attempt = 1; ; attempt++)
         {

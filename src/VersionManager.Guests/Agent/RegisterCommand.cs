@@ -40,7 +40,7 @@ public static class RegisterCommand
         int status = 0;
         foreach (ManagedPort port in parsed)
         {
-            string? refusal = await Task.Run(() => Send( unregister ? "DELETE" : "POST", port), cancellation);
+            string? refusal = await Task.Run(() => Send(unregister ? "DELETE" : "POST", port), cancellation);
             if (refusal is null)
                 continue;
             status = 1;
@@ -49,7 +49,7 @@ public static class RegisterCommand
         return status;
     }
 
-    private static string? Send( string method, ManagedPort port)
+    private static string? Send(string method, ManagedPort port)
     {
         try
         {

@@ -12,14 +12,8 @@ namespace VersionManager.Guests.Agent;
 /// output any more: an operator who goes away leaves nothing running.</summary>
 /// <param name="processes">The guest's processes.</param>
 /// <param name="running">The other commands that stream.</param>
-/// <param name="daemon">Gets the output.</param>
 /// <param name="command">A command line that streams.</param>
-internal sealed class StreamedCommand(
-    AgentProcesses processes,
-    StreamedCommands running,
-    
-    GuestCommand command
-)
+internal sealed class StreamedCommand(AgentProcesses processes, StreamedCommands running, GuestCommand command)
 {
     // Characters: the agent holds no more of the output, however long its lines are.
     private const int Piece = 8 * 1024;
@@ -73,7 +67,8 @@ internal sealed class StreamedCommand(
     {
         try
         {
-            return DaemonClient.Send(
+            return DaemonClient
+                .Send(
                     "POST",
                     $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}/output",
                     JsonSerializer.SerializeToUtf8Bytes(part, AgentJson.Default.GuestCommandOutput),

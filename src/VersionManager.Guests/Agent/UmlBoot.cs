@@ -68,5 +68,4 @@ internal static class UmlBoot
         Directory.CreateDirectory(path);
         ProcessCalls.Mount(type, path, type, flags, options);
     }
-
 }

@@ -107,10 +107,7 @@ public static class GuestApi
             )
         )
         {
-            await RefuseAsync(
-                http,
-                Invalid("'stage', 'after' and 'wait' are needed.")
-            );
+            await RefuseAsync(http, Invalid("'stage', 'after' and 'wait' are needed."));
             return;
         }
         guests.Report(guest, stage);
@@ -171,7 +168,8 @@ public static class GuestApi
 
     private static int StatusOf(bool isAwaited) => isAwaited ? StatusCodes.Status204NoContent : StatusCodes.Status410Gone;
 
-    private static Problem Invalid(string title, string? detail = null) => new(ProblemCode.InvalidRequest, title, detail, StatusCodes.Status400BadRequest);
+    private static Problem Invalid(string title, string? detail = null) =>
+        new(ProblemCode.InvalidRequest, title, detail, StatusCodes.Status400BadRequest);
 
     private static long Number(HttpContext http) =>
         long.Parse((string)http.Request.RouteValues["id"]!, CultureInfo.InvariantCulture);
@@ -188,10 +186,7 @@ public static class GuestApi
         {
             // Refused below, like an empty body.
         }
-        await RefuseAsync(
-            http,
-            Invalid("The body is not what this path takes.")
-        );
+        await RefuseAsync(http, Invalid("The body is not what this path takes."));
         return null;
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using VersionManager.Kernel.Processes;
 using static Tmds.Linux.LibC;
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Registry;

@@ -1,9 +1,9 @@
-using VersionManager.Storage;
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
+using VersionManager.Storage;
 
 namespace VersionManager.Guests.Registry;
 

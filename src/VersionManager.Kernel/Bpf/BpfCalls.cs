@@ -104,8 +104,6 @@ internal static unsafe partial class BpfCalls
     /// <summary>The name at the beginning of <paramref name="field"/>.</summary>
     public static string ReadName(ReadOnlySpan<byte> field) => Encoding.ASCII.GetString(field[..NameLength]).TrimEnd('\0');
 
-
-
     [LibraryImport("libc", EntryPoint = "clock_getres", SetLastError = true)]
     private static partial int GetResolutionNative(int clock, long* resolution);
 

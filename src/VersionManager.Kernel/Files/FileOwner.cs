@@ -1,7 +1,7 @@
-using VersionManager.Kernel.Native;
 using System.ComponentModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
+using VersionManager.Kernel.Native;
 using static Tmds.Linux.LibC;
 using Status = Tmds.Linux.statx;
 
@@ -41,7 +41,6 @@ internal static unsafe partial class FileOwner
         LibC.Check(StatusNative(file, "", AT_EMPTY_PATH, STATX_BASIC_STATS, &status), "statx " + path);
         return status;
     }
-
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial SafeFileHandle OpenNative(string path, int flags);

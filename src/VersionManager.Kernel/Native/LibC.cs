@@ -107,5 +107,6 @@ internal static unsafe partial class LibC
     /// <exception cref="Win32Exception">The call failed; the message begins with <paramref name="what"/>.</exception>
     public static int Check(int result, string what) => result >= 0 ? result : throw Failure(Error, what);
 
-    public static Win32Exception Failure(int error, string what) => new(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
+    public static Win32Exception Failure(int error, string what) =>
+        new(error, $"{what}: {Marshal.GetPInvokeErrorMessage(error)}");
 }

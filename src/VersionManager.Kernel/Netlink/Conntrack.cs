@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using VersionManager.Kernel.Networking;
@@ -45,6 +44,4 @@ internal static class Conntrack
     /// <summary>Deletes the flow with the given original tuple.</summary>
     private static void Forget(byte family, byte[] tuple) =>
         _ = ConntrackSocket.Request(ConntrackSocket.Delete, ConntrackSocket.One, family, Attribute(Original | Nested, tuple));
-
-
 }

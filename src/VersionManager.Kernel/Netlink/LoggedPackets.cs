@@ -58,7 +58,8 @@ public sealed unsafe class LoggedPackets : IDisposable
             int size = 8 << 20;
             _ = LibC.SetOption(Descriptor, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(int));
             // Each packet is told of at once, and not with the next ones.
-            byte[] settings = [
+            byte[] settings =
+            [
                 .. new byte[] { 0, 0, (byte)(group >> 8), (byte)group },
                 .. Attribute(command, [bind]),
                 .. Attribute(mode, [0, 0, 0xff, 0xff, copyPacket, 0]),
@@ -89,7 +90,5 @@ public sealed unsafe class LoggedPackets : IDisposable
                 messages = messages[Math.Min(messages.Length, (length + 3) / 4 * 4)..];
             }
         }
-
-        
     }
 }

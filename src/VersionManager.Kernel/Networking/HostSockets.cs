@@ -1,9 +1,9 @@
-using VersionManager.Kernel.Processes;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using VersionManager.Contracts;
+using VersionManager.Kernel.Processes;
 
 namespace VersionManager.Kernel.Networking;
 

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using System.Text;
 using VersionManager.Kernel.Native;
 using static Tmds.Linux.LibC;
@@ -131,8 +130,6 @@ internal static unsafe class InterfaceCalls
         _ = LibC.Control(descriptor, TCSETS, terminal);
     }
 
-
-
     /// <summary>Passes a <c>struct ifreq</c> with a value to the kernel, and returns the value that it has afterwards.</summary>
     private static byte[] Call(int request, string name, ReadOnlySpan<byte> value = default)
     {
@@ -151,5 +148,4 @@ internal static unsafe class InterfaceCalls
     private static byte[] SocketAddressOf(IPAddress address) => [2, 0, 0, 0, .. address.GetAddressBytes()];
 
     private static Socket NewSocket() => new(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
-
 }

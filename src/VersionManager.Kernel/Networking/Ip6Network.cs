@@ -34,5 +34,4 @@ public sealed record Ip6Network(IPAddress Address, IPNetwork Reach)
         bool hasDefault = routesJson.Trim().Length > 0 && IpRoute.Parse(routesJson).Any(route => route.Dev is not null);
         return new Ip6Network(host, hasDefault ? Everything : new IPNetwork(host, own.Prefixlen));
     }
-
 }

@@ -14,8 +14,7 @@ namespace VersionManager.Kernel.Networking;
 public sealed record NodeNetwork(IPAddress Address, int PrefixLength, IPAddress? Gateway, string Uplink, int Mtu)
 {
     /// <summary>The address's network, such as <c>10.1.2.0/24</c>.</summary>
-    public IPNetwork Subnet { get; } =
-        new(Address, PrefixLength);
+    public IPNetwork Subnet { get; } = new(Address, PrefixLength);
 
     /// <summary>The node's place in its IPv6 network; null where guests have no IPv6.</summary>
     public Ip6Network? Ip6 { get; init; }

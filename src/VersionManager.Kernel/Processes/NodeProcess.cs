@@ -13,7 +13,8 @@ namespace VersionManager.Kernel.Processes;
 internal sealed record NodeProcess(int Id, long StartTicks, string BootId)
 {
     /// <summary>The process that has the number now; null where there is none, or it has ended.</summary>
-    public static NodeProcess? Find(int id) => ProcessStatus.Read(id) is { } status ? new NodeProcess(id, status.StartTicks, ReadBootId()) : null;
+    public static NodeProcess? Find(int id) =>
+        ProcessStatus.Read(id) is { } status ? new NodeProcess(id, status.StartTicks, ReadBootId()) : null;
 
     /// <summary>Whether the host has been restarted since.</summary>
     public bool IsOfEarlierBoot() => BootId != ReadBootId();

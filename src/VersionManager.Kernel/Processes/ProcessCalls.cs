@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Runtime.InteropServices;
 using VersionManager.Kernel.Native;
 using static Tmds.Linux.LibC;
@@ -227,8 +226,6 @@ internal static unsafe partial class ProcessCalls
 
     internal static nint[] Vector(IReadOnlyList<string> texts) => [.. texts.Select(Marshal.StringToCoTaskMemUTF8), 0];
 
-
-
     [LibraryImport("libc", EntryPoint = "mount", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int MountNative(string? source, string target, string? type, nuint flags, string? data);
 
@@ -241,13 +238,11 @@ internal static unsafe partial class ProcessCalls
     [LibraryImport("libc", EntryPoint = "pivot_root", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int PivotRootNative(string newRoot, string oldRoot);
 
-
     [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int OpenNative(string path, int flags, int mode);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     internal static partial nint SignalNative(int signal, nint handler);
-
 
     [LibraryImport("libc", EntryPoint = "setsid")]
     private static partial int SetSessionNative();

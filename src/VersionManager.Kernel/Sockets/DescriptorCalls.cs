@@ -72,5 +72,4 @@ internal static unsafe class DescriptorCalls
         uint length = (uint)sizeof(SocketAddress4);
         return LibC.GetSocketName(descriptor, &address, &length) == 0 && address.HasPort ? address.Port : 0;
     }
-
 }

@@ -1,7 +1,7 @@
-using VersionManager.Contracts;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
+using VersionManager.Contracts;
 
 namespace VersionManager.Kernel.Tools;
 
@@ -26,7 +26,6 @@ public sealed class ToolRunner
     ];
 
     private static readonly ConcurrentDictionary<string, string> Found = new(StringComparer.Ordinal);
-
 
     /// <summary>Runs tools in a network namespace.</summary>
     /// <param name="networkNamespace">Path of the namespace; null for the daemon's own. Tests use it to run several nodes in one
@@ -143,8 +142,11 @@ public sealed class ToolRunner
     public Process Start(string tool, IReadOnlyList<string> arguments)
     {
         string path = Find(tool);
-        string[] command = NetworkNamespace is null ? [path, .. arguments] : [Find("nsenter"), "--net=" + NetworkNamespace, "--", path, .. arguments];
-        var start = new ProcessStartInfo(command[0], command[1..]) {
+        string[] command = NetworkNamespace is null
+            ? [path, .. arguments]
+            : [Find("nsenter"), "--net=" + NetworkNamespace, "--", path, .. arguments];
+        var start = new ProcessStartInfo(command[0], command[1..])
+        {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,

@@ -20,7 +20,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     /// <summary>The flow cache; null if the node has none.</summary>
     public FlowCache? Cache => _cache;
 
-
     /// <summary>Empties the cache, since the kernel now has the elements of <paramref name="table"/>, and attaches it to the
     /// guests' links.</summary>
     public void Apply(RouteTable table)
@@ -65,7 +64,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
     /// <summary>Empties the cache, since connection tracking has deleted flows.</summary>
     public void Forget() => _cache?.Forget();
 
-
     /// <summary>The packets carried, and for which guest of <paramref name="table"/>; null where it left.</summary>
     public IEnumerable<(RouteGuest? Guest, CachedUsage Usage)> ReadUsage(RouteTable table)
     {
@@ -74,7 +72,6 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
         ILookup<string, RouteGuest> guests = table.Guests.ToLookup(options.LinkOf);
         return _cache.ReadUsage().Select(usage => (guests[usage.Link].FirstOrDefault(), usage));
     }
-
 
     /// <summary>The open streams that the guests of <paramref name="table"/> have past the rules.</summary>
     public IEnumerable<(RouteGuest Guest, OpenStreams Open)> CountStreams(RouteTable table)

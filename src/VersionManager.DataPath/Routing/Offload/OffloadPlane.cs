@@ -48,7 +48,6 @@ internal sealed class OffloadPlane : IDisposable
     /// <summary>The usage of offloaded flows.</summary>
     public OffloadUsage Usage { get; }
 
-
     /// <summary>Whether there was an agreement with any peer, in either direction, or there are streams by an agreement of an
     /// earlier daemon.</summary>
     public bool IsUsed => _kernel.HasMet || _cached.HasEarlierStreams;
@@ -93,7 +92,6 @@ internal sealed class OffloadPlane : IDisposable
 
     /// <inheritdoc cref="FlowCacheKeeper.Cache"/>
     public FlowCache? Cache => _cached.Cache;
-
 
     /// <summary>Puts back what other programs removed of the flow cache; answers what that was.</summary>
     public IEnumerable<string> RestoreCache() => _cached.Restore();

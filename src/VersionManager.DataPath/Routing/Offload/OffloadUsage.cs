@@ -1,4 +1,3 @@
-using VersionManager.Storage;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.DataPath.FlowCaching;
@@ -9,6 +8,7 @@ using VersionManager.DataPath.Usage;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
+using VersionManager.Storage;
 
 namespace VersionManager.DataPath.Routing.Offload;
 
