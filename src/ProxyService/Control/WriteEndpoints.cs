@@ -7,16 +7,21 @@ namespace VersionManager.ProxyService.Control;
 /// <summary><c>/v1/writes</c>: the write journal and repairs.</summary>
 internal sealed class WriteEndpoints(RepairRunner repairs) : Endpoints
 {
-    private const string Route = "/v1/writes/{application}/{version}";
     private const int MaxPage = 1000;
     private const int MaxTimeoutSeconds = 3600;
 
     public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet(Route, Ok(Json.WritePage, ListAsync));
-        routes.MapGet(Route + "/gaps", Ok(Json.IReadOnlyListJournalGap, http => repairs.Gaps(Requests.Key(http))));
-        routes.MapPost(Route + "/plan", Ok(Json.RepairResult, http => RepairAsync(http, dryRun: true)));
-        routes.MapPost(Route + "/repairs", Ok(Json.RepairResult, http => RepairAsync(http, dryRun: false)));
+        routes.MapGet("/v1/writes/{application}/{version}", Ok(Json.WritePage, ListAsync));
+        routes.MapGet(
+            "/v1/writes/{application}/{version}/gaps",
+            Ok(Json.IReadOnlyListJournalGap, http => repairs.Gaps(Requests.Key(http)))
+        );
+        routes.MapPost("/v1/writes/{application}/{version}/plan", Ok(Json.RepairResult, http => RepairAsync(http, dryRun: true)));
+        routes.MapPost(
+            "/v1/writes/{application}/{version}/repairs",
+            Ok(Json.RepairResult, http => RepairAsync(http, dryRun: false))
+        );
     }
 
     private Task<WritePage> ListAsync(HttpContext http)

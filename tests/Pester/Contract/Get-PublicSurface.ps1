@@ -78,7 +78,7 @@ function Get-SourceFact {
         'query $1'    = 'Query\w*\(http, "(\w+)"'
         'variable $1' = '"(VM_[A-Z0-9_]+)'
         'header $1'   = '"(VM-[A-Za-z-]+)"'
-        'metric $1'   = '"(vmproxy_\w+)",\s*"(?:gauge|counter|[A-Z])'
+        'metric $1'   = '"(vmproxy_\w+)",\s*"(?:gauge|counter|[A-Z01])'
     }
     foreach ($fact in $patterns.Keys) { [regex]::Matches($source, $patterns[$fact]) | ForEach-Object { $_.Result($fact) } }
     [regex]::Matches((Get-Source src/VersionManager.Cmdlets), '"(\w+)",\s*ErrorCategory\.') |
