@@ -3,6 +3,8 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
 
 namespace VersionManager.ProxyService.Tests.Cutovers;
@@ -12,6 +14,7 @@ public sealed class ClusterTests : IAsyncLifetime
 {
     private const string IncludeThird = "\"include\":[\"10.0.0.3\"]";
     private const string ExcludeThird = "\"exclude\":[\"10.0.0.3\"]";
+    private static readonly string[] Addresses = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
     private readonly FakePeers _peers = new();
     private readonly List<NodeHarness> _nodes = [];
 
@@ -129,6 +132,93 @@ public sealed class ClusterTests : IAsyncLifetime
         Assert.Contains("At least half", problem.Title, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("2.0", "\"exclude\":[\"10.0.0.1\"]", "cannot coordinate")]
+    [InlineData("2.0", IncludeThird, "cannot be included while the version changes")]
+    public async Task Switch_WithImpossibleMembers_IsRefused(string version, string members, string reason) =>
+        await AssertRefusedAsync(_nodes[0], $$"""{"version":"{{version}}",{{members}}}""", reason);
+
+    [Fact]
+    public async Task Include_WithoutACopy_NeedsAcceptDataLoss()
+    {
+        await _nodes[0].SwitchAsync(Two, ExcludeThird);
+        await AssertRefusedAsync(_nodes[0], To(Two, IncludeThird + ",\"skipMigration\":true"), "Nothing is copied to 10.0.0.3");
+    }
+
+    [Fact]
+    public async Task Switch_WhileAMemberIsInAnotherCutover_IsRefused()
+    {
+        Apply(_nodes[2], new TrafficEvent.Joined(Proposal("10.0.0.3", "10.0.0.2"), IsCoordinator: true));
+        await AssertRefusedAsync(_nodes[0], To(Two), "Another cutover is running on 10.0.0.3");
+    }
+
+    [Fact]
+    public async Task Switch_WhileAMemberHasAnotherVersionActive_IsRefused()
+    {
+        // The third node was never part of the cluster, and started with 2.0.
+        await using NodeHarness other = await NodeHarness.StartAsync(_peers, "10.0.0.3");
+        await other.RunAsync(Release(Two));
+        await AssertRefusedAsync(_nodes[0], To(Two), "1.0 is not the active version on 10.0.0.3");
+    }
+
+    [Fact]
+    public async Task Member_WhoseCoordinatorIsUnreachable_GivesUp()
+    {
+        _peers.Leave(_nodes[0].Address);
+        Apply(_nodes[1], new TrafficEvent.Joined(Proposal(Addresses), IsCoordinator: false));
+        await _nodes[1]
+            .UntilAsync(() =>
+            {
+                _nodes[1].Clock.Advance(TimeSpan.FromMilliseconds(250));
+                return _nodes[1].Traffic().Cutover!.Reason == "10.0.0.1 became unreachable.";
+            });
+    }
+
+    [Fact]
+    public async Task Takeover_OfPreparedMembers_NeedsTheLostCoordinatorExcluded()
+    {
+        _peers.Leave(_nodes[0].Address);
+        Prepare(_nodes[1], Proposal(Addresses));
+        Prepare(_nodes[2], Proposal(Addresses));
+        await AssertRefusedAsync(_nodes[1], To(One, "\"exclude\":[\"10.0.0.1\"]"), "is not decided yet");
+        await _nodes[1].SwitchAsync(Two, "\"exclude\":[\"10.0.0.1\"]");
+        await _nodes[2].UntilOpenAsync(Two);
+    }
+
+    [Fact]
+    public async Task Takeover_WithASecondMemberMissing_NeedsAcceptDataLoss()
+    {
+        const string Missing = "\"exclude\":[\"10.0.0.4\",\"10.0.0.5\"]";
+        foreach (NodeHarness node in _nodes)
+            Prepare(node, Proposal(["10.0.0.4", "10.0.0.5", .. Addresses]));
+        await AssertRefusedAsync(_nodes[0], To(Two, Missing), "may have aborted and accepted more writes");
+        await _nodes[0].SwitchAsync(Two, Missing + ",\"acceptDataLoss\":true");
+        await _nodes[2].UntilOpenAsync(Two);
+    }
+
+    [Fact]
+    public async Task Member_ThatBecomesUnreachableInTheCutover_IsNamedInItsResult()
+    {
+        _nodes[2].Guests.During = (command, _) =>
+        {
+            if (command.Environment["VM_PHASE"] == "verify")
+                _peers.Leave(_nodes[2].Address);
+            return Task.CompletedTask;
+        };
+        Assert.StartsWith("10.0.0.3: It is unreachable.", (await _nodes[0].SwitchAsync(Two)).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Plan_WhoseCheckHangsOnAMember_NamesIt()
+    {
+        TaskCompletionSource reached = new();
+        _nodes[0].Guests.Before = (_, _, token) => Task.Delay(reached.TrySetResult() ? Timeout.Infinite : 0, token);
+        Task<Problem> planning = _nodes[0].RefusalAsync("POST", "/v1/traffic/db/plan", To(Two));
+        await reached.Task.WaitAsync(NodeHarness.Patience, NodeHarness.Cancellation);
+        _nodes[0].Clock.Advance(TimeSpan.FromMinutes(6));
+        Assert.Equal("10.0.0.1 did not finish its checks.", (await planning).Title);
+    }
+
     [Fact]
     public async Task Member_WithAnOlderDaemon_BlocksBeforeAnythingChanges()
     {
@@ -140,4 +230,16 @@ public sealed class ClusterTests : IAsyncLifetime
         );
         Assert.All(_nodes, node => Assert.Null(node.Traffic().Cutover));
     }
+
+    private static void Apply(NodeHarness node, TrafficEvent happened) => node.Get<VersionTable>().Apply("db", happened);
+
+    private static void Prepare(NodeHarness node, Cutover cutover)
+    {
+        Apply(node, new TrafficEvent.Joined(cutover, IsCoordinator: false));
+        foreach (CutoverStage stage in Enum.GetValues<CutoverStage>()[1..])
+            Apply(node, new TrafficEvent.Advanced(cutover.Id, stage));
+    }
+
+    private static async Task AssertRefusedAsync(NodeHarness node, string body, string reason) =>
+        Assert.Contains(reason, (await node.RefusalAsync("POST", SwitchPath, body)).Title, StringComparison.Ordinal);
 }

@@ -6,6 +6,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Tests.Cutovers;
 
@@ -86,6 +87,22 @@ internal static class CutoverNode
 
     public static async Task<UpgradeInfo> ShownUpgradeAsync(this NodeHarness node) =>
         (await node.GetAsync("/v1/upgrades?version=2.0", ContractsJson.Default.UpgradeList)).Items.Single();
+
+    /// <summary>A cutover from 1.0 to 2.0 of the given members, which the first coordinates.</summary>
+    public static Cutover Proposal(params string[] members) =>
+        new(
+            "0123456789abcdef",
+            One.Version,
+            Two.Version,
+            members.FirstOrDefault("10.0.0.1"),
+            members is [] ? ["10.0.0.1"] : members,
+            Excluded: [],
+            members is [] ? null : 1,
+            CopiesData: true,
+            IsAutomatic: false,
+            MaxPauseMilliseconds: 60_000,
+            DateTimeOffset.UnixEpoch
+        );
 
     public static string To(ReleaseKey key, string more = "") =>
         $$"""{"version":"{{key.Version}}"{{(more == "" ? "" : "," + more)}}}""";

@@ -25,6 +25,19 @@ public sealed class TrafficMessageTests
     public void InvalidValue_IsRejected(string valid, string invalid) =>
         Assert.Null(Parse(Sample("join").Replace(valid, invalid, StringComparison.Ordinal)));
 
+    [Theory]
+    [InlineData("ffffffff", "announced")]
+    [InlineData("00100001", "announced")]
+    [InlineData("000000017b", "malformed")]
+    public async Task Frame_ThatIsTooLongOrMalformed_IsRejected(string frame, string reason)
+    {
+        using var stream = new MemoryStream(Convert.FromHexString(frame));
+        IOException error = await Assert.ThrowsAsync<IOException>(() =>
+            TrafficMessage.ReadAsync(stream, TestContext.Current.CancellationToken)
+        );
+        Assert.Contains(reason, error.Message, StringComparison.Ordinal);
+    }
+
     private static TrafficMessage? Parse(string json) => TrafficMessage.Parse(Encoding.UTF8.GetBytes(json));
 
     private static string Sample(string name) =>

@@ -21,6 +21,7 @@ public sealed class TrafficRulesTests
     [InlineData("none", "start 1; stop 1; stopped 1", null)]
     [InlineData("single", Both + "exit 1", 1)]
     [InlineData("single", Both + "migrated 2; sick 2", 1)]
+    [InlineData("single", Both + "migrated 2; sick 2; well 1", 1)]
     [InlineData("single", Both + "migrated 2; sick 2; well 2", 2)]
     [InlineData("single", Both + "migrated 2; sick 2; exit 1", 2)]
     [InlineData("single", Both + "migrated 2; sick 1; sick 2", 2)]
@@ -91,6 +92,16 @@ public sealed class TrafficRulesTests
     [InlineData("join 2 member;", 1)]
     public void Abort_AfterPreparing_KeepsOnlyTheCoordinatorClosed(string join, int? open) =>
         Assert.Equal(open, Run("cluster", Both + join + Prepared + "abort; activated").Record.Open?.Major);
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("join 2; pause; fence", false)]
+    [InlineData("join 2;" + Prepared, true)]
+    public void Target_OfACutover_IsProtectedFromStopsOnceItIsPrepared(string script, bool isProtected)
+    {
+        TrafficRecord record = Run("cutover", Both + script).Record;
+        Assert.Equal((true, isProtected, false), (record.Protects(V(1)), record.Protects(V(2)), record.Protects(V(3))));
+    }
 
     [Fact]
     public void Activation_OfAnEarlierEpoch_AdmitsNobody()
