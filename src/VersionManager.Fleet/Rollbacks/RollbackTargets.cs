@@ -18,9 +18,9 @@ internal static class RollbackTargets
 
     /// <summary>The target that a rollout stores before it starts, so that any shell can roll back.</summary>
     public static Version? Baseline(IReadOnlyList<AppVersionInfo> versions, Version? active, Version from) =>
-        active != from
-            ? active
-            : versions
+        active != from ? active
+        : SwitchesBack(versions, from) ? Of(versions, from)
+        : versions
                 .Where(v => v.State is AppVersionState.Running or AppVersionState.Upgrading && v.Version < from)
                 .Max(v => v.Version);
 

@@ -66,6 +66,7 @@ public sealed class RollbackPlanTests
                 )
                 .To
         );
+        Assert.Equal(previous.Version, RollbackTargets.Baseline([previous, .. later], later[^1].Version, later[^1].Version));
         Assert.Contains(
             "1.1 never had clients",
             Assert.Throws<NodeException>(() => Make([later])).Message,
