@@ -197,6 +197,7 @@ function Invoke-Demo {
         [string] $Application = 'sourcerouter'
     )
     Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' })
+    if ($flavor -eq 'Quick') { [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.') }
     & (Join-Path $PSScriptRoot 'scripts/Start-Demo.ps1') -Application $Application -Artifacts $out @args
 }
 
