@@ -3,7 +3,7 @@ using VersionManager.Fleet.Shadows;
 
 namespace VersionManager.Fleet.Comparisons;
 
-/// <summary>Compares the shadows that nodes have with their active version, and writes an error for each that it cannot.</summary>
+/// <summary>Compares the nodes' shadows with their active version, and writes an error for each that it cannot.</summary>
 internal sealed class ShadowComparison(string application, Version? version, FleetWork work)
 {
     /// <summary>Returns null if no shadow can be compared.</summary>

@@ -21,8 +21,8 @@ internal static class RollbackTargets
         active != from ? active
         : SwitchesBack(versions, from) ? Of(versions, from)
         : versions
-                .Where(v => v.State is AppVersionState.Running or AppVersionState.Upgrading && v.Version < from)
-                .Max(v => v.Version);
+            .Where(v => v.State is AppVersionState.Running or AppVersionState.Upgrading && v.Version < from)
+            .Max(v => v.Version);
 
     /// <summary>The newest older version that runs, if the node goes back by cutover.</summary>
     public static Version? Unused(IReadOnlyList<AppVersionInfo> versions, Version from) =>

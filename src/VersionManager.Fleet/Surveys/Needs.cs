@@ -3,7 +3,7 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet;
 
-/// <summary>What an application's strategy needs from a workflow. No workflow tests the strategy to decide how clients move.</summary>
+/// <summary>What an application's strategy needs from a workflow. No workflow tests the strategy itself.</summary>
 internal static class Needs
 {
     /// <summary>Whether one version has a node's data, so that its clients move only by cutover.</summary>

@@ -42,9 +42,7 @@ public sealed class ConfinedRsyncTests : IDisposable
         );
         File.SetUnixFileMode(program, (UnixFileMode)0b111_101_101);
         var options = new ConfinedRsyncOptions(new ToolRunner(), [DaemonBinary.Path], run, [Path.Combine(_root, "state"), run]);
-        await using (
-            var rsync = new ConfinedRsync(options, target, null, socket, ["-e", program, "node::all/", target])
-        )
+        await using (var rsync = new ConfinedRsync(options, target, null, socket, ["-e", program, "node::all/", target]))
         {
             Process process = rsync.Process;
             process.StandardInput.Close();
