@@ -87,7 +87,7 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
         }
         output.EndProgress();
         TimeSpan limit = TimeoutSec * TimeSpan.FromSeconds(1) ?? Timeout.InfiniteTimeSpan;
-        await Waiting
+        await NodeWait
             .WithinAsync(limit, late => Task.WhenAll(known.Select(version => ReadAsync(version, late))), cancellation)
             .ConfigureAwait(false);
 

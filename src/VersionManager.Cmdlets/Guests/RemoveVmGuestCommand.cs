@@ -45,7 +45,7 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
                 await target.Client.RemoveGuestAsync(application, version, cancellation).ConfigureAwait(false);
                 output.Progress(target.Name, "Waiting for the guest to stop");
                 var waited = Stopwatch.StartNew();
-                await Waiting.UntilAsync(LookAsync, cancellation).ConfigureAwait(false);
+                await NodeWait.UntilAsync(LookAsync, cancellation).ConfigureAwait(false);
 
                 async Task<VmNode?> LookAsync()
                 {

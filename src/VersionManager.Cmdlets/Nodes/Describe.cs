@@ -12,7 +12,7 @@ internal static class Describe
     {
         try
         {
-            if (await Waiting.WithinAsync(Patience, node.RefreshAsync, cancellation).ConfigureAwait(false))
+            if (await NodeWait.WithinAsync(Patience, node.RefreshAsync, cancellation).ConfigureAwait(false))
                 return;
             output.WriteWarning(
                 $"{node.Name}: it did not answer within {Patience.TotalSeconds:0} s. What is shown of it may be out of date. "

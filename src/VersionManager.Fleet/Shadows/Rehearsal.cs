@@ -67,7 +67,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
     private async Task<string?> RunCheckAsync(GateScript script, GateContext context)
     {
         string? failure = null;
-        return await Waiting.WithinAsync(CheckTimeout, RunScriptAsync, work.Cancellation).ConfigureAwait(false)
+        return await NodeWait.WithinAsync(CheckTimeout, RunScriptAsync, work.Cancellation).ConfigureAwait(false)
             ? failure
             : $"It took longer than {CheckTimeout.TotalSeconds:0} s (-CheckTimeoutSec).";
 

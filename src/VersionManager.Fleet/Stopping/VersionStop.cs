@@ -56,7 +56,7 @@ internal sealed class VersionStop(
         Stopwatch ending = Stopwatch.StartNew();
         var sinceUsage = Stopwatch.StartNew();
         var retry = new RestartRetry(node) { Report = text => output.Progress(node.Name, text) };
-        return Waiting.UntilAsync(() => retry.AskAsync(LookAsync, cancellation), cancellation);
+        return NodeWait.UntilAsync(() => retry.AskAsync(LookAsync, cancellation), cancellation);
 
         async Task<AppVersion?> LookAsync()
         {

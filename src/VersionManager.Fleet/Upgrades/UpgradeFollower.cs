@@ -113,7 +113,7 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
     )
     {
         TimeSpan left = limit - _waited.Elapsed;
-        return Waiting.WithinAsync(
+        return NodeWait.WithinAsync(
             limit <= TimeSpan.Zero ? Timeout.InfiniteTimeSpan
                 : left < TimeSpan.Zero ? TimeSpan.Zero
                 : left,

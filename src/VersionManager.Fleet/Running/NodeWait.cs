@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 namespace VersionManager.Fleet;
 
 /// <summary>Ways to wait for a node.</summary>
-internal static class Waiting
+internal static class NodeWait
 {
     private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromSeconds(1));
 
