@@ -2,7 +2,7 @@
 
 function Measure-HeldConnection {
     param([pscustomobject] $Demo, [int] $Rounds, [int] $Connections)
-    $hook = '[ "$VM_PHASE" != final ] || until rm /tmp/resume 2>/dev/null; do sleep 0.1; done'
+    $hook = '[ "$VM_PHASE" != final ] || { touch /tmp/held; while [ -e /tmp/held ]; do sleep 0.1; done; }'
     Start-NoCopyFleet -Demo $Demo -Hook '/bin/sh', '-c', $hook
     foreach ($round in 1..$Rounds) {
         Measure-HeldSwitch -Demo $Demo -Version ($round % 2 ? '2.0' : '1.0') -Connections $Connections
@@ -26,7 +26,9 @@ function Measure-HeldSwitch {
         $before = Get-NodeMemory -Node $Demo.Hosts[0]
         $null = Receive-ConnectionStep -Process $clients
         $held = Get-NodeMemory -Node $Demo.Hosts[0]
-        $null = Invoke-VmGuest $Demo.Application '2.0' -Node $node /usr/bin/touch /tmp/resume
+        # The fence ends Invoke-VmGuest in the source, which runs the hook on the way back.
+        $guest = Get-VmGuest $Demo.Application -Node $node | Where-Object Version -EQ '2.0'
+        $null = Invoke-NodeCommand -Node $Demo.Hosts[0] -Command "rm /proc/$($guest.Pid)/root/tmp/held"
         $milliseconds = [double](Receive-ConnectionStep -Process $clients)
         $null = $operator.EndInvoke($switching)
         $null = Get-LastPause -Demo $Demo -Version $Version
