@@ -54,7 +54,8 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
             NodeErrorKind.TimedOut,
             node.Name,
             open is null
-                ? $"{node.Name}: no upgrade{Name(application, version)} began in {limit.TotalSeconds:0} s. Tell the node of the version with Sync-AppVersion."
+                ? $"{node.Name}: no upgrade{Name(application, version)} began in {limit.TotalSeconds:0} s. "
+                    + "Tell the node of the version with Sync-AppVersion."
                 : $"{node.Name}: the upgrade{Name(open.Application, open.Version)} is not over "
                     + $"after {limit.TotalSeconds:0} s: it is {open.State} at {open.Step}"
                     + (open.Reason is null ? "" : $" ({open.Reason})")

@@ -48,9 +48,7 @@ public sealed class AdmissionRulesTests
                 ", ",
                 Run(strategy, script)
                     .Plan.Versions.Reverse()
-                    .Select(version =>
-                        $"{version.Admission} {version.Share} {version.Role switch { null => "-", { ActiveIn: null } => "inactive", _ => "active" }}"
-                    )
+                    .Select(version => $"{version.Admission} {version.Share} {NameOf(version.Role)}")
             )
         );
 
@@ -122,4 +120,12 @@ public sealed class AdmissionRulesTests
                 Assert.InRange(plan.Versions.Count(version => version.Share is Share.Full or Share.Writes), 0, 1);
         }
     }
+
+    private static string NameOf(Role? role) =>
+        role switch
+        {
+            null => "-",
+            { ActiveIn: null } => "inactive",
+            _ => "active",
+        };
 }
