@@ -47,7 +47,7 @@ param(
     [ValidateRange(10, 3600)]
     [int] $TimeoutSeconds = 300,
 
-    # Of each node's link, as in New-Testbed.ps1: the delay each way, the rate, and how many packets are lost.
+    # Of each node's link, as in New-VmTestbed: the delay each way, the rate, and how many packets are lost.
     [double] $DelayMilliseconds,
     [double] $MegabitsPerSecond,
     [double] $LossPercent,

@@ -8,7 +8,7 @@ function New-Demo {
         [int] $Nodes,
         [string] $Isolation,
         [int] $TimeoutSeconds,
-        # The parameters of New-Testbed.ps1 that make links slow.
+        # The parameters of New-VmTestbed that make links slow.
         [hashtable] $Links = @{},
         [bool] $Json,
         [string] $Artifacts,
@@ -46,7 +46,7 @@ function New-Demo {
         # The publisher's key; it exists once the daemon is installed.
         SigningKey     = Join-Path (Get-TestbedFolder $Testbed) 'releases/publisher'
         Clock          = [Diagnostics.Stopwatch]::StartNew()
-        # Each node as New-Testbed.ps1 describes it, and as the module's cmdlets take it, in the same order.
+        # Each node as New-VmTestbed describes it, and as the module's cmdlets take it, in the same order.
         Hosts          = @()
         VmNodes        = @()
         Client         = $null

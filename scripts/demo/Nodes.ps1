@@ -4,7 +4,7 @@
 function Start-DemoTestbed {
     param(
         $Demo,
-        # Further parameters of New-Testbed.ps1.
+        # Further parameters of New-VmTestbed.
         [hashtable] $With = @{}
     )
     Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
