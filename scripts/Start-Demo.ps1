@@ -87,7 +87,7 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
-Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 $kind = switch ($Application) {
     { $_ -in 'redis', 'postgresql', 'etcd' } { 'Cutover' }
     { $_ -in 'django', 'nodejs', 'grpc', 'nginx' } { 'Web' }

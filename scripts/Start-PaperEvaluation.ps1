@@ -52,7 +52,7 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
-Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 
 # Runs a measurement on a testbed of its own.
 function Invoke-Measurement {

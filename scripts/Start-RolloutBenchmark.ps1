@@ -36,7 +36,7 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
-Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 Import-Module (Join-Path $PSScriptRoot 'rollout/VersionManager.Rollout.psm1')
 
 $demo = New-Demo -Application nginx -Nodes $Nodes -TimeoutSeconds 120 -Json $true -Artifacts $Artifacts

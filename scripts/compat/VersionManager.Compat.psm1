@@ -4,7 +4,7 @@ $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 
 Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
-Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $PSScriptRoot '../demo/VersionManager.Demo.psm1')
 Import-Module (Join-Path $PSScriptRoot '../clients/VersionManager.Clients.psm1')
 foreach ($part in 'EarlierBuild', 'Applications', 'Clients', 'Checks', 'Cluster', 'Run') {
     . (Join-Path $PSScriptRoot "$part.ps1")

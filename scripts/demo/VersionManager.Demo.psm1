@@ -1,8 +1,6 @@
-# One file a concern, and one an application.
+# The demos, which each take an application from 1.0 to 2.0 on a testbed and return a summary, and the paper's evaluation.
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
 Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
-$parts = 'Demo', 'Nodes', 'Releases', 'Client', 'Summary', 'LiveUpgrade', 'SourceRouter', 'Cfs', 'Hierarchy', 'IrisLog'
-$paper = 'Measures', 'Hops', 'Queries', 'Files', 'Upgrades', 'Fleets', 'Responses', 'ByHand', 'BlueGreen', 'Spread', 'Page'
-foreach ($part in $parts + ($paper | ForEach-Object { "paper/$_" })) { . (Join-Path $PSScriptRoot "$part.ps1") }
+foreach ($part in Get-ChildItem $PSScriptRoot -Recurse -Filter '*.ps1') { . $part.FullName }

@@ -20,7 +20,7 @@ Describe 'The shop demo' -Tag Recipes {
 
 Describe 'A shop under load' -Tag Recipes {
     BeforeAll {
-        Import-Module (Get-RepositoryScript 'demo/VersionManager.Demo.psd1')
+        Import-Module (Get-RepositoryScript 'demo/VersionManager.Demo.psm1')
         Import-Module (Get-RepositoryScript 'shop/VersionManager.Shop.psm1')
         $out = Get-BuiltFile '.'
         $demo = New-Demo -Application shop -Nodes 1 -Isolation namespace -TimeoutSeconds 120 -Json $true -Artifacts $out

@@ -3,7 +3,7 @@
 $root = Convert-Path (Join-Path $PSScriptRoot '../../..')
 Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 Import-TestedModule
-Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psm1')
 Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
 
 function New-EtcdDemo {

@@ -7,7 +7,7 @@ Describe 'A rehearsal with the redis recipe' -Tag Recipes {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
         $root = Convert-Path (Join-Path $PSScriptRoot '../../..')
-        Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psd1')
+        Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psm1')
         Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
         . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
         $demo = New-Demo -Application redis -Isolation namespace -TimeoutSeconds 120 -Artifacts "$root/out" -Testbed "redis-$PID"

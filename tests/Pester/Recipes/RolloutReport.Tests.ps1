@@ -3,7 +3,7 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    Import-Module (Get-RepositoryScript 'demo/VersionManager.Demo.psd1')
+    Import-Module (Get-RepositoryScript 'demo/VersionManager.Demo.psm1')
     Import-Module (Get-RepositoryScript 'rollout/VersionManager.Rollout.psm1')
 }
 

@@ -1,6 +1,6 @@
 # Shared by the PostgreSQL recipe's tests. The functions use the caller's $demo.
 $root = Convert-Path (Join-Path $PSScriptRoot '../../../..')
-Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psd1')
+Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psm1')
 Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
 Import-Module (Join-Path $root 'out/module/VersionManager/VersionManager.psd1')
 
