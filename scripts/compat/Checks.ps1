@@ -17,7 +17,7 @@ function Wait-Offload {
     param([psobject] $Run)
     foreach ($node in $Run.Hosts) {
         Wait-Condition -Demo $Run -What "$($node.Name) offloads to all its peers" -Condition {
-            $paths = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/paths' | ConvertFrom-Json |
+            $paths = Invoke-VmTestbedCommand $node 'vmproxy call GET /v1/paths' | ConvertFrom-Json |
                 Where-Object { $_.application -eq 'sourcerouter' -and $_.reason -eq 'Offloaded' }
             @($paths | Sort-Object peer -Unique).Count -eq $Run.Nodes - 1
         }
@@ -27,12 +27,12 @@ function Wait-Offload {
 function Assert-Healthy {
     param([psobject] $Run)
     foreach ($node in $Run.Hosts) {
-        $null = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/health'
+        $null = Invoke-VmTestbedCommand $node 'vmproxy call GET /v1/health'
         $warnings = (Get-VmNode $node.Name).Warnings
         if ($warnings) { throw "$($node.Name) warns: $warnings" }
-        $gateway = Invoke-NodeCommand -Node $node -Command 'vmproxy call GET /v1/gateways' | ConvertFrom-Json
+        $gateway = Invoke-VmTestbedCommand $node 'vmproxy call GET /v1/gateways' | ConvertFrom-Json
         if ($gateway.divergences) { throw "The gateway of $($node.Name) has $($gateway.divergences) divergences." }
-        $null = Invoke-NodeCommand -Node $node -Command "cmp /proc/$($gateway.processId)/exe /usr/local/bin/vmgateway"
+        $null = Invoke-VmTestbedCommand $node "cmp /proc/$($gateway.processId)/exe /usr/local/bin/vmgateway"
     }
 }
 

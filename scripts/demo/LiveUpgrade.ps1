@@ -103,7 +103,7 @@ function Stop-OldVersion {
 function Measure-GuestStart {
     param($Node, [string] $Application, [version] $Version, [string] $Pattern)
     $log = "/var/lib/vmproxy/guests/$Application/$Version/log"
-    [int](@(Invoke-NodeCommand -Node $Node -Command "grep -c -E '$Pattern' $log || true")[-1])
+    [int](@(Invoke-VmTestbedCommand $Node "grep -c -E '$Pattern' $log || true")[-1])
 }
 
 # Checks that only requests to nodes whose power was cut were repeated.

@@ -27,19 +27,13 @@ function Install-DemoDaemon {
     Write-Done -Demo $Demo 'The daemon runs on every node, and trusts one publisher and the other nodes'
 }
 
-# Runs a command line in a host's shell.
-function Invoke-NodeCommand {
-    param($Node, [string] $Command)
-    Invoke-VmTestbedCommand $Node $Command
-}
-
 # Writes a file that belongs to the host, not to a release (the paper's section 4.3).
 function Set-NodeFile {
     param($Node, [string] $Path, [string[]] $Content)
     # The host's /tmp.
     $name = [IO.Path]::GetFileName($Path)
     Set-Content -Path (Join-Path $Node.Folder "tmp/$name") -Value $Content
-    $null = Invoke-NodeCommand -Node $Node -Command "mv /tmp/$name $Path"
+    $null = Invoke-VmTestbedCommand $Node "mv /tmp/$name $Path"
 }
 
 # Cuts the power of the node with this index.

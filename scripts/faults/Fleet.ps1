@@ -56,5 +56,5 @@ function Start-Supervisor {
     param($Node)
     $loop = 'before=$(cat /run/vmproxy/vmproxy.pid); while kill $before; do sleep 0.1; done; rm /run/vmproxy/vmproxy.pid; ' +
         'while :; do /usr/local/bin/vmproxy serve >>/var/log/vmproxy.log 2>&1 </dev/null; sleep 1; done'
-    $null = Invoke-NodeCommand -Node $Node -Command "setsid nohup sh -c '$loop' >/dev/null 2>&1 </dev/null &"
+    $null = Invoke-VmTestbedCommand $Node "setsid nohup sh -c '$loop' >/dev/null 2>&1 </dev/null &"
 }

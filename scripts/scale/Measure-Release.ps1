@@ -13,7 +13,6 @@ $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 Import-Module (Join-Path $Artifacts 'module/VersionManager')
 Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
-. (Join-Path $PSScriptRoot '../demo/Nodes.ps1')
 
 # Like node_modules: small files, ten to a folder. Every tenth has the same content, and every hundredth has a link.
 function Write-Tree([string] $Folder, [int] $Count) {
@@ -26,7 +25,7 @@ function Write-Tree([string] $Folder, [int] $Count) {
 
 # CPU seconds, including finished children such as rsync, and peak resident megabytes of a node's daemon or of this process.
 function Get-Usage([psobject] $Node) {
-    $lines = $Node ? (Invoke-NodeCommand $Node 'cd /proc/$(pgrep -ox vmproxy) && cat stat status') :
+    $lines = $Node ? (Invoke-VmTestbedCommand $Node 'cd /proc/$(pgrep -ox vmproxy) && cat stat status') :
         (Get-Content /proc/self/stat, /proc/self/status)
     $ticks = (-split $lines[0])[13..16] | Measure-Object -Sum
     @{ Cpu = $ticks.Sum / 100; Peak = [int]("$($lines -match '^VmHWM')" -replace '\D') / 1KB }

@@ -5,7 +5,7 @@ function Start-ShopDatabase {
     param([pscustomobject] $Node)
     $password = "$(New-Guid)"
     Copy-Item (Join-Path $PSScriptRoot 'start-database.sh') (Join-Path $Node.Folder 'tmp')
-    $null = Invoke-NodeCommand -Node $Node -Command "sh /tmp/start-database.sh $password"
+    $null = Invoke-VmTestbedCommand $Node "sh /tmp/start-database.sh $password"
     $password
 }
 
@@ -13,7 +13,7 @@ function Start-ShopDatabase {
 function Invoke-ShopQuery {
     param([pscustomobject] $Node, [string] $Sql)
     $quoted = $Sql.Replace("'", "'\''")
-    Invoke-NodeCommand -Node $Node -Command "psql -h /tmp -p 5432 -U shop --no-align --tuples-only --quiet --command '$quoted'"
+    Invoke-VmTestbedCommand $Node "psql -h /tmp -p 5432 -U shop --no-align --tuples-only --quiet --command '$quoted'"
 }
 
 # Starts the server on the first node, and tells the application where it is. Releases need the host port tcp/5432.

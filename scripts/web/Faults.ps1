@@ -20,9 +20,9 @@ function Invoke-WebCrash {
     $selection = @{ Node = $node; Application = $Demo.Application; Version = $Version }
     $ids = @{
         guest  = (Get-VmGuest @selection).Pid
-        daemon = Invoke-NodeCommand -Node $Demo.Hosts[-1] -Command "pgrep --oldest --full '^/usr/local/bin/vmproxy serve'"
+        daemon = Invoke-VmTestbedCommand $Demo.Hosts[-1] "pgrep --oldest --full '^/usr/local/bin/vmproxy serve'"
     }
-    $null = Invoke-NodeCommand -Node $Demo.Hosts[-1] -Command "kill -KILL $($ids[$Victim])"
+    $null = Invoke-VmTestbedCommand $Demo.Hosts[-1] "kill -KILL $($ids[$Victim])"
     # A testbed host has no service manager to restart the daemon.
     if ('daemon' -in $Victim) {
         $null = $node | Install-VmNode -DaemonPath (Get-DemoArtifact -Demo $Demo -Path 'vmproxy/vmproxy')

@@ -28,7 +28,7 @@ function Measure-HeldSwitch {
         $held = Get-NodeMemory -Node $Demo.Hosts[0]
         # The fence ends Invoke-VmGuest in the source, which runs the hook on the way back.
         $guest = Get-VmGuest $Demo.Application -Node $node | Where-Object Version -EQ '2.0'
-        $null = Invoke-NodeCommand -Node $Demo.Hosts[0] -Command "rm /proc/$($guest.Pid)/root/tmp/held"
+        $null = Invoke-VmTestbedCommand $Demo.Hosts[0] "rm /proc/$($guest.Pid)/root/tmp/held"
         $milliseconds = [double](Receive-ConnectionStep -Process $clients)
         $null = $operator.EndInvoke($switching)
         $null = Get-LastPause -Demo $Demo -Version $Version
@@ -54,7 +54,7 @@ function Receive-ConnectionStep {
 # In MB. The kernel's figure is for the whole machine: its slab holds queued packets, sockets and connection tracking entries.
 function Get-NodeMemory {
     param([pscustomobject] $Node)
-    $lines = Invoke-NodeCommand -Node $Node -Command 'cat /proc/meminfo /proc/$(cat /run/vmproxy/vmproxy.pid)/status'
+    $lines = Invoke-VmTestbedCommand $Node 'cat /proc/meminfo /proc/$(cat /run/vmproxy/vmproxy.pid)/status'
     $daemon, $kernel = 'VmRSS', 'SUnreclaim' | ForEach-Object { [long](($lines -match "^${_}:")[0] -replace '\D') / 1KB }
     @{ Daemon = $daemon; Kernel = $kernel }
 }

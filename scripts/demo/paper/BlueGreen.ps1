@@ -11,7 +11,7 @@ function Measure-BlueGreen {
     $blue, $green = $Demo.Hosts[0..($half - 1)], $Demo.Hosts[$half..($Demo.Nodes - 1)]
     foreach ($side in @{ Hosts = $blue; Version = '1.0' }, @{ Hosts = $green; Version = '2.0' }) {
         $start = Get-StartCommand $side.Version -Serve "./sourcerouter serve --table answers.table --address $address"
-        foreach ($node in $side.Hosts) { $null = Invoke-NodeCommand -Node $node -Command $start }
+        foreach ($node in $side.Hosts) { $null = Invoke-VmTestbedCommand $node $start }
     }
     $proxy = Start-Proxy -Demo $Demo -Address $address
     try {

@@ -33,7 +33,7 @@ function Copy-ToHost {
 function Invoke-OnHost {
     param($Demo, [string[]] $Command)
     foreach ($step in $Command) {
-        foreach ($node in $Demo.Hosts) { $null = Invoke-NodeCommand -Node $node -Command $step }
+        foreach ($node in $Demo.Hosts) { $null = Invoke-VmTestbedCommand $node $step }
     }
 }
 

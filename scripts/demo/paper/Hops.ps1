@@ -15,7 +15,7 @@ function Measure-HopTime {
         Start-DemoTestbed -Demo $demo
         if ($demo -eq $ByDaemon) {
             foreach ($node in $demo.Hosts) {
-                $null = Invoke-NodeCommand -Node $node -Command 'mkdir -p /etc/vmproxy'
+                $null = Invoke-VmTestbedCommand $node 'mkdir -p /etc/vmproxy'
                 Set-NodeFile -Node $node -Path /etc/vmproxy/vmproxy.json -Content '{ "offload": false }'
             }
         }

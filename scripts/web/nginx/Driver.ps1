@@ -11,7 +11,7 @@ function Get-NginxRelease {
 function Get-NginxOrder {
     param([pscustomobject] $Demo)
     foreach ($node in $Demo.Hosts) {
-        Invoke-NodeCommand -Node $node -Command 'find /var/lib/vmproxy -xdev -name orders.log -exec cat {} +'
+        Invoke-VmTestbedCommand $node 'find /var/lib/vmproxy -xdev -name orders.log -exec cat {} +'
     }
 }
 
@@ -23,7 +23,7 @@ function Assert-NginxService {
         }
     }
     foreach ($node in $Demo.Hosts) {
-        $users = @(Invoke-NodeCommand -Node $node -Command 'ps -C nginx -o uid=').Trim()
+        $users = @(Invoke-VmTestbedCommand $node 'ps -C nginx -o uid=').Trim()
         if ($users -ne '101') { throw "nginx runs as $users on $($node.Name), but the image's user is 101." }
     }
 }

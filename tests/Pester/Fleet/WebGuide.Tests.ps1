@@ -13,7 +13,7 @@ BeforeAll {
         Application = 'django'; Hosts = $hosts[0, 1]; Folder = "$TestDrive"; TimeoutSeconds = 60
         Driver = @{ Password = $password }; Client = $null
     }
-    foreach ($node in $demo.Hosts) { Invoke-NodeCommand -Node $node -Command "echo $($database.Address) db >>/etc/hosts" }
+    foreach ($node in $demo.Hosts) { Invoke-VmTestbedCommand $node "echo $($database.Address) db >>/etc/hosts" }
 
     $prerequisites = @"
 Copy-Item '$root/samples/Django' (New-Item -ItemType Directory samples) -Recurse

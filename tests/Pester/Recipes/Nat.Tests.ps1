@@ -10,7 +10,8 @@ Describe 'Nodes behind 1:1 NAT' -Tag Recipes {
         function Move-BehindNat {
             param([pscustomobject] $TestHost)
             $routers.Add("vmnat-$($TestHost.Name)")
-            $null = Invoke-NodeCommand $TestHost "ip addr add $private/24 dev eth0 && /usr/sbin/sshd -o ListenAddress=$private"
+            $listen = "ip addr add $private/24 dev eth0 && /usr/sbin/sshd -o ListenAddress=$private"
+            $null = Invoke-VmTestbedCommand $TestHost $listen
             $script = @'
 node=$1 router=$2 public=$3 private=$4
 ip netns add $router

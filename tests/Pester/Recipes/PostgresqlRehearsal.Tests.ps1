@@ -112,7 +112,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
         It 'cleans up after the daemon is killed' {
             $run = Start-Rehearsal
 
-            Invoke-NodeCommand $node 'kill -KILL $(cat /run/vmproxy/vmproxy.pid)'
+            Invoke-VmTestbedCommand $node 'kill -KILL $(cat /run/vmproxy/vmproxy.pid)'
             $null = $demo.VmNodes | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
 
             $run.Result().Output.Reason | Should -BeLike '*The daemon restarted*'
