@@ -23,7 +23,8 @@ public static class GatewayChecks
                 faults.Add(new ReleaseFault("gateway." + field, message));
         }
 
-        Check("listen", gateway.Program is null ? Listen(gateway.Listen, ports) : Listens(gateway.Ports, ports));
+        bool isHttp = gateway.Program is null;
+        Check("listen", Listen(isHttp ? [gateway.Listen] : gateway.Ports, ports, isHttp));
         Check(
             "upstream",
             gateway.Upstream is >= 1 and <= 65535 || (gateway.Program is not null && gateway.Upstream == 0)
@@ -87,7 +88,7 @@ public static class GatewayChecks
     public static string? Method(string value) =>
         value.Length is > 0 and <= MaximalMethodLength && value.All(c => c is (>= 'A' and <= 'Z') or '-') && value != "CONNECT"
             ? null
-            : $"'{Shorten(value)}' is not a method that a gateway takes. Write it in capitals, such as \"GET\".";
+            : $"'{ReleaseRules.Shorten(value)}' is not a method that a gateway takes. Write it in capitals, such as \"GET\".";
 
     /// <summary>The path of a rule: absolute, without a query.</summary>
     public static string? Path(string value) =>
@@ -96,25 +97,16 @@ public static class GatewayChecks
         && value.All(c => c is > ' ' and < '\u007f' and not ('?' or '#' or '%'))
         && (value.Length == 1 || value[value.Length - 1] != '/')
             ? null
-            : $"'{Shorten(value)}' is not a path. Write it from the root, decoded, in ASCII, with no query and no '/' at its end, such as \"/block\".";
+            : $"'{ReleaseRules.Shorten(value)}' is not a path. Write it from the root, decoded, in ASCII, with no query and no '/' at its end, such as \"/block\".";
 
-    private static string? Listen(string text, IReadOnlyList<string> ports)
-    {
-        if (ReleaseRules.Port(text, out ManagedPort port) is { } fault)
-            return fault;
-        if (port.Protocol != TransportProtocol.Tcp)
-            return $"{text} is not where HTTP is spoken. Write tcp/PORT, such as \"tcp/8080\".";
-        return ports.Contains(text)
-            ? $"{text} is a managed port of the release, which belongs to its guests. Choose another port for clients."
-            : null;
-    }
-
-    private static string? Listens(IReadOnlyList<string> texts, IReadOnlyList<string> ports)
+    private static string? Listen(IReadOnlyList<string> texts, IReadOnlyList<string> ports, bool isHttp)
     {
         foreach (string text in texts)
         {
-            if (ReleaseRules.Port(text, out _) is { } fault)
+            if (ReleaseRules.Port(text, out ManagedPort port) is { } fault)
                 return fault;
+            if (isHttp && port.Protocol != TransportProtocol.Tcp)
+                return $"{text} is not where HTTP is spoken. Write tcp/PORT, such as \"tcp/8080\".";
             if (ports.Contains(text))
                 return $"{text} is a managed port of the release, which belongs to its guests. Choose another port for clients.";
         }
@@ -136,6 +128,4 @@ public static class GatewayChecks
     }
 
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
-
-    private static string Shorten(string text) => text.Length <= 80 ? text : text.Remove(77) + "...";
 }

@@ -1,21 +1,11 @@
-using System.Text.Json;
-
 namespace VersionManager.Contracts.Releases;
 
-/// <summary>Writes and checks <c>cpus</c> and <c>stopSignal</c>.</summary>
+/// <summary>Checks <c>cpus</c> and <c>stopSignal</c>.</summary>
 internal static class ProcessFields
 {
     // The kernel's smallest quota is 1 ms, and the period is 100 ms.
     private const double MinCpus = 0.01,
         MaxCpus = 1024;
-
-    public static void Write(Utf8JsonWriter json, ReleaseManifest manifest)
-    {
-        if (manifest.Cpus is { } cpus)
-            json.WriteNumber("cpus", cpus);
-        if (manifest.StopSignal is { } signal)
-            json.WriteString("stopSignal", signal);
-    }
 
     public static IEnumerable<ReleaseFault> Find(ReleaseManifest manifest)
     {

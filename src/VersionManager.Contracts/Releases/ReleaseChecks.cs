@@ -24,7 +24,7 @@ public static class ReleaseChecks
             Check("label", ReleaseRules.Label(label));
         if (manifest.Predecessor is { } predecessor)
             Check("predecessor", ReleaseRules.Predecessor(predecessor, manifest.Version));
-        Check("start", ReleaseRules.Command(manifest.Start) ?? tree.Program(manifest.Start[0]));
+        Check("start", Command(manifest.Start));
         Check("user", ReleaseRules.User(manifest.User));
         foreach (KeyValuePair<string, string> variable in manifest.Environment)
             Check(
@@ -56,7 +56,7 @@ public static class ReleaseChecks
             Check("memory", ReleaseRules.Memory(memory, manifest.Isolation, out _));
         faults.AddRange(ProcessFields.Find(manifest));
         foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
-            Hook("hooks." + name, command);
+            Check("hooks." + name, command is null ? null : Command(command));
         Check("startupTimeoutSeconds", Timeout(manifest.StartupTimeoutSeconds, shortest: 1));
         Check("stopTimeoutSeconds", Timeout(manifest.StopTimeoutSeconds, shortest: 0));
         faults.AddRange(StrategyField.Find(manifest));
@@ -67,11 +67,7 @@ public static class ReleaseChecks
         tree.Entries(Check);
         return faults;
 
-        void Hook(string field, IReadOnlyList<string>? command)
-        {
-            if (command is not null)
-                Check(field, ReleaseRules.Command(command) ?? tree.Program(command[0]));
-        }
+        string? Command(IReadOnlyList<string> command) => ReleaseRules.Command(command) ?? tree.Program(command[0]);
     }
 
     private static string? Root(ReleaseManifest manifest, string root) =>

@@ -48,7 +48,10 @@ public static class ReleaseManifestWriter
             json.WriteString("isolation", manifest.Isolation == Isolation.Uml ? "uml" : "namespace");
             if (manifest.Memory is { } memory)
                 json.WriteString("memory", memory);
-            ProcessFields.Write(json, manifest);
+            if (manifest.Cpus is { } cpus)
+                json.WriteNumber("cpus", cpus);
+            if (manifest.StopSignal is { } signal)
+                json.WriteString("stopSignal", signal);
             if (manifest.Clustered)
                 json.WriteBoolean("clustered", true);
             if (manifest.Strategy is { } strategy)

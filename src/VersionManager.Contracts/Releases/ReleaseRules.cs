@@ -242,5 +242,5 @@ public static class ReleaseRules
 
     private static bool HasControl(string text) => text.Any(char.IsControl);
 
-    private static string Shorten(string text) => text.Length <= 80 ? text : text.Remove(77) + "...";
+    internal static string Shorten(string text) => text.Length <= 80 ? text : text.Remove(77) + "...";
 }
