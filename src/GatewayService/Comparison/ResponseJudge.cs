@@ -4,6 +4,7 @@ using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Comparison.Findings;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Credentials;
+using VersionManager.Storage;
 
 namespace VersionManager.GatewayService.Comparison;
 
@@ -225,15 +226,8 @@ internal sealed class ResponseJudge : IDisposable
 
     private async Task<ResponseComparison> CompareAsync(ResponseSnapshot left, ResponseSnapshot right, ComparisonScope scope)
     {
-        await _comparing.WaitAsync();
-        try
-        {
-            return ResponseComparison.Of(left, right, scope);
-        }
-        finally
-        {
-            _comparing.Release();
-        }
+        using SemaphoreHold comparing = await SemaphoreHold.EnterAsync(_comparing, CancellationToken.None);
+        return ResponseComparison.Of(left, right, scope);
     }
 
     /// <summary>One mirrored request, with the comparison that it counts in.</summary>

@@ -1,35 +1,8 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http.Features;
+using VersionManager.GatewayService.Messages;
 
 namespace VersionManager.GatewayService.Comparison;
-
-/// <summary>A stream that supports nothing; the base of the two tees.</summary>
-internal abstract class TeeStream : Stream
-{
-    public override bool CanRead => false;
-
-    public override bool CanWrite => false;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
-}
 
 /// <summary>Shows a capture the request body as the gateway reads it.</summary>
 internal sealed class RequestTee(Stream body, ExchangeCapture capture) : TeeStream

@@ -1,11 +1,12 @@
 using System.Buffers;
+using VersionManager.GatewayService.Messages;
 
 namespace VersionManager.GatewayService.Journaling;
 
 /// <summary>Passes a body through, and keeps its start.</summary>
 /// <param name="inner">The server's stream, which it does not own.</param>
 /// <param name="writing">Called before each write or flush.</param>
-internal sealed class BodyTap(Stream inner, Action? writing = null) : Stream
+internal sealed class BodyTap(Stream inner, Action? writing = null) : TeeStream
 {
     /// <summary>The bytes that are kept.</summary>
     public const int Limit = 64 << 10;
@@ -17,16 +18,6 @@ internal sealed class BodyTap(Stream inner, Action? writing = null) : Stream
     public override bool CanRead => inner.CanRead;
 
     public override bool CanWrite => inner.CanWrite;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position
-    {
-        get => throw new NotSupportedException();
-        set => throw new NotSupportedException();
-    }
 
     /// <summary>What has passed so far.</summary>
     /// <param name="length">The body's declared length; null for none.</param>
@@ -68,14 +59,6 @@ internal sealed class BodyTap(Stream inner, Action? writing = null) : Stream
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override void Flush() => inner.Flush();
-
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     private void Keep(ReadOnlySpan<byte> bytes)
     {
