@@ -147,7 +147,6 @@ internal static class FeatureServices
                 (application, cutover) => ActivatorUtilities.CreateInstance<LocalMember>(provider, application, cutover)
             );
 
-    // The steps of an upgrade run in the order in which they are registered.
     private static void AddOperations(IServiceCollection services, DaemonParts parts) =>
         services
             .AddSingleton<HookRunner>()
@@ -156,16 +155,14 @@ internal static class FeatureServices
             .AddSingleton<HealthWait>()
             .AddSingleton<PeerWait>()
             .AddSingleton<DefaultWait>()
-            .AddSingleton<IUpgradeStep, CopyStep>()
-            .AddSingleton<IUpgradeStep, SyncStep>()
-            .AddSingleton<IUpgradeStep, BootStep>()
-            .AddSingleton<IUpgradeStep, InstallStep>()
-            .AddSingleton<IUpgradeStep, StartStep>()
-            .AddSingleton<IUpgradeStep, RegisterStep>()
-            .AddSingleton<IUpgradeStep, MigrateStep>()
+            .AddSingleton<CopyStep>()
+            .AddSingleton<SyncStep>()
+            .AddSingleton<GuestSteps>()
+            .AddSingleton<RegisterStep>()
+            .AddSingleton<MigrateStep>()
             .AddSingleton<FetchTurns>()
             .AddSingleton<UpgradeSources>()
-            .AddSingleton<UpgradeUndo>()
+            .AddSingleton<UpgradeSteps>()
             .AddSingleton<UpgradeRunner>()
             .AddSingleton<HoldPolicy>()
             .AddSingleton<MigrationTable>()

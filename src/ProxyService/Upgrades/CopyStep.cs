@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions.Marks;
 
@@ -15,10 +14,8 @@ internal sealed class CopyStep(
     MarkExchange marks,
     UpgradeOptions options,
     TimeProvider clock
-) : IUpgradeStep
+)
 {
-    public UpgradeStep Step => UpgradeStep.Copy;
-
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
         bool local = store.Find(context.Key) is not null;

@@ -18,11 +18,9 @@ internal sealed class MigrateStep(
     VersionTable versions,
     IGateways gateways,
     TimeProvider clock
-) : IUpgradeStep
+)
 {
     private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
-
-    public UpgradeStep Step => UpgradeStep.Migrate;
 
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {

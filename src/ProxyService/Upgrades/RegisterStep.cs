@@ -19,10 +19,8 @@ internal sealed class RegisterStep(
     HealthWait healthy,
     UpgradeOptions options,
     TimeProvider clock
-) : IUpgradeStep
+)
 {
-    public UpgradeStep Step => UpgradeStep.Register;
-
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();

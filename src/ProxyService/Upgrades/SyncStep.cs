@@ -1,6 +1,5 @@
 using System.Globalization;
 using VersionManager.Contracts;
-using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 
@@ -15,10 +14,8 @@ internal sealed class SyncStep(
     SourceRotation rotation,
     SyncNotice notice,
     PortRegistry ports
-) : IUpgradeStep
+)
 {
-    public UpgradeStep Step => UpgradeStep.Sync;
-
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
         if (context.Plan is { } plan)

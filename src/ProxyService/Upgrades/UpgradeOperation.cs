@@ -13,9 +13,9 @@ namespace VersionManager.ProxyService.Upgrades;
 internal sealed class UpgradeOperation(
     ReleaseKey key,
     UpgradeTable table,
-    IEnumerable<IUpgradeStep> steps,
+    UpgradeSteps steps,
     UpgradeSources sources,
-    UpgradeUndo undo,
+    GuestSteps guest,
     MigrationRunner migrations,
     VersionTable versions,
     ReleaseStore store,
@@ -65,9 +65,9 @@ internal sealed class UpgradeOperation(
         }
         return
         [
-            .. steps
-                .Where(step => !runs || step.Step == UpgradeStep.Migrate)
-                .Select(step => new BoundStep(step.Step, options.Deadline(step.Step), token => RunAsync(step, context, token))),
+            .. Enum.GetValues<UpgradeStep>()
+                .Where(step => !runs || step == UpgradeStep.Migrate)
+                .Select(step => new BoundStep(step, options.Deadline(step), token => RunAsync(step, context, token))),
         ];
     }
 
@@ -93,7 +93,7 @@ internal sealed class UpgradeOperation(
         EndTurn();
         // Where taking back fails, the next attempt's boot step stops the guest first.
         if (step is BoundStep { Step: UpgradeStep.Boot or UpgradeStep.Install or UpgradeStep.Start or UpgradeStep.Register })
-            await undo.RunAsync(Key);
+            await guest.UndoAsync(Key);
     }
 
     /// <inheritdoc/>
@@ -171,7 +171,7 @@ internal sealed class UpgradeOperation(
                 UpgradeLog.Cancelled(log, Key.ToString(), reason!);
                 // The step may not have been taken back, where a daemon was killed while it cancelled the upgrade.
                 if (!versions.View.Running.Contains(Key))
-                    await undo.RunAsync(Key);
+                    await guest.UndoAsync(Key);
                 break;
         }
         return reason;
@@ -194,12 +194,12 @@ internal sealed class UpgradeOperation(
         _turn = null;
     }
 
-    private async Task<string?> RunAsync(IUpgradeStep step, UpgradeContext context, CancellationToken cancellation)
+    private async Task<string?> RunAsync(UpgradeStep step, UpgradeContext context, CancellationToken cancellation)
     {
-        using ITimer? shown = step.Step is UpgradeStep.Copy or UpgradeStep.Sync
+        using ITimer? shown = step is UpgradeStep.Copy or UpgradeStep.Sync
             ? clock.CreateTimer(_ => Show(context), null, ShowEvery, ShowEvery)
             : null;
-        return await step.RunAsync(context, cancellation);
+        return await steps.RunAsync(step, context, cancellation);
     }
 
     /// <summary>How long to wait for the next attempt: the back-off; or less where another source can be asked before; or, where

@@ -13,9 +13,9 @@ namespace VersionManager.ProxyService.Upgrades;
 /// </summary>
 internal sealed class UpgradeRunner(
     UpgradeTable table,
-    IEnumerable<IUpgradeStep> steps,
+    UpgradeSteps steps,
     UpgradeSources sources,
-    UpgradeUndo undo,
+    GuestSteps guest,
     MigrationRunner migrations,
     VersionTable versions,
     ReleaseStore store,
@@ -310,7 +310,7 @@ internal sealed class UpgradeRunner(
                 table,
                 steps,
                 sources,
-                undo,
+                guest,
                 migrations,
                 versions,
                 store,
