@@ -109,7 +109,7 @@ internal abstract class OperationTable<TRecord>
 
     /// <summary>Returns the operations, in order, as soon as their sequence differs from <paramref name="after"/>, but no later
     /// than after <paramref name="wait"/>.</summary>
-    protected async Task<(IEnumerable<TRecord> Records, long Sequence)> WatchAsync(
+    public async Task<(IEnumerable<TRecord> Records, long Sequence)> WatchAsync(
         long after,
         TimeSpan wait,
         CancellationToken cancellation

@@ -40,7 +40,8 @@ internal sealed class UpgradeReport
         board.Changed += upgrades.WakeWatchers;
     }
 
-    /// <inheritdoc cref="UpgradeTable.WatchAsync(string, Version, long, TimeSpan, CancellationToken)"/>
+    /// <summary>The upgrades, once something has changed since the list numbered <paramref name="after"/>, or
+    /// <paramref name="wait"/> is over; see <see cref="UpgradeList"/>.</summary>
     public async Task<UpgradeList> WatchAsync(
         string? application,
         Version? version,
@@ -49,8 +50,12 @@ internal sealed class UpgradeReport
         CancellationToken cancellation
     )
     {
-        UpgradeList list = await _upgrades.WatchAsync(application, version, after, wait, cancellation);
-        return list with { Items = [.. list.Items.Select(WithLabel).Select(Describe).Select(WithOutcome)] };
+        (IEnumerable<UpgradeRecord> records, long sequence) = await _upgrades.WatchAsync(after, wait, cancellation);
+        IEnumerable<UpgradeInfo> upgrades = records
+            .Select(record => record.Info)
+            .Where(info => application is null || info.Application == application)
+            .Where(info => version is null || info.Version == version);
+        return new UpgradeList(sequence, [.. upgrades.Select(WithLabel).Select(Describe).Select(WithOutcome)]);
     }
 
     private UpgradeInfo WithLabel(UpgradeInfo upgrade) =>
