@@ -9,7 +9,7 @@ namespace VersionManager.ProxyService.Upgrades;
 /// </summary>
 internal sealed class FetchTurns
 {
-    private readonly Dictionary<string, List<Turn>> _turns = new(StringComparer.Ordinal);
+    private readonly List<Turn> _turns = [];
     private readonly Lock _lock = new();
 
     /// <summary>Waits for the turn to fetch a release of an application. Disposing of the result ends the turn.</summary>
@@ -17,11 +17,7 @@ internal sealed class FetchTurns
     {
         var turn = new Turn(this, application, sources);
         lock (_lock)
-        {
-            if (!_turns.TryGetValue(application, out List<Turn>? turns))
-                _turns.Add(application, turns = []);
-            turns.Add(turn);
-        }
+            _turns.Add(turn);
         sources.Changed += turn.Look;
         turn.Look();
         try
@@ -40,8 +36,7 @@ internal sealed class FetchTurns
     {
         lock (_lock)
         {
-            if (!_turns.TryGetValue(application, out List<Turn>? turns))
-                return;
+            List<Turn> turns = _turns.FindAll(turn => turn.Application == application);
             foreach (Turn turn in turns.Where(turn => turn.Sources.IsNamed))
                 turn.Begin();
             if (!turns.Exists(turn => turn.Begun.IsCompleted))
@@ -53,10 +48,8 @@ internal sealed class FetchTurns
     {
         lock (_lock)
         {
-            if (!_turns.TryGetValue(turn.Application, out List<Turn>? turns) || !turns.Remove(turn))
+            if (!_turns.Remove(turn))
                 return;
-            if (turns.Count == 0)
-                _turns.Remove(turn.Application);
         }
         Next(turn.Application);
     }
