@@ -77,8 +77,7 @@ internal static class CommandLine
             async (parsed, cancellation) =>
             {
                 using Socket connection = await ControlClient.ConnectAsync(parsed.GetValue(socket)!, cancellation);
-                await using var stream = new NetworkStream(connection, ownsSocket: false);
-                await StreamBridge.RunAsync(stream, () => connection.Shutdown(SocketShutdown.Send), cancellation);
+                await StreamBridge.RunAsync(connection, cancellation);
                 return 0;
             }
         );

@@ -1,20 +1,24 @@
+using System.Net.Sockets;
+
 namespace VersionManager.ProxyService.Cli;
 
-/// <summary>Copies bytes between the process's standard streams and a stream; each direction ends by itself.</summary>
+/// <summary>Copies bytes between the process's standard streams and a socket; each direction ends by itself.</summary>
 internal static class StreamBridge
 {
-    /// <summary>Copies until <paramref name="remote"/> ends. When standard input ends, <paramref name="endSending"/> tells the
-    /// remote.</summary>
-    public static async Task RunAsync(Stream remote, Action endSending, CancellationToken cancellation)
+    private const int BlockLength = 64 << 10;
+
+    /// <summary>Copies until the remote side ends. When standard input ends, the socket is shut down for sending.</summary>
+    public static async Task RunAsync(Socket socket, CancellationToken cancellation)
     {
+        await using var remote = new NetworkStream(socket, ownsSocket: false);
         await using Stream input = Console.OpenStandardInput(),
             output = Console.OpenStandardOutput();
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         // Not awaited: a read of standard input cannot be cancelled, and the process ends with the other direction.
-        _ = Task.Run(() => SendAsync(input, remote, endSending, ended.Token), CancellationToken.None);
+        _ = Task.Run(() => SendAsync(input, remote, ended.Token), CancellationToken.None);
         try
         {
-            await PumpAsync(remote, output, cancellation);
+            await remote.CopyToAsync(output, BlockLength, cancellation);
         }
         catch (IOException)
         {
@@ -23,28 +27,16 @@ internal static class StreamBridge
         await ended.CancelAsync();
     }
 
-    private static async Task SendAsync(Stream input, Stream remote, Action endSending, CancellationToken cancellation)
+    private static async Task SendAsync(Stream input, NetworkStream remote, CancellationToken cancellation)
     {
         try
         {
-            await PumpAsync(input, remote, cancellation);
-            endSending();
+            await input.CopyToAsync(remote, BlockLength, cancellation);
+            remote.Socket.Shutdown(SocketShutdown.Send);
         }
-        catch (Exception e)
-            when (e is IOException or OperationCanceledException or System.Net.Sockets.SocketException or ObjectDisposedException)
+        catch (Exception e) when (e is IOException or OperationCanceledException or SocketException or ObjectDisposedException)
         {
             // The remote is gone: the other direction ends too.
-        }
-    }
-
-    private static async Task PumpAsync(Stream from, Stream to, CancellationToken cancellation)
-    {
-        byte[] buffer = new byte[64 << 10];
-        int count;
-        while ((count = await from.ReadAsync(buffer, cancellation)) > 0)
-        {
-            await to.WriteAsync(buffer.AsMemory(0, count), cancellation);
-            await to.FlushAsync(cancellation);
         }
     }
 }

@@ -15,8 +15,7 @@ internal static class SyncShellCommand
             throw new CommandLineException("sync-shell is for rsync to run: vmproxy sync-shell SOCKET.");
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
-        await using var stream = new NetworkStream(socket, ownsSocket: false);
-        await StreamBridge.RunAsync(stream, () => socket.Shutdown(SocketShutdown.Send), CancellationToken.None);
+        await StreamBridge.RunAsync(socket, CancellationToken.None);
         return 0;
     }
 }
