@@ -42,10 +42,7 @@ internal static class HealthMetrics
         void Metric(PrometheusText metric, Func<AppHealthInfo, Reading, double?> read)
         {
             foreach ((AppHealthInfo info, Reading totals) in versions)
-            {
-                if (read(info, totals) is { } value)
-                    metric.Add(value, info.Application, info.Version);
-            }
+                metric.Add(read(info, totals), info.Application, info.Version);
         }
     }
 }

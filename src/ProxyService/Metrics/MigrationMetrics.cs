@@ -29,10 +29,7 @@ internal sealed class MigrationMetrics(MigrationTable table, MigrationRunner run
             "The progress of the last migration's phase, 0 to 1; absent where its hook has reported none."
         );
         foreach (MigrationInfo migration in all)
-        {
-            if (migration.Progress is { } progress)
-                Add(progress, migration, ("phase", migration.Phase.ToString()));
-        }
+            Add(migration.Progress, migration, ("phase", migration.Phase.ToString()));
         text.Gauge("vmproxy_migration_attempt", "The number of the last migration's attempt.");
         foreach (MigrationInfo migration in all)
             Add(migration.Attempt, migration);
@@ -46,7 +43,7 @@ internal sealed class MigrationMetrics(MigrationTable table, MigrationRunner run
         foreach (((string application, bool succeeded), long count) in runner.Attempts)
             text.Add(count, ("application", application), ("outcome", succeeded ? "Succeeded" : "Failed"));
 
-        void Add(double value, MigrationInfo migration, params ReadOnlySpan<(string, string)> labels) =>
+        void Add(double? value, MigrationInfo migration, params ReadOnlySpan<(string, string)> labels) =>
             text.Add(value, [("application", migration.Application), ("to", migration.To.ToString()), .. labels]);
 
         void Phase(MigrationInfo migration, MigrationPhase phase, double seconds)

@@ -132,8 +132,8 @@ internal sealed class NodeMetrics(
         Usage(text.Counter("vmproxy_received_datagrams_total", "Datagrams to the version's guest."), usage => usage.DatagramsIn);
         Usage(text.Counter("vmproxy_sent_datagrams_total", "Datagrams from the version's guest."), usage => usage.DatagramsOut);
         text.Gauge("vmproxy_last_use_timestamp_seconds", "When a byte of the version was last carried for another node.");
-        foreach (VersionUsage usage in snapshot.Versions.Where(usage => usage.LastUse is not null))
-            text.Add(usage.LastUse!.Value.ToUnixTimeMilliseconds() / 1000.0, usage.Application, usage.Version);
+        foreach (VersionUsage usage in snapshot.Versions)
+            text.Add(usage.LastUse?.ToUnixTimeMilliseconds() / 1000.0, usage.Application, usage.Version);
         text.Gauge("vmproxy_users", "Recent users of the version: nodes, and clients without a version header.");
         foreach (VersionUsage usage in snapshot.Versions)
             text.Add(usage.Peers.Count, usage.Application, usage.Version, ("kind", nameof(UsageUserKind.Node)));

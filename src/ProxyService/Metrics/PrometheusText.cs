@@ -16,18 +16,20 @@ internal sealed class PrometheusText
     public PrometheusText Counter(string name, string help) => Begin(name, "counter", help);
 
     /// <summary>Adds a value of a version, with further labels.</summary>
-    public PrometheusText Add(double value, string application, Version version, params ReadOnlySpan<(string, string)> labels) =>
+    public PrometheusText Add(double? value, string application, Version version, params ReadOnlySpan<(string, string)> labels) =>
         Add(value, [("application", application), ("version", version.ToString()), .. labels]);
 
-    /// <summary>Adds a value with labels.</summary>
-    public PrometheusText Add(double value, params ReadOnlySpan<(string Name, string Value)> labels)
+    /// <summary>Adds a value with labels; nothing if it is null.</summary>
+    public PrometheusText Add(double? value, params ReadOnlySpan<(string Name, string Value)> labels)
     {
+        if (value is null)
+            return this;
         _text.Append(_name);
         for (int i = 0; i < labels.Length; i++)
             _text.Append(i == 0 ? '{' : ',').Append(labels[i].Name).Append("=\"").Append(Escape(labels[i].Value)).Append('"');
         if (labels.Length > 0)
             _text.Append('}');
-        _text.Append(' ').Append(value.ToString("R", CultureInfo.InvariantCulture)).Append('\n');
+        _text.Append(' ').Append(value.Value.ToString("R", CultureInfo.InvariantCulture)).Append('\n');
         return this;
     }
 

@@ -22,10 +22,7 @@ internal sealed class TrafficMetrics(TrafficReport report)
         {
             text.Gauge(name, help);
             foreach (TrafficInfo traffic in all)
-            {
-                if (read(traffic) is { } value)
-                    text.Add(value, ("application", traffic.Application));
-            }
+                text.Add(read(traffic), ("application", traffic.Application));
         }
     }
 }
