@@ -22,7 +22,7 @@ internal sealed class RsyncFetcher(
     public async Task FetchAsync(FetchRequest request, CancellationToken cancellation)
     {
         await using PeerStream peer = await sources.ConnectAsync(request.Source, request.Release, cancellation);
-        using SyncRelay relay = SyncRelay.Open(confined.RunFolder, request.Bounds.Total, request.Terms.Received);
+        using var relay = new SyncRelay(confined.RunFolder, request.Bounds.Total, request.Terms.Received);
         await using ConfinedRsync started = Start(request, relay.Path);
         Process rsync = started.Process;
         // rsync's own time-out is not enough: it counts its own keep-alive writes as activity, even when nobody receives them.

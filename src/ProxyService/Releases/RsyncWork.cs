@@ -9,22 +9,7 @@ internal static class RsyncWork
     /// The bytes that the rsync processes have read and written, which are this one or below it. The number grows while they
     /// compare or copy local files, when the source may be silent for long, and does not grow while they only wait.
     /// </summary>
-    public static long Of(int process)
-    {
-        long all = 0;
-        foreach (int id in Processes(process))
-        {
-            try
-            {
-                all += Moved(id);
-            }
-            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-            {
-                // The process ended a moment ago; the caller that waits for its end notices.
-            }
-        }
-        return all;
-    }
+    public static long Of(int process) => Processes(process).Sum(Moved);
 
     /// <summary>The rsync processes that are this one or below it.</summary>
     public static IEnumerable<int> Processes(int process)
@@ -52,14 +37,16 @@ internal static class RsyncWork
         {
             return File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/{file}"));
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
+            // The process ended a moment ago; the caller that waits for its end notices.
             return "";
         }
     }
 
     private static long Moved(int process) =>
-        File.ReadLines(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/io"))
+        Read(process, "io")
+            .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Take(2)
             .Sum(line => long.Parse(line[(line.IndexOf(' ', StringComparison.Ordinal) + 1)..], CultureInfo.InvariantCulture));
 }

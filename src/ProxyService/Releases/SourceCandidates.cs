@@ -9,7 +9,11 @@ namespace VersionManager.ProxyService.Releases;
 /// candidate, also during a sync. A failed candidate is asked again in the next attempt, or when it announces the release again;
 /// one that keeps announcing and failing, later and later.
 /// </summary>
-internal sealed class SourceCandidates
+/// <param name="known">The candidates' addresses, in the order in which they are asked.</param>
+/// <param name="bad">The candidates whose release differs from its manifest.</param>
+/// <param name="clock">The clock of back-off.</param>
+/// <param name="random">Randomizes times, so that many nodes do not act at once.</param>
+internal sealed class SourceCandidates(IEnumerable<string> known, IEnumerable<string> bad, TimeProvider clock, Random random)
 {
     /// <summary>The most candidates that are kept.</summary>
     public const int Maximal = 32;
@@ -17,30 +21,18 @@ internal sealed class SourceCandidates
     private static readonly Backoff WhenBusy = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(8)),
         WhenFailing = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
-    private readonly TimeProvider _clock;
-    private readonly long _began;
-    private readonly Random _random;
+    private readonly long _began = clock.GetTimestamp();
     private readonly Lock _lock = new();
-    private readonly List<SourceCandidate> _all;
+    private readonly List<SourceCandidate> _all =
+    [
+        .. known
+            .Take(Maximal)
+            .Select(address => new SourceCandidate(address) { Fault = bad.Contains(address) ? SourceFault.Bad : null }),
+    ];
     private (string Address, Action Supersede)? _turn;
     private string? _named,
         _delivers;
     private long _turns;
-
-    /// <summary>The candidates as they were saved.</summary>
-    /// <param name="known">The candidates' addresses, in the order in which they are asked.</param>
-    /// <param name="bad">The candidates whose release differs from its manifest.</param>
-    /// <param name="clock">The clock of back-off.</param>
-    /// <param name="random">Randomizes times, so that many nodes do not act at once.</param>
-    public SourceCandidates(IEnumerable<string> known, IEnumerable<string> bad, TimeProvider clock, Random random)
-    {
-        _clock = clock;
-        _began = clock.GetTimestamp();
-        _random = random;
-        _all = [.. known.Take(Maximal).Select(address => new SourceCandidate(address))];
-        foreach (SourceCandidate candidate in _all.IntersectBy(bad, candidate => candidate.Address))
-            candidate.Fault = SourceFault.Bad;
-    }
 
     /// <summary>Raised when <see cref="Addresses"/> or <see cref="Bad"/> changed.</summary>
     public event Action? Changed;
@@ -205,7 +197,7 @@ internal sealed class SourceCandidates
     }
 
     // Counted and not read from the clock, which may be set meanwhile.
-    private DateTimeOffset Now => DateTimeOffset.UnixEpoch + _clock.GetElapsedTime(_began);
+    private DateTimeOffset Now => DateTimeOffset.UnixEpoch + clock.GetElapsedTime(_began);
 
     private void Note(SourceCandidate candidate, SourceException failure)
     {
@@ -217,7 +209,7 @@ internal sealed class SourceCandidates
         // Randomized, since otherwise all refused nodes would come back together. A candidate that failed once is asked at once
         // when it announces the release again.
         TimeSpan pause =
-            busy ? WhenBusy.After(candidate.InARow) * (0.5 + _random.NextDouble())
+            busy ? WhenBusy.After(candidate.InARow) * (0.5 + random.NextDouble())
             : candidate.InARow > 1 ? WhenFailing.After(candidate.InARow - 1)
             : TimeSpan.Zero;
         candidate.NotBefore = Now + pause;

@@ -14,17 +14,31 @@ internal sealed class SyncRelay : IDisposable
     // Bytes that rsync writes to a stream whose other end is gone would look like progress as long as the buffer has room.
     private const int SendRoom = 256 << 10;
 
-    private readonly Socket _listener;
+    private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private readonly long _limit;
     private readonly Action<int> _received;
     private long _count;
 
-    private SyncRelay(Socket listener, string path, long limit, Action<int> received)
+    /// <summary>A relay with a socket in <paramref name="folder"/> that only root may use.</summary>
+    /// <param name="folder">The folder.</param>
+    /// <param name="limit">How many bytes the peer may send.</param>
+    /// <param name="received">Gets the number of bytes of each block.</param>
+    public SyncRelay(string folder, long limit, Action<int> received)
     {
-        _listener = listener;
-        _limit = limit;
-        _received = received;
-        Path = path;
+        (_limit, _received) = (limit, received);
+        Path = System.IO.Path.Combine(folder, $"{Guid.NewGuid():N}.sock");
+        try
+        {
+            _listener.Bind(new UnixDomainSocketEndPoint(Path));
+            // Nobody can connect before the socket listens.
+            File.SetUnixFileMode(Path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            _listener.Listen(1);
+        }
+        catch
+        {
+            _listener.Dispose();
+            throw;
+        }
     }
 
     /// <summary>The path of the socket.</summary>
@@ -38,29 +52,6 @@ internal sealed class SyncRelay : IDisposable
 
     /// <summary>Whether the peer ended the stream, or it broke.</summary>
     public bool PeerEnded { get; private set; }
-
-    /// <summary>A relay with a socket in <paramref name="folder"/> that only root may use.</summary>
-    /// <param name="folder">The folder.</param>
-    /// <param name="limit">How many bytes the peer may send.</param>
-    /// <param name="received">Gets the number of bytes of each block.</param>
-    public static SyncRelay Open(string folder, long limit, Action<int> received)
-    {
-        string path = System.IO.Path.Combine(folder, $"{Guid.NewGuid():N}.sock");
-        var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            listener.Bind(new UnixDomainSocketEndPoint(path));
-            // Nobody can connect before the socket listens.
-            File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            listener.Listen(1);
-            return new SyncRelay(listener, path, limit, received);
-        }
-        catch
-        {
-            listener.Dispose();
-            throw;
-        }
-    }
 
     /// <summary>Carries bytes until the peer has sent everything, or either end is gone; throws only when cancelled.</summary>
     /// <param name="peer">The stream to the peer's daemon.</param>
