@@ -130,22 +130,13 @@ internal sealed class RepairRunner(JournalReader journal, RepairHook hook, DataF
         }
     }
 
-    private async Task<IDisposable> LockAsync(string application, CancellationToken cancellation)
-    {
-        using var deadline = new Deadline(LockTimeout, clock, cancellation);
-        try
-        {
-            return await _running.EnterAsync(application, deadline.Token);
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            throw new RefusalException(
-                ProblemCode.RepairInProgress,
-                $"Another repair of {application} is running on this node.",
-                "Run the command again when it has finished."
-            );
-        }
-    }
+    private async Task<IDisposable> LockAsync(string application, CancellationToken cancellation) =>
+        await Deadline.TryGetAsync(async token => await _running.EnterAsync(application, token), LockTimeout, clock, cancellation)
+        ?? throw new RefusalException(
+            ProblemCode.RepairInProgress,
+            $"Another repair of {application} is running on this node.",
+            "Run the command again when it has finished."
+        );
 
     private string PathOf(string application) => Path.Combine(data.Root, "repairs", application + ".jsonl");
 
