@@ -6,7 +6,6 @@ namespace VersionManager.Cmdlets;
 /// <summary>Runs an operator's gate script in the caller's session, on the pipeline thread.</summary>
 internal sealed class ScriptGate(ScriptBlock script, VmCmdlet cmdlet)
 {
-    private const int Interrupted = 130;
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10),
         SignalDelay = TimeSpan.FromSeconds(1);
 
@@ -33,13 +32,11 @@ internal sealed class ScriptGate(ScriptBlock script, VmCmdlet cmdlet)
             string? failure = Invoke(context, cancellation);
             cancellation.ThrowIfCancellationRequested();
             int code = variables.GetValue(exitCode) as int? ?? 0;
-            // Ctrl-C reaches a child process before it reaches the cmdlet.
-            if (code == Interrupted)
+            failure ??= code == 0 ? null : $"Its exit code was {code}.";
+            // Ctrl-C first stops child processes and inner pipelines, such as a module's import, which can cause any error.
+            if (failure is not null)
                 WaitForCancellation(SignalDelay, cancellation);
-            cancellation.ThrowIfCancellationRequested();
-            return cmdlet.Stopping
-                ? throw new PipelineStoppedException()
-                : failure ?? (code == 0 ? null : $"Its exit code was {code}.");
+            return cmdlet.Stopping ? throw new PipelineStoppedException() : failure;
         }
         finally
         {
@@ -54,22 +51,17 @@ internal sealed class ScriptGate(ScriptBlock script, VmCmdlet cmdlet)
         shell.AddScript(Wrapper, useLocalScope: true).AddArgument(script).AddArgument(context).AddArgument(state);
         using CancellationTokenRegistration stop = cancellation.Register(() => shell.BeginStop(null, null));
         string? failure;
-        bool mayBeStopped;
         try
         {
             failure =
                 shell.Invoke().Select(FailureIn).FirstOrDefault(found => found is not null)
                 ?? shell.Streams.Error.FirstOrDefault(error => !IsStandardError(error))?.ToString()
                 ?? (state.Count == 0 ? "It left with exit, break or continue. Use return or throw." : null);
-            mayBeStopped = state.Count == 0;
         }
         catch (RuntimeException error)
         {
             failure = error.Message;
-            mayBeStopped = error is PipelineStoppedException;
         }
-        if (mayBeStopped)
-            WaitForCancellation(SignalDelay, cancellation);
         // A stopped script can still be Running here, because the stopping thread delivers its changes of state.
         if (shell.InvocationStateInfo.State is PSInvocationState.Completed or PSInvocationState.Failed)
             return failure;

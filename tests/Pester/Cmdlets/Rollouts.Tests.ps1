@@ -10,11 +10,11 @@ BeforeAll {
     $quick = @{ Path = $folder; Node = $nodes.name; ObserveSec = 0 }
 
     # Starts a rollout in another session, and returns when its gate script blocks.
-    function Start-BlockedRollout {
+    function Start-BlockedRollout([string] $Gate = '$entered.Set(); Start-Sleep 600') {
         $entered = [Threading.ManualResetEventSlim]::new()
-        Start-InSession -ArgumentList $quick, $entered {
-            param($quick, $entered)
-            Invoke-AppUpgrade @quick -Gate { $entered.Set(); Start-Sleep 600 }
+        Start-InSession -ArgumentList $quick, $entered, $Gate {
+            param($quick, $entered, $Gate)
+            Invoke-AppUpgrade @quick -Gate ([scriptblock]::Create($Gate))
         }
         Wait-Until { $entered.IsSet } -Because 'the gate runs'
     }
@@ -96,6 +96,17 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
         { Resume-AppRollout web } | Should -Throw -ErrorId 'GateMissing,*'
         (Get-AppRollout web | Resume-AppRollout -Gate { $true }).State | Should -Be Completed
         { Stop-AppRollout web -Force } | Should -Throw '*Undo-AppUpgrade web 2.0*'
+    }
+
+    It 'does not roll back when Ctrl-C makes a gate script fail' {
+        $running = Start-BlockedRollout {
+            $null = [powershell]::Create('CurrentRunspace').AddScript('$entered.Set(); Start-Sleep 600').Invoke()
+            throw 'The inner pipeline was stopped.'
+        }
+        $running.Stop()
+        $null = $running.Result()
+
+        (Get-AppRollout web).State | Should -Be Running
     }
 
     It 'stops a gate script when the rollout is rolled back' {
