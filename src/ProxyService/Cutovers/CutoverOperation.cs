@@ -111,9 +111,29 @@ internal sealed class CutoverOperation(
             token => Task.WhenAll(members.Select(member => RunOnAsync(member, phase, token))),
             cancellation
         );
-        // All members now refuse to confirm an excluded one. Any that is up learns of its exclusion here, and closes.
         if (phase == CutoverPhase.Check)
-            await exchange.AskAsync(application, cutover.Excluded, cancellation);
+            await RunWhileProceedingAsync(
+                token => Task.WhenAll(cutover.Excluded.Select(address => ExcludeAsync(address, token))),
+                cancellation
+            );
+    }
+
+    // All members now refuse to confirm an excluded one. If it is up, it learns of its exclusion here, and must close.
+    private async Task ExcludeAsync(string address, CancellationToken cancellation)
+    {
+        PeerResponse response = await exchange.AskAsync(application, address, cancellation);
+        bool isUp = response.Traffic is not null;
+        while (response.Fence is { Error: null })
+            response = await exchange.AskAsync(application, address, cancellation);
+        string? error = response switch
+        {
+            { Fence.Error: { } failure } => PrintableText.Of(failure),
+            { Traffic: null } when isUp => "It stopped responding.",
+            { Traffic: { Active: not null, Standing: Standing.Confirmed } } => "It did not accept its exclusion.",
+            _ => null,
+        };
+        if (error is not null)
+            Abort($"{address} is excluded, but may still accept writes. Stop its guest or power it off. {error}");
     }
 
     private async Task RunWhileProceedingAsync(Func<CancellationToken, Task> work, CancellationToken cancellation)

@@ -144,20 +144,25 @@ internal sealed class TrafficReconciler : SupervisedLoop
         return step.Failure?.Message;
     }
 
-    /// <summary>Waits for the first attempt to fence and deactivate every version but the owner.</summary>
-    public Task WaitForInactiveAsync(string application, CancellationToken cancellation)
+    /// <summary>Waits for the first attempt to fence and deactivate every version but the owner, and returns an error.</summary>
+    /// <returns>Null if all are inactive.</returns>
+    public async Task<string?> WaitForInactiveAsync(string application, CancellationToken cancellation)
     {
         VersionView view = _versions.View;
-        return Task.WhenAll(
+        string?[] errors = await Task.WhenAll(
             from key in view.Running
             where key.Application == application && key.Version != view.TrafficOf(application).Owner
             select WaitAsync(key)
         );
+        return errors.FirstOrDefault(error => error is not null);
 
-        async Task WaitAsync(ReleaseKey key)
+        async Task<string?> WaitAsync(ReleaseKey key)
         {
-            await ((Task)WaitForAdmissionAsync(key, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await WaitForRoleAsync(key, cancellation);
+            Task fence = WaitForAdmissionAsync(key, cancellation);
+            await fence.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancellation.ThrowIfCancellationRequested();
+            string? role = await WaitForRoleAsync(key, cancellation);
+            return fence.IsCompletedSuccessfully ? role : fence.Exception?.InnerException?.Message ?? "The daemon is stopping.";
         }
     }
 

@@ -97,6 +97,24 @@ public sealed class ClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task ExcludedMember_ThatCannotResetItsClients_AbortsTheCutover()
+    {
+        _nodes[2].DataPath.Before = call =>
+        {
+            if (call == "disconnect 1.0")
+                throw new IOException("conntrack is unavailable");
+        };
+        await AssertExclusionFailsAsync("conntrack is unavailable");
+    }
+
+    [Fact]
+    public async Task ExcludedMember_WhoseDeactivateHookFails_AbortsTheCutover()
+    {
+        _nodes[2].RecordHooks("deactivate");
+        await AssertExclusionFailsAsync("The deactivate hook");
+    }
+
+    [Fact]
     public async Task RejoinHook_RunsOnTheExcludedMemberOnly_AndKeepsItClosedIfItFails()
     {
         await _nodes[0].SwitchAsync(Two, ExcludeThird);
@@ -242,4 +260,12 @@ public sealed class ClusterTests : IAsyncLifetime
 
     private static async Task AssertRefusedAsync(NodeHarness node, string body, string reason) =>
         Assert.Contains(reason, (await node.RefusalAsync("POST", SwitchPath, body)).Title, StringComparison.Ordinal);
+
+    private async Task AssertExclusionFailsAsync(string error)
+    {
+        string? reason = (await _nodes[0].SwitchAsync(Two, ExcludeThird)).Reason;
+        Assert.StartsWith("10.0.0.3 is excluded, but may still accept writes.", reason, StringComparison.Ordinal);
+        Assert.Contains(error, reason, StringComparison.Ordinal);
+        Assert.All(_nodes[..2], node => Assert.Equal(One.Version, node.Open()));
+    }
 }

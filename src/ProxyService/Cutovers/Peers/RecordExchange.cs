@@ -73,7 +73,7 @@ internal sealed class RecordExchange(
             TrafficMessage response = await connection.SendAsync(request, deadline.Token);
             if (response.Traffic is { } peer)
                 await HearAsync(application, address, peer, response.Progress, request.Traffic!.Pending, deadline.Token);
-            return new PeerResponse(address, response.Traffic);
+            return new PeerResponse(address, response.Traffic, Fence: response.Fence);
         }
         catch (RefusalException error)
         {
@@ -98,4 +98,5 @@ internal sealed class RecordExchange(
 /// <param name="Address">The peer.</param>
 /// <param name="Traffic">Its record; null if it sent none.</param>
 /// <param name="IsTooOld">Whether its daemon does not know cutovers.</param>
-internal sealed record PeerResponse(string Address, PeerTraffic? Traffic, bool IsTooOld = false);
+/// <param name="Fence">Set if a pending cutover excludes it, and its clients are not fenced yet.</param>
+internal sealed record PeerResponse(string Address, PeerTraffic? Traffic, bool IsTooOld = false, OpenFence? Fence = null);

@@ -20,6 +20,7 @@ namespace VersionManager.ProxyService.Cutovers.Peers;
 /// <param name="Problem">Why the request failed.</param>
 /// <param name="Rollout">The sender's rollout. As a request, it asks for the receiver's.</param>
 /// <param name="Warnings">The warnings of the check hook.</param>
+/// <param name="Fence">From a member that a pending cutover excludes: that its clients are not fenced yet.</param>
 internal sealed record TrafficMessage(
     int Format = TrafficMessage.CurrentFormat,
     PeerTraffic? Traffic = null,
@@ -29,7 +30,8 @@ internal sealed record TrafficMessage(
     string? Note = null,
     Problem? Problem = null,
     RolloutSummary? Rollout = null,
-    IReadOnlyList<string>? Warnings = null
+    IReadOnlyList<string>? Warnings = null,
+    OpenFence? Fence = null
 )
 {
     /// <summary>The purpose in the connection's header.</summary>
@@ -115,6 +117,10 @@ internal sealed record TrafficMessage(
     private static bool IsValid(IReadOnlyList<string> addresses) =>
         addresses.Count <= Cluster.MaximalSize && addresses.All(Cluster.IsAddress);
 }
+
+/// <summary>A fence that is not complete.</summary>
+/// <param name="Error">Why the last attempt failed; null while the first one runs.</param>
+internal sealed record OpenFence(string? Error = null);
 
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

@@ -26,7 +26,8 @@ internal sealed class TrafficServer(
 ) : IPeerStreamHandler
 {
     private const int MaximalConnectionsOfAPeer = 64;
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10),
+        FenceTimeout = TimeSpan.FromSeconds(2);
     private readonly Dictionary<IPAddress, int> _connections = [];
 
     /// <inheritdoc/>
@@ -80,10 +81,8 @@ internal sealed class TrafficServer(
                 asked: null,
                 cancellation
             );
-            // The coordinator takes the response as proof that an excluded member has no clients.
-            if (record.Standing == Standing.Suspended)
-                await reconciler.WaitForInactiveAsync(application, cancellation);
-            await exchange.Message(application).WriteAsync(stream, cancellation);
+            OpenFence? fence = record.Standing == Standing.Suspended ? await FenceAsync(application, cancellation) : null;
+            await (exchange.Message(application) with { Fence = fence }).WriteAsync(stream, cancellation);
         }
         else if (
             request?.Cutover is { Generation: not null } cutover
@@ -100,6 +99,19 @@ internal sealed class TrafficServer(
             else
                 await TakePartAsync(stream, application, cutover, cancellation);
         }
+    }
+
+    // The coordinator takes silence for a node that is off, so the response must not wait for a slow fence.
+    private async Task<OpenFence?> FenceAsync(string application, CancellationToken cancellation)
+    {
+        string? error = null;
+        bool isTried = await Deadline.TryWaitAsync(
+            async token => error = await reconciler.WaitForInactiveAsync(application, token),
+            FenceTimeout,
+            clock,
+            cancellation
+        );
+        return isTried && error is null ? null : new OpenFence(error);
     }
 
     private async Task TakePartAsync(PeerStream stream, string application, Cutover cutover, CancellationToken cancellation)
