@@ -72,6 +72,9 @@ internal sealed class StopRunner(
             VersionEvent.StopAsked.Of(request, mark, need, clock.GetUtcNow()) with
             {
                 EndsApplication = endsApplication,
+                // A guest that is down passes the check for the last version, and only -Force ends an application.
+                AwaitsSuccessor =
+                    mark is not null && !request.Force && view.FactsOf(key.Application).Wanted.SequenceEqual([key.Version]),
             }
         );
         StopLog.Stopping(log, key.ToString(), request.DrainSeconds);

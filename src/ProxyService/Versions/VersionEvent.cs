@@ -54,6 +54,9 @@ internal abstract record VersionEvent
         /// cutover.</summary>
         public bool IsForced { get; init; }
 
+        /// <summary>Whether the node still takes part in the application, although it loses its last version.</summary>
+        public bool AwaitsSuccessor { get; init; }
+
         /// <summary>Whether the stop still needs a final migration.</summary>
         public FinalMigrationNeed Migration { get; init; }
 

@@ -96,6 +96,7 @@ internal static class VersionLife
                     StopOutcome.Withdrawn => state.Turn + 1,
                     _ => state.Turn,
                 },
+                AwaitsSuccessor = asked.AwaitsSuccessor,
                 EndsApplication = asked.EndsApplication,
                 Migrated = migrated,
             };

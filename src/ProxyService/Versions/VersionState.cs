@@ -33,8 +33,8 @@ internal abstract record VersionState
     public int Turn { get; init; }
 
     /// <summary>
-    /// Whether the version ran here until another node's mark ended it. The node still takes part in the application: it upgrades
-    /// to an announced version, though it may run none now.
+    /// Whether the version ran here until another node's mark ended it, or an unforced stop while its guest was down. The node
+    /// still takes part in the application: it upgrades to an announced version, though it may run none now.
     /// </summary>
     public bool AwaitsSuccessor { get; init; }
 

@@ -68,6 +68,21 @@ public sealed class StopTests
         Assert.Equal(AppVersionState.Available, node.Version(One.Key)!.State);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stop_OfTheLastWhileItsGuestIsDown_EndsTheApplicationOnlyIfForced(bool force)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(One);
+        node.Guests.End(One.Key, "It crashed.");
+        await StopAsync(node, "1.0", obsolete: true, force);
+
+        Two.WriteTo(node.Peer);
+        node.UpgradeRunner.Announced("10.0.0.2", Two.Key);
+        Assert.Equal(!force, node.Upgrades.All.Any(upgrade => upgrade.Key == Two.Key));
+    }
+
     [Fact]
     public async Task Stop_WithDrain_WaitsForOpenFlows()
     {
