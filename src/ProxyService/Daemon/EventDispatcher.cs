@@ -29,7 +29,7 @@ internal sealed class EventDispatcher : SupervisedLoop
         DaemonEvents events,
         IGuestHost guests,
         MarkTable markTable,
-        MigrationRunner migrations,
+        MigrationTable migrations,
         VersionTable versions,
         UpgradeRunner upgrades,
         StopRunner stops,

@@ -36,6 +36,8 @@ namespace VersionManager.ProxyService.Daemon;
 /// <summary>Registers the classes of each feature. <see cref="DaemonServices"/> decides in which order they start.</summary>
 internal static class FeatureServices
 {
+    private const DynamicallyAccessedMemberTypes Constructors = DynamicallyAccessedMemberTypes.PublicConstructors;
+
     public static void AddFeatures(this IServiceCollection services, DaemonParts parts)
     {
         AddReleases(services, parts);
@@ -167,7 +169,7 @@ internal static class FeatureServices
             .AddSingleton<HoldPolicy>()
             .AddSingleton<MigrationTable>()
             .AddSingleton<MigrationSources>()
-            .AddSingleton<MigrationParts>()
+            .AddFactory<ReleaseKey, MigrationOperation>()
             .AddSingleton<MigrationRunner>()
             .AddSingleton<ShadowTable>()
             .AddSingleton<ShadowDisk>()
@@ -186,9 +188,7 @@ internal static class FeatureServices
             .AddSingleton<VersionRollback>()
             .AddSingleton<IReplacedVersion, ReplacedVersion>()
             .AddSingleton<ReleaseUploads>()
-            .AddSingleton<Func<ReleaseKey, StopOperation>>(provider =>
-                key => ActivatorUtilities.CreateInstance<StopOperation>(provider, key)
-            );
+            .AddFactory<ReleaseKey, StopOperation>();
 
     private static void AddRollouts(IServiceCollection services) =>
         services
@@ -277,11 +277,15 @@ internal static class FeatureServices
             .AddSingleton<ControlServer>();
 
     /// <summary>Adds a class whose constructor takes these values besides services.</summary>
-    private static IServiceCollection AddWith<[DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] T>(
+    private static IServiceCollection AddWith<[DynamicallyAccessedMembers(Constructors)] T>(
         this IServiceCollection services,
         params object[] values
     )
         where T : class => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<T>(provider, values));
+
+    /// <summary>Adds a function that creates a class from one value besides services.</summary>
+    private static IServiceCollection AddFactory<TValue, [DynamicallyAccessedMembers(Constructors)] T>(this IServiceCollection services)
+        where TValue : notnull => services.AddSingleton<Func<TValue, T>>(provider => value => ActivatorUtilities.CreateInstance<T>(provider, value));
 
     private static IServiceCollection AddAlias<TAlias, TService>(this IServiceCollection services)
         where TAlias : class

@@ -4,7 +4,7 @@ using VersionManager.ProxyService.Migrations;
 namespace VersionManager.ProxyService.Metrics;
 
 /// <summary>The metrics of migrations.</summary>
-internal sealed class MigrationMetrics(MigrationTable table, MigrationRunner runner)
+internal sealed class MigrationMetrics(MigrationTable table)
 {
     /// <summary>Appends the metrics.</summary>
     public void Write(PrometheusText text)
@@ -40,7 +40,7 @@ internal sealed class MigrationMetrics(MigrationTable table, MigrationRunner run
             Phase(migration, MigrationPhase.Verify, migration.VerifySeconds);
         }
         text.Counter("vmproxy_migration_attempts_total", "Attempts of migrations that ended since the daemon started.");
-        foreach (((string application, bool succeeded), long count) in runner.Attempts)
+        foreach (((string application, bool succeeded), long count) in table.Attempts)
             text.Add(count, ("application", application), ("outcome", succeeded ? "Succeeded" : "Failed"));
 
         void Add(double? value, MigrationInfo migration, params ReadOnlySpan<(string, string)> labels) =>

@@ -1,10 +1,12 @@
-using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Migrations;
 
@@ -12,21 +14,25 @@ namespace VersionManager.ProxyService.Migrations;
 /// The copying of state from one version to another, by the release's hooks. It resumes at the phase that an earlier daemon had
 /// reached if the guest is still the same one, for the hook may still run in it.
 /// </summary>
-/// <param name="to">The version that is migrated to.</param>
-/// <param name="parts">What migrations work with.</param>
-/// <param name="attempts">How many attempts ended, by application and by whether they succeeded.</param>
-/// <param name="succeeded">Called when the state was migrated.</param>
 internal sealed class MigrationOperation(
     ReleaseKey to,
-    MigrationParts parts,
-    ConcurrentDictionary<(string Application, bool Succeeded), long> attempts,
-    Action<ReleaseKey> succeeded
-) : RecordedOperation<MigrationRecord>(to, parts.Table)
+    MigrationTable table,
+    VersionTable versions,
+    ReleaseStore store,
+    IGuestHost guests,
+    HookRunner runner,
+    IRoutePublisher routes,
+    IGateways gateways,
+    MigrationOptions options,
+    TimeProvider clock,
+    ILogger<MigrationRunner> log
+) : RecordedOperation<MigrationRecord>(to, table)
 {
+    private readonly MigrationTable _table = table;
     private DateTimeOffset? _guest;
 
     /// <inheritdoc/>
-    public override TimeSpan AttemptDeadline => parts.Options.DeadlineOf(parts.Store.Find(Key)?.Manifest);
+    public override TimeSpan AttemptDeadline => options.DeadlineOf(store.Find(Key)?.Manifest);
 
     /// <inheritdoc/>
     public override string ToString() => $"The migration to {Key}";
@@ -36,45 +42,35 @@ internal sealed class MigrationOperation(
     {
         // After a failure it begins anew: the hook finds what it has copied before.
         UpdateRecord(record => record.Info.State == MigrationState.Waiting ? record.Restarted() : record);
-        if (parts.Versions.View.NeedsCutover(Key with { Version = Record.Info.From }))
+        if (versions.View.NeedsCutover(Key with { Version = Record.Info.From }))
             throw new RefusalException(ProblemCode.CutoverRequired, $"Only a cutover may copy the state of {Record.Info.From}.");
-        ReleaseHooks hooks = parts.Store.Require(Key).Manifest.Hooks;
-        if (!parts.Versions.View.Running.Contains(Key))
-            parts.Table.Report(Key, null, $"waiting until {Key.Version} runs");
-        await parts.Versions.WaitAsync(view => view.Running.Contains(Key), cancellation);
+        ReleaseHooks hooks = store.Require(Key).Manifest.Hooks;
+        if (!versions.View.Running.Contains(Key))
+            _table.Report(Key, null, $"waiting until {Key.Version} runs");
+        await versions.WaitAsync(view => view.Running.Contains(Key), cancellation);
         // A guest may have ended although its version's state does not say so yet.
-        _guest = parts.Guests.All.Of(Key) is { State: GuestState.Running } running
+        _guest = guests.All.Of(Key) is { State: GuestState.Running } running
             ? running.Started
             : throw new RefusalException(
                 ProblemCode.GuestFailed,
                 $"The guest of {Key} is gone.",
                 "See the application's log on the node."
             );
-        bool behind = await parts.Sources.IsBehindAsync(Key with { Version = Record.Info.From }, cancellation);
+        bool behind = (await gateways.BehindAsync(Key.Application, cancellation)).Contains(Record.Info.From);
         // In another guest than it began in it starts over: the version missed writes while it had no guest.
         MigrationPhase from = IsUnderWayIn(_guest) ? Record.Info.Phase : MigrationPhase.Prepare;
         PhaseStep[] phases =
         [
             // From its end on the newer version gets every write; the writes before are in the older one when the hook begins.
-            Step(MigrationPhase.Prepare, token => parts.Gateways.WaitUntilUsedAsync(Key, token)),
+            Step(MigrationPhase.Prepare, token => gateways.WaitUntilUsedAsync(Key, token)),
             Step(MigrationPhase.Migrate, token => RunHookAsync("migrate", token)),
             .. hooks.Verify is not null ? new[] { Step(MigrationPhase.Verify, token => RunHookAsync("verify", token)) } : [],
         ];
-        return
-        [
-            .. phases.Where(step => step.Phase >= from),
-            // A source that is behind cannot make up for the writes that the newer version missed.
-            .. behind
-                ? []
-                : new[]
-                {
-                    new OperationStep(
-                        "CatchUp",
-                        Timeout.InfiniteTimeSpan,
-                        token => Silently(parts.Gateways.CaughtUpAsync(Key, token))
-                    ),
-                },
-        ];
+        List<OperationStep> steps = [.. phases.Where(step => step.Phase >= from)];
+        // A source that is behind cannot make up for the writes that the newer version missed.
+        if (!behind)
+            steps.Add(new("CatchUp", Timeout.InfiniteTimeSpan, token => Silently(gateways.CaughtUpAsync(Key, token))));
+        return steps;
     }
 
     /// <inheritdoc/>
@@ -84,12 +80,12 @@ internal sealed class MigrationOperation(
             return;
         if (status.State == OperationState.Succeeded)
         {
-            UpdateRecord(record => record.Left(parts.Clock.GetUtcNow()));
+            UpdateRecord(record => record.Left(clock.GetUtcNow()));
         }
         else if (status.State == OperationState.Running && !(IsUnderWayIn(_guest) && Record.Info.Phase == phase))
         {
-            MigrationLog.Phase(parts.Log, Key.ToString(), phase);
-            UpdateRecord(record => record.Entered(phase, _guest, parts.Clock.GetUtcNow()));
+            MigrationLog.Phase(log, Key.ToString(), phase);
+            UpdateRecord(record => record.Entered(phase, _guest, clock.GetUtcNow()));
         }
     }
 
@@ -107,7 +103,7 @@ internal sealed class MigrationOperation(
     /// <inheritdoc/>
     public override RefusalException Unexpected(Exception error)
     {
-        MigrationLog.Crashed(parts.Log, Key.ToString(), error);
+        MigrationLog.Crashed(log, Key.ToString(), error);
         return new RefusalException(
             ProblemCode.InternalError,
             $"The migration to {Key} could not be run: {error.Message}",
@@ -119,16 +115,16 @@ internal sealed class MigrationOperation(
     /// <inheritdoc/>
     public override Retry? Next(RefusalException? failure)
     {
-        attempts.AddOrUpdate((Key.Application, failure is null), 1, (_, count) => count + 1);
+        _table.CountAttempt(Key.Application, succeeded: failure is null);
         int attempt = Status.Attempt;
         if (
             failure is null
             || failure.Code is ProblemCode.CutoverRequired or ProblemCode.HookMissing or ProblemCode.ReleaseNotFound
-            || attempt >= parts.Options.Retry.MaximalAttempts
+            || attempt >= options.Retry.MaximalAttempts
         )
             return null;
-        TimeSpan backOff = parts.Options.Retry.BackOff(attempt);
-        MigrationLog.Retry(parts.Log, Key.ToString(), attempt, backOff.TotalSeconds, failure.Message);
+        TimeSpan backOff = options.Retry.BackOff(attempt);
+        MigrationLog.Retry(log, Key.ToString(), attempt, backOff.TotalSeconds, failure.Message);
         return new Retry(backOff);
     }
 
@@ -139,7 +135,7 @@ internal sealed class MigrationOperation(
         {
             case OperationState.Succeeded:
                 // If the guest has ended just now, the upgrade that starts it again migrates what it misses.
-                parts.Versions.ReportCaughtUp(Key);
+                versions.ReportCaughtUp(Key);
                 break;
             case OperationState.Failed:
                 reason =
@@ -157,7 +153,7 @@ internal sealed class MigrationOperation(
                 }
                 break;
         }
-        MigrationLog.Ended(parts.Log, Key.ToString(), end.ToMigrationState(), reason);
+        MigrationLog.Ended(log, Key.ToString(), end.ToMigrationState(), reason);
         return reason;
     }
 
@@ -165,21 +161,21 @@ internal sealed class MigrationOperation(
     public override async Task EndedAsync(OperationState end, CancellationToken cancellation)
     {
         if (end == OperationState.Succeeded)
-            succeeded(Key);
+            _table.ReportSucceeded(Key);
         // The address of the migration's source leads to the guest's own predecessor again, or nowhere.
-        await parts.Routes.FlushAsync(cancellation);
+        await routes.FlushAsync(cancellation);
     }
 
     // Whether a hook runs, or has run, in the guest that runs now.
     private bool IsUnderWayIn(DateTimeOffset? guest) => Record.Run is not null && Record.Guest == guest;
 
     private Task EndHookAsync() =>
-        parts.Guests.EndCommandAsync(Key, MigrationOptions.CommandName, parts.Options.EndGrace, CancellationToken.None);
+        guests.EndCommandAsync(Key, MigrationOptions.CommandName, options.EndGrace, CancellationToken.None);
 
     private async Task RunHookAsync(string name, CancellationToken cancellation)
     {
         // The predecessor address must lead to the older version before the hook begins.
-        await parts.Routes.FlushAsync(cancellation);
+        await routes.FlushAsync(cancellation);
         MigrationRecord record = Record;
         // The attempt's own deadline ends the hook earlier. A hook that an earlier daemon began keeps the time that it got then.
         var hook = new Hook(Key, name, AttemptDeadline)
@@ -191,10 +187,10 @@ internal sealed class MigrationOperation(
             },
             Predecessor = record.Info.From,
             Identity = new CommandIdentity(MigrationOptions.CommandName, record.Run!),
-            Progress = said => parts.Table.Report(Key, said.Progress, said.Message),
+            Progress = said => _table.Report(Key, said.Progress, said.Message),
             Wording = new($"The {name} hook of {Key} ended with status"),
         };
-        if (await parts.Hooks.TryRunAsync(hook, cancellation) is { } failure)
+        if (await runner.TryRunAsync(hook, cancellation) is { } failure)
             throw new RefusalException(
                 ProblemCode.HookFailed,
                 failure,

@@ -1,7 +1,8 @@
-using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Migrations;
 
@@ -11,24 +12,24 @@ namespace VersionManager.ProxyService.Migrations;
 /// </summary>
 internal sealed class MigrationRunner : IAsyncDisposable
 {
-    private readonly MigrationParts _parts;
+    private readonly MigrationTable _table;
+    private readonly MigrationSources _sources;
+    private readonly VersionTable _versions;
+    private readonly ReleaseStore _store;
+    private readonly Func<ReleaseKey, MigrationOperation> _createOperation;
+    private readonly TimeProvider _clock;
+    private readonly ILogger _log;
     private readonly OperationRunner<string, MigrationOperation> _runner;
-    private readonly ConcurrentDictionary<(string Application, bool Succeeded), long> _attempts = new();
     private readonly Lock _lock = new();
 
     /// <summary>A runner that has begun nothing yet.</summary>
-    public MigrationRunner(MigrationParts parts)
+    public MigrationRunner(MigrationTable table, MigrationSources sources, VersionTable versions, ReleaseStore store, Func<ReleaseKey, MigrationOperation> createOperation, TimeProvider clock, ILogger<MigrationRunner> log)
     {
-        _parts = parts;
-        _runner = new OperationRunner<string, MigrationOperation>(parts.Clock, parts.Log);
-        parts.Versions.Changed += CancelUnwanted;
+        (_table, _sources, _versions, _store) = (table, sources, versions, store);
+        (_createOperation, _clock, _log) = (createOperation, clock, log);
+        _runner = new OperationRunner<string, MigrationOperation>(clock, log);
+        versions.Changed += CancelUnwanted;
     }
-
-    /// <summary>Called when the state of a version was migrated.</summary>
-    public event Action<ReleaseKey>? Succeeded;
-
-    /// <summary>How many attempts ended since the daemon started, by application and by whether they succeeded.</summary>
-    public IReadOnlyDictionary<(string Application, bool Succeeded), long> Attempts => _attempts;
 
     /// <summary>An operator asks for a migration. Returns once that is on disk: if this daemon ends, the next one goes on with
     /// it.</summary>
@@ -36,27 +37,27 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// already.</exception>
     public async Task<MigrationInfo> StartAsync(ReleaseKey to, Version? from, CancellationToken cancellation)
     {
-        if (!_parts.Versions.View.Running.Contains(to))
+        if (!_versions.View.Running.Contains(to))
             throw new RefusalException(
                 ProblemCode.VersionNotFound,
                 $"{to} does not run on this node.",
                 "State is migrated into a running version: upgrade to it first."
             );
-        if (_parts.Versions.View.NeedsCutover(to) || _parts.Versions.View.NeedsCutover(to with { Version = from ?? to.Version }))
+        if (_versions.View.NeedsCutover(to) || _versions.View.NeedsCutover(to with { Version = from ?? to.Version }))
             throw new RefusalException(
                 ProblemCode.CutoverRequired,
                 $"'{to.Application}' uses the cutover strategy, which copies state only while it moves clients.",
                 "Use Switch-AppVersion."
             );
-        if (_parts.Store.Require(to).Manifest.Hooks.Migrate is null)
+        if (_store.Require(to).Manifest.Hooks.Migrate is null)
             throw new RefusalException(
                 ProblemCode.HookMissing,
                 $"The release of {to} has no migrate hook.",
                 "Make a release whose release.json has hooks.migrate."
             );
         Version source = from is not null
-            ? _parts.Sources.Check(to, from)
-            : await _parts.Sources.FindAsync(to, cancellation)
+            ? _sources.Check(to, from)
+            : await _sources.FindAsync(to, cancellation)
                 ?? throw new RefusalException(
                     ProblemCode.VersionNotFound,
                     $"No older version of '{to.Application}' runs on this node, and the predecessor has left no state here.",
@@ -72,8 +73,8 @@ internal sealed class MigrationRunner : IAsyncDisposable
                     "Wait for it, or cancel it with Stop-StateMigration (DELETE /v1/migrations)."
                 );
             }
-            Begin(to, source, _parts.Table.Add);
-            return _parts.Table.Find(to)!.Info;
+            Begin(to, source, _table.Add);
+            return _table.Find(to)!.Info;
         }
     }
 
@@ -85,7 +86,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// <exception cref="RefusalException">The migration failed for good, or was cancelled.</exception>
     public async Task RunAsync(ReleaseKey to, Version from, CancellationToken cancellation)
     {
-        while (FindOrBegin(to, () => _parts.Table.Find(to) is null ? from : null) is { } run)
+        while (FindOrBegin(to, () => _table.Find(to) is null ? from : null) is { } run)
             await WaitForAsync(run, to, cancellation);
         Check(to);
     }
@@ -94,8 +95,8 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// since then.</summary>
     public DateTimeOffset AfterAll(ReleaseKey to)
     {
-        DateTimeOffset now = _parts.Clock.GetUtcNow();
-        return _parts.Table.Find(to) is { Info.Started: var last } && last >= now ? last.AddMilliseconds(1) : now;
+        DateTimeOffset now = _clock.GetUtcNow();
+        return _table.Find(to) is { Info.Started: var last } && last >= now ? last.AddMilliseconds(1) : now;
     }
 
     /// <summary>
@@ -110,7 +111,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
     public async Task RunAfterAsync(ReleaseKey to, Version from, DateTimeOffset after, CancellationToken cancellation)
     {
         // None is begun where the last one began late enough, and is over.
-        while (FindOrBegin(to, () => IsWanted(_parts.Table.Find(to)) ? null : from, after) is { } run)
+        while (FindOrBegin(to, () => IsWanted(_table.Find(to)) ? null : from, after) is { } run)
             await WaitForAsync(run, to, cancellation);
         Check(to);
 
@@ -144,8 +145,8 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// for the version again, it is migrated as if for the first time.</summary>
     public void Forget(ReleaseKey to)
     {
-        if (!_parts.Versions.View.IsInSync(to))
-            _parts.Table.Remove([to]);
+        if (!_versions.View.IsInSync(to))
+            _table.Remove([to]);
     }
 
     /// <summary>Goes on with the migrations that an earlier daemon did not finish.</summary>
@@ -153,12 +154,12 @@ internal sealed class MigrationRunner : IAsyncDisposable
     {
         lock (_lock)
         {
-            foreach (ReleaseKey key in _parts.Table.All.Select(record => record.Key).ToArray())
+            foreach (ReleaseKey key in _table.All.Select(record => record.Key).ToArray())
             {
                 // The table is read after the runner: an upgrade may bring its migration to an end in between.
-                if (_runner.Find(key.Application) is not null || _parts.Table.Find(key) is not { IsOpen: true } open)
+                if (_runner.Find(key.Application) is not null || _table.Find(key) is not { IsOpen: true } open)
                     continue;
-                MigrationLog.Resumed(_parts.Log, key.ToString(), open.Info.Phase);
+                MigrationLog.Resumed(_log, key.ToString(), open.Info.Phase);
                 Run(key);
             }
         }
@@ -167,7 +168,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// <summary>Pauses all migrations: their hooks go on in the guests, where the next daemon finds them again.</summary>
     public ValueTask DisposeAsync()
     {
-        _parts.Versions.Changed -= CancelUnwanted;
+        _versions.Changed -= CancelUnwanted;
         return _runner.DisposeAsync();
     }
 
@@ -182,8 +183,8 @@ internal sealed class MigrationRunner : IAsyncDisposable
         {
             return _runner.Find(to.Application) is { } run ? run
                 : _runner.IsPaused ? throw new OperationCanceledException()
-                : _parts.Table.Find(to) is { IsOpen: true } ? Run(to)
-                : from() is { } source ? Begin(to, source, _parts.Table.Set, after)
+                : _table.Find(to) is { IsOpen: true } ? Run(to)
+                : from() is { } source ? Begin(to, source, _table.Set, after)
                 : null;
         }
     }
@@ -196,7 +197,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
         if (other.Version < to.Version)
         {
             using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            Task superseded = _parts.Versions.WaitAsync(
+            Task superseded = _versions.WaitAsync(
                 view => view.Running.Contains(to) && !view.Running.Contains(other),
                 over.Token
             );
@@ -218,7 +219,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
         DateTimeOffset after = default
     )
     {
-        DateTimeOffset now = _parts.Clock.GetUtcNow();
+        DateTimeOffset now = _clock.GetUtcNow();
         remember(
             new MigrationRecord(
                 new MigrationInfo(
@@ -235,14 +236,13 @@ internal sealed class MigrationRunner : IAsyncDisposable
                 )
             )
         );
-        MigrationLog.Started(_parts.Log, to.ToString(), from.ToString());
+        MigrationLog.Started(_log, to.ToString(), from.ToString());
         return Run(to);
     }
 
     private OperationRun<MigrationOperation> Run(ReleaseKey to)
     {
-        var operation = new MigrationOperation(to, _parts, _attempts, key => Succeeded?.Invoke(key));
-        OperationRun<MigrationOperation> run = _runner.Start(to.Application, operation);
+        OperationRun<MigrationOperation> run = _runner.Start(to.Application, _createOperation(to));
         CancelUnwanted(run);
         return run;
     }
@@ -256,15 +256,15 @@ internal sealed class MigrationRunner : IAsyncDisposable
 
     private void CancelUnwanted(OperationRun<MigrationOperation> run)
     {
-        if (!_parts.Versions.View.StateOf(run.Operation.Key).ShallRun)
+        if (!_versions.View.StateOf(run.Operation.Key).ShallRun)
             run.Cancel($"{Cancelled(run)}: the version is being stopped.");
-        else if (_parts.Versions.View.NeedsCutover(run.Operation.Key))
+        else if (_versions.View.NeedsCutover(run.Operation.Key))
             run.Cancel($"{Cancelled(run)}: the application now uses the cutover strategy.");
     }
 
     private void Check(ReleaseKey to)
     {
-        MigrationInfo? info = _parts.Table.Find(to)?.Info;
+        MigrationInfo? info = _table.Find(to)?.Info;
         if (info?.State == MigrationState.Succeeded)
             return;
         // It was paused, and has not ended.

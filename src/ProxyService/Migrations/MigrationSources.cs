@@ -71,8 +71,4 @@ internal sealed class MigrationSources(VersionTable versions, ReleaseStore store
         }
         return from;
     }
-
-    /// <summary>Whether a version has missed acknowledged writes, so that not all of them can be copied from it.</summary>
-    public async Task<bool> IsBehindAsync(ReleaseKey key, CancellationToken cancellation) =>
-        (await gateways.BehindAsync(key.Application, cancellation)).Contains(key.Version);
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Operations;
@@ -16,6 +17,18 @@ internal sealed class MigrationTable(DataFolder folder, TimeProvider clock)
         clock
     )
 {
+    private readonly ConcurrentDictionary<(string Application, bool Succeeded), long> _attempts = new();
+
+    /// <summary>Called when the state of a version was migrated.</summary>
+    public event Action<ReleaseKey>? Succeeded;
+
+    /// <summary>How many attempts ended since the daemon started, by application and by whether they succeeded.</summary>
+    public IReadOnlyDictionary<(string Application, bool Succeeded), long> Attempts => _attempts;
+
+    public void CountAttempt(string application, bool succeeded) => _attempts.AddOrUpdate((application, succeeded), 1, (_, count) => count + 1);
+
+    public void ReportSucceeded(ReleaseKey to) => Succeeded?.Invoke(to);
+
     /// <summary>The migration of an application that is under way; null while none is.</summary>
     public MigrationInfo? Running(string application) =>
         All.FirstOrDefault(record => record.IsOpen && record.Info.Application == application)?.Info;

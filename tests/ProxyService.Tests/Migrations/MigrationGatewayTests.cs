@@ -57,22 +57,10 @@ public sealed class MigrationGatewayTests : IDisposable
         _table = new MigrationTable(state, TimeProvider.System);
         _sources = new MigrationSources(_versions, _store, _guests, _gateways);
         var options = new MigrationOptions { Retry = new RetryPolicy(MaximalAttempts: 1) };
-        var routes = new NoRoutes();
-        _runner = new MigrationRunner(
-            new MigrationParts(
-                _table,
-                _sources,
-                _versions,
-                _store,
-                _guests,
-                new HookRunner(_store, _guests, new SettingStore(state, TimeProvider.System)),
-                routes,
-                _gateways,
-                options,
-                TimeProvider.System,
-                NullLogger<MigrationRunner>.Instance
-            )
-        );
+        var hooks = new HookRunner(_store, _guests, new SettingStore(state, TimeProvider.System));
+        TimeProvider clock = TimeProvider.System;
+        NullLogger<MigrationRunner> log = NullLogger<MigrationRunner>.Instance;
+        _runner = new MigrationRunner(_table, _sources, _versions, _store, to => new(to, _table, _versions, _store, _guests, hooks, new NoRoutes(), _gateways, options, clock, log), clock, log);
         _guests.During = (command, _) =>
         {
             _notes.Enqueue(command.Arguments[1]);
