@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.DataPath;
 using VersionManager.ProxyService.Control;
@@ -175,9 +176,10 @@ internal static class FeatureServices
             .AddSingleton<ShadowDisk>()
             .AddSingleton<ShadowGuests>()
             .AddSingleton<ShadowHooks>()
-            .AddSingleton<ShadowParts>()
+            .AddSingleton<Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation>>(provider => (shadow, manifest, failed) => ActivatorUtilities.CreateInstance<ShadowPreparation>(provider, shadow, manifest, failed))
+            .AddSingleton<Func<string, Func<Task>, ShadowRemoval>>(provider => (application, ended) => ActivatorUtilities.CreateInstance<ShadowRemoval>(provider, application, ended))
             .AddSingleton<ShadowRunner>()
-            .AddWith<ShadowAdmission>(parts.Network.KnownAs.ToString())
+            .AddSingleton<ShadowAdmission>()
             .AddSingleton<JournalReader>()
             .AddSingleton<RepairHook>()
             .AddSingleton<RepairRunner>()

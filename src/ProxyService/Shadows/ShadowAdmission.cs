@@ -13,22 +13,7 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Decides whether a version may run as a shadow, and with which limits.</summary>
-/// <param name="Address">The node's address.</param>
-/// <param name="Versions">The states of the real versions.</param>
-/// <param name="Upgrades">The upgrades to real versions.</param>
-/// <param name="Disk">The disk space for shadows.</param>
-/// <param name="Ports">The ports of the real versions.</param>
-/// <param name="Releases">Their releases.</param>
-/// <param name="Clock">The clock.</param>
-internal sealed record ShadowAdmission(
-    string Address,
-    VersionTable Versions,
-    UpgradeTable Upgrades,
-    ShadowDisk Disk,
-    PortRegistry Ports,
-    ReleaseStore Releases,
-    TimeProvider Clock
-)
+internal sealed class ShadowAdmission(OwnAddress self, VersionTable versions, UpgradeTable upgrades, ShadowDisk disk, PortRegistry ports, ReleaseStore releases, TimeProvider clock)
 {
     /// <summary>The record of a new shadow.</summary>
     /// <exception cref="RefusalException">The request is malformed, or the node cannot run the shadow now.</exception>
@@ -37,11 +22,11 @@ internal sealed record ShadowAdmission(
         var key = new ReleaseKey(manifest.Application, manifest.Version);
         if (request.Id is not { Length: 16 } || !request.Id.All(char.IsAsciiHexDigitLower))
             throw Invalid("id: write 16 lower-case hexadecimal digits.");
-        if (request.Members is { } named && (!named.All(Cluster.IsAddress) || !named.Contains(Address)))
-            throw Invalid($"members: list IPv4 addresses, including this node's {Address}.");
+        if (request.Members is { } named && (!named.All(Cluster.IsAddress) || !named.Contains(self.Value)))
+            throw Invalid($"members: list IPv4 addresses, including this node's {self.Value}.");
         string[] allowed = ParseOutbound(request.AllowOutbound ?? [], manifest);
         Version from = FindSource(key);
-        bool usesCutover = manifest.Strategy == ReleaseStrategy.Cutover || Versions.View.TrafficOf(key.Application).IsExclusive;
+        bool usesCutover = manifest.Strategy == ReleaseStrategy.Cutover || versions.View.TrafficOf(key.Application).IsExclusive;
         var info = new ShadowInfo(
             key.Application,
             key.Version,
@@ -49,7 +34,7 @@ internal sealed record ShadowAdmission(
             request.Id,
             ShadowState.Preparing,
             ShadowPhase.Start,
-            Clock.GetUtcNow()
+            clock.GetUtcNow()
         )
         {
             IsTemporary = request.IsTemporary,
@@ -58,9 +43,9 @@ internal sealed record ShadowAdmission(
             MemoryLimit = MemoryOf(request, manifest),
             CpuLimit = CpusOf(request, manifest),
             PauseMilliseconds = usesCutover ? 0 : null,
-            AvailableBytes = Math.Max(0, Disk.Available),
+            AvailableBytes = Math.Max(0, disk.Available),
         };
-        return new ShadowRecord(info, Cluster.Sort(request.Members ?? [Address]), usesCutover)
+        return new ShadowRecord(info, Cluster.Sort(request.Members ?? [self.Value]), usesCutover)
         {
             Allowed = request.Members is null ? ShadowPhase.Ready : ShadowPhase.Start,
         };
@@ -70,7 +55,7 @@ internal sealed record ShadowAdmission(
     public ShadowRecord Orphan(GuestInfo guest)
     {
         string application = ShadowName.ApplicationOf(guest.Application);
-        Version? from = Versions.View.TrafficOf(application).Active;
+        Version? from = versions.View.TrafficOf(application).Active;
         var info = new ShadowInfo(
             application,
             guest.Version,
@@ -84,15 +69,15 @@ internal sealed record ShadowAdmission(
             MemoryLimit = guest.MemoryLimit ?? DefaultMemory(),
             CpuLimit = 1,
         };
-        return new ShadowRecord(info, [Address], UsesCutover: true) { NeedsCleanup = from < guest.Version };
+        return new ShadowRecord(info, [self.Value], UsesCutover: true) { NeedsCleanup = from < guest.Version };
     }
 
     /// <summary>Whether a version runs here as a real one, or is about to.</summary>
-    public bool IsDeployed(ReleaseKey key) => Versions.View.StateOf(key).ShallRun || Upgrades.Find(key) is { IsOpen: true };
+    public bool IsDeployed(ReleaseKey key) => versions.View.StateOf(key).ShallRun || upgrades.Find(key) is { IsOpen: true };
 
     private Version FindSource(ReleaseKey key)
     {
-        VersionView view = Versions.View;
+        VersionView view = versions.View;
         if (IsDeployed(key))
             throw new RefusalException(
                 ProblemCode.VersionAlreadyRunning,
@@ -117,11 +102,11 @@ internal sealed record ShadowAdmission(
     // A newer release may have dropped a port at which an older version or its gateway still listens.
     private HashSet<ManagedPort> PortsOf(ReleaseManifest manifest) =>
         [
-            .. from key in Versions.View.Running
+            .. from key in versions.View.Running
             where key.Application == manifest.Application
-            from port in Releases.Find(key)?.Manifest.Gateway?.Ports ?? []
+            from port in releases.Find(key)?.Manifest.Gateway?.Ports ?? []
             select ManagedPort.Parse(port),
-            .. Ports.All.Where(port => port.Application == manifest.Application).Select(port => port.Managed),
+            .. ports.All.Where(port => port.Application == manifest.Application).Select(port => port.Managed),
         ];
 
     private string[] ParseOutbound(IReadOnlyList<string> texts, ReleaseManifest manifest)

@@ -12,7 +12,7 @@ namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Runs a release's hooks for its shadow, with the variables that a real migration or cutover gives them.</summary>
 internal sealed class ShadowHooks(
-    ShadowAdmission node,
+    OwnAddress self,
     ShadowTable table,
     ReleaseStore store,
     HookRunner runner,
@@ -45,7 +45,7 @@ internal sealed class ShadowHooks(
         var run = new Hook(key, hook, hook is "migrate" or "verify" ? options.DeadlineOf(manifest) : Timeout)
         {
             Guest = guest,
-            IsCoordinator = shadow.Members[0] == node.Address,
+            IsCoordinator = shadow.Members[0] == self.Value,
             Variables = Variables(shadow, manifest, phase),
             Predecessor = guest == shadow.Guest && !IsRole(phase) ? shadow.Info.From : null,
             Identity = new CommandIdentity(CommandName, Guid.NewGuid().ToString("N")),

@@ -1,9 +1,11 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
+using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Shadows;
 
@@ -11,16 +13,7 @@ namespace VersionManager.ProxyService.Shadows;
 /// Starts a shadow and copies the state into it, with the hooks of a real upgrade. The source is never paused, fenced or
 /// deactivated. There is one attempt, because a migration that fails is what the operator wants to learn about.
 /// </summary>
-/// <param name="shadow">The shadow as it was requested.</param>
-/// <param name="manifest">Its release.</param>
-/// <param name="parts">What the preparation works with.</param>
-/// <param name="failed">Called with the failure, to remove the shadow.</param>
-internal sealed class ShadowPreparation(
-    ShadowRecord shadow,
-    ReleaseManifest manifest,
-    ShadowParts parts,
-    Action<RefusalException> failed
-) : UnsavedOperation
+internal sealed class ShadowPreparation(ShadowRecord shadow, ReleaseManifest manifest, Action<RefusalException> failed, ShadowTable table, VersionTable versions, ShadowGuests guests, ShadowHooks hooks, ShadowDisk disk, IRoutePublisher routes, IGateways gateways, TimeProvider clock) : UnsavedOperation
 {
     private readonly string _application = shadow.Info.Application;
     private RefusalException? _failure;
@@ -57,24 +50,24 @@ internal sealed class ShadowPreparation(
 
     private async Task StartAsync(CancellationToken cancellation)
     {
-        parts.Disk.DeleteAll(shadow);
-        await parts.Guests.BootAsync(shadow, cancellation);
-        await parts.Guests.StartAsync(shadow, cancellation);
+        disk.DeleteAll(shadow);
+        await guests.BootAsync(shadow, cancellation);
+        await guests.StartAsync(shadow, cancellation);
         await RunHookAsync("deactivate", "deactivate", cancellation);
     }
 
     private async Task CheckAsync(CancellationToken cancellation)
     {
         // A cutover joins before it looks for shadows, so one of the two sees the other.
-        if (parts.Admission.Versions.View.TrafficOf(_application) is { Pending: not null } or { Last.NeedsCleanup: true })
+        if (versions.View.TrafficOf(_application) is { Pending: not null } or { Last.NeedsCleanup: true })
             throw new RefusalException(
                 ProblemCode.CutoverInProgress,
                 $"A cutover of '{_application}' is running or has not cleaned up.",
                 "Try again when Get-AppTraffic shows that it has finished."
             );
         if (Migrates)
-            parts.Disk.RequireSpaceForCopy(shadow);
-        await parts.Routes.FlushAsync(cancellation);
+            disk.RequireSpaceForCopy(shadow);
+        await routes.FlushAsync(cancellation);
         CheckReport report = await RunHookAsync("check", "check", cancellation);
         Change(record => record.With(info => info with { Note = report.Note, Warnings = report.Warnings }));
     }
@@ -86,7 +79,7 @@ internal sealed class ShadowPreparation(
         if (manifest.Strategy == ReleaseStrategy.Cutover)
         {
             bool cleans = manifest.Hooks.Cleanup is not null;
-            parts.Table.Commit(_application, record => Own(record) with { NeedsCleanup = cleans });
+            table.Commit(_application, record => Own(record) with { NeedsCleanup = cleans });
             await RunHookAsync("migrate", "precopy", cancellation);
         }
         else if (!shadow.UsesCutover)
@@ -115,7 +108,7 @@ internal sealed class ShadowPreparation(
 
     private async Task CleanUpAsync(CancellationToken cancellation)
     {
-        if (!Own(parts.Table.Find(_application)).NeedsCleanup)
+        if (!Own(table.Find(_application)).NeedsCleanup)
             return;
         await RunHookAsync("cleanup", "cleanup", cancellation);
         Change(record => record with { NeedsCleanup = false });
@@ -125,7 +118,7 @@ internal sealed class ShadowPreparation(
     {
         // Whoever sees the shadow run may rely on its being cut off from the source, and on its being compared.
         Change(record => record.With(info => info with { Phase = ShadowPhase.Ready, Progress = null, Message = null }));
-        await parts.Routes.FlushAsync(cancellation);
+        await routes.FlushAsync(cancellation);
         await MirrorAsync(MirrorStage.Compare, cancellation);
         Change(record => record.With(info => info with { State = ShadowState.Running }));
     }
@@ -136,13 +129,13 @@ internal sealed class ShadowPreparation(
             async cancellation =>
             {
                 Change(record => Entered(record, phase));
-                await parts.Table.WaitAsync(_application, record => Own(record).Allowed >= phase, cancellation);
+                await table.WaitAsync(_application, record => Own(record).Allowed >= phase, cancellation);
                 Change(record => Entered(record, phase));
-                long began = parts.Clock.GetTimestamp();
+                long began = clock.GetTimestamp();
                 await run(cancellation);
-                double elapsed = phase == ShadowPhase.Start ? 0 : parts.Clock.GetElapsedTime(began).TotalMilliseconds;
-                long size = parts.Disk.SizeOf(shadow);
-                parts.Table.Show(shadow, record => record.With(info => Measured(info, elapsed, size)));
+                double elapsed = phase == ShadowPhase.Start ? 0 : clock.GetElapsedTime(began).TotalMilliseconds;
+                long size = disk.SizeOf(shadow);
+                table.Show(shadow, record => record.With(info => Measured(info, elapsed, size)));
             }
         );
 
@@ -166,10 +159,10 @@ internal sealed class ShadowPreparation(
 
     private async Task<CheckReport> RunHookAsync(string hook, string phase, CancellationToken cancellation)
     {
-        long began = parts.Clock.GetTimestamp();
-        CheckReport report = await parts.Hooks.RunAsync(Own(parts.Table.Find(_application)), hook, phase, cancellation);
-        double elapsed = phase is "final" or "verify" or "activate" ? parts.Clock.GetElapsedTime(began).TotalMilliseconds : 0;
-        parts.Table.Show(
+        long began = clock.GetTimestamp();
+        CheckReport report = await hooks.RunAsync(Own(table.Find(_application)), hook, phase, cancellation);
+        double elapsed = phase is "final" or "verify" or "activate" ? clock.GetElapsedTime(began).TotalMilliseconds : 0;
+        table.Show(
             shadow,
             record => record.With(info => info with { PauseMilliseconds = info.PauseMilliseconds + elapsed })
         );
@@ -181,11 +174,11 @@ internal sealed class ShadowPreparation(
         if (manifest.Gateway is not { Program: null })
             return;
         Change(record => record with { Mirror = stage });
-        await parts.Gateways.WaitUntilCurrentAsync(_application, cancellation);
+        await gateways.WaitUntilCurrentAsync(_application, cancellation);
     }
 
     private void Change(Func<ShadowRecord, ShadowRecord> change) =>
-        parts.Table.Update(_application, record => change(Own(record)));
+        table.Update(_application, record => change(Own(record)));
 
     private ShadowRecord Own(ShadowRecord? record) =>
         record is { IsPreparing: true } && record.Info.Id == shadow.Info.Id
@@ -196,8 +189,8 @@ internal sealed class ShadowPreparation(
     {
         if (failure.Code is not (ProblemCode.HookFailed or ProblemCode.GuestFailed))
             return failure;
-        if (parts.Disk.Available < 0)
-            return parts.Disk.Full(shadow);
+        if (disk.Available < 0)
+            return disk.Full(shadow);
         bool mayNeedOutbound = manifest is { Strategy: ReleaseStrategy.Single } or { Strategy: null, HostPorts.Count: > 0 };
         return mayNeedOutbound && shadow.Info.AllowOutbound is null
             ? new RefusalException(

@@ -1,6 +1,8 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -8,20 +10,17 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Removes a shadow, and what its hooks set up in the source. It is retried until it succeeds.</summary>
-/// <param name="application">The shadow's application.</param>
-/// <param name="preparation">Completes when the cancelled preparation has ended.</param>
-/// <param name="parts">What the removal works with.</param>
-internal sealed class ShadowRemoval(string application, Func<Task> preparation, ShadowParts parts) : UnsavedOperation
+internal sealed class ShadowRemoval(string application, Func<Task> preparationEnded, ShadowTable table, ShadowAdmission admission, VersionTable versions, ShadowGuests guests, ShadowHooks hooks, ShadowDisk disk, ReleaseStore store, IRoutePublisher routes, ILogger<ShadowRunner> log) : UnsavedOperation
 {
     private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 
-    private ShadowRecord Shadow => parts.Table.Find(application)!;
+    private ShadowRecord Shadow => table.Find(application)!;
 
     public override string ToString() => $"The removal of the shadow of {application}";
 
     public override Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<OperationStep>>(
-            parts.Table.Find(application) is { Info.State: ShadowState.Removing }
+            table.Find(application) is { Info.State: ShadowState.Removing }
                 ? [Step("Cleanup", CleanUpAsync), Step("Delete", DeleteAsync)]
                 : []
         );
@@ -30,8 +29,8 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
     {
         if (failure is null)
             return null;
-        ShadowLog.RemovalFailed(parts.Log, application, failure.Message);
-        parts.Table.Update(
+        ShadowLog.RemovalFailed(log, application, failure.Message);
+        table.Update(
             application,
             record => record?.With(info => info with { CleanupFailure = PrintableText.Of(failure.Message) })
         );
@@ -40,7 +39,7 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
 
     private async Task CleanUpAsync(CancellationToken cancellation)
     {
-        await preparation().WaitAsync(cancellation);
+        await preparationEnded().WaitAsync(cancellation);
         // The state goes first: it may have filled the disk, and a half-copied target must not keep replicating.
         await DiscardGuestAsync(cancellation);
         if (!Shadow.NeedsCleanup)
@@ -48,7 +47,7 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
         string? abandoned = null;
         try
         {
-            VersionView view = parts.Admission.Versions.View;
+            VersionView view = versions.View;
             if (view.Running.Contains(Shadow.Source))
                 await RunCleanupHookAsync(cancellation);
             else if (view.StateOf(Shadow.Source) is not (VersionState.Obsolete or VersionState.Withdrawn))
@@ -58,7 +57,7 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
         {
             abandoned = PrintableText.Of(failure.Message);
         }
-        parts.Table.Update(
+        table.Update(
             application,
             record => record!.With(info => info with { CleanupFailure = abandoned }) with { NeedsCleanup = false }
         );
@@ -68,12 +67,12 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
     {
         try
         {
-            await parts.Guests.BootAsync(Shadow, cancellation);
-            await parts.Hooks.RunAsync(Shadow, "cleanup", "cleanup", cancellation);
+            await guests.BootAsync(Shadow, cancellation);
+            await hooks.RunAsync(Shadow, "cleanup", "cleanup", cancellation);
         }
-        catch (RefusalException) when (parts.Store.Find(Shadow.Source)?.Manifest.Hooks.Cleanup is not null)
+        catch (RefusalException) when (store.Find(Shadow.Source)?.Manifest.Hooks.Cleanup is not null)
         {
-            await parts.Hooks.CleanUpInSourceAsync(Shadow, cancellation);
+            await hooks.CleanUpInSourceAsync(Shadow, cancellation);
         }
         finally
         {
@@ -83,22 +82,22 @@ internal sealed class ShadowRemoval(string application, Func<Task> preparation, 
 
     private async Task DiscardGuestAsync(CancellationToken cancellation)
     {
-        await parts.Guests.StopAsync(Shadow, cancellation);
-        parts.Disk.DeleteState(Shadow);
+        await guests.StopAsync(Shadow, cancellation);
+        disk.DeleteState(Shadow);
     }
 
     private async Task DeleteAsync(CancellationToken cancellation)
     {
-        await parts.Routes.FlushAsync(cancellation);
-        ShadowRecord? left = parts.Table.Update(
+        await routes.FlushAsync(cancellation);
+        ShadowRecord? left = table.Update(
             application,
             record => record!.KeepsFailure ? record.With(info => info with { State = ShadowState.Failed }) : record
         );
         if (left is not { Info.State: ShadowState.Removing } shadow)
             return;
-        parts.Disk.DeleteAll(shadow);
-        if (shadow.OwnsRelease && !parts.Admission.IsDeployed(shadow.Key) && parts.Store.Find(shadow.Key) is { HasServed: false })
-            parts.Store.Remove(shadow.Key);
-        parts.Table.Update(application, _ => null);
+        disk.DeleteAll(shadow);
+        if (shadow.OwnsRelease && !admission.IsDeployed(shadow.Key) && store.Find(shadow.Key) is { HasServed: false })
+            store.Remove(shadow.Key);
+        table.Update(application, _ => null);
     }
 }

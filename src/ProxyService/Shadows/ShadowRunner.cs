@@ -11,10 +11,10 @@ using VersionManager.Storage;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Starts and ends shadows. An application has at most one on a node.</summary>
-internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
+internal sealed class ShadowRunner(ShadowTable table, ShadowAdmission admission, ShadowGuests guests, ShadowDisk disk, Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation> createPreparation, Func<string, Func<Task>, ShadowRemoval> createRemoval, TimeProvider clock, ILogger<ShadowRunner> log) : IAsyncDisposable
 {
-    private readonly OperationRunner<string, Operation> _preparations = new(parts.Clock, parts.Log),
-        _removals = new(parts.Clock, parts.Log);
+    private readonly OperationRunner<string, Operation> _preparations = new(clock, log),
+        _removals = new(clock, log);
     private readonly ConcurrentDictionary<string, long> _renewed = new(StringComparer.Ordinal);
     private readonly KeyedLock<string> _starts = new();
     private readonly Lock _lock = new();
@@ -34,14 +34,14 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     {
         var key = new ReleaseKey(manifest.Application, manifest.Version);
         using IDisposable starting = await _starts.EnterAsync(key.Application, cancellation);
-        if (parts.Table.Find(key)?.Info.Id == request.Id)
+        if (table.Find(key)?.Info.Id == request.Id)
             return;
-        ShadowRecord shadow = parts.Admission.Admit(manifest, request) with { OwnsRelease = ownsRelease };
+        ShadowRecord shadow = admission.Admit(manifest, request) with { OwnsRelease = ownsRelease };
         RequireReplaceable(key, request);
-        if (parts.Table.Find(key.Application) is { } earlier)
+        if (table.Find(key.Application) is { } earlier)
         {
             Remove(earlier, keepRelease: earlier.Key == key);
-            await parts.Table.WaitAsync(
+            await table.WaitAsync(
                 key.Application,
                 record => record is null or { NeedsCleanup: true, Info.CleanupFailure: not null },
                 cancellation
@@ -50,12 +50,12 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
         }
         lock (_lock)
         {
-            _renewed[key.Application] = parts.Clock.GetTimestamp();
-            shadow = shadow.With(info => info with { AvailableBytes = Math.Max(0, parts.Disk.Available) });
-            parts.Table.Commit(key.Application, present => present is null ? shadow : throw InUse(present));
+            _renewed[key.Application] = clock.GetTimestamp();
+            shadow = shadow.With(info => info with { AvailableBytes = Math.Max(0, disk.Available) });
+            table.Commit(key.Application, present => present is null ? shadow : throw InUse(present));
             _preparations.Start(
                 key.Application,
-                new ShadowPreparation(shadow, manifest, parts, failure => Fail(shadow, failure))
+                createPreparation(shadow, manifest, failure => Fail(shadow, failure))
             );
         }
     }
@@ -64,7 +64,7 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     /// <exception cref="RefusalException">The application has such a shadow.</exception>
     public void RequireReplaceable(ReleaseKey key, ShadowRequest request)
     {
-        if (parts.Table.Find(key.Application) is not { } present || present.Info.Id == request.Id)
+        if (table.Find(key.Application) is not { } present || present.Info.Id == request.Id)
             return;
         bool isRefresh = present.Key == key && !present.Info.IsTemporary && !request.IsTemporary;
         if ((present.IsLive && !isRefresh) || present is { NeedsCleanup: true, Info.CleanupFailure: not null })
@@ -74,7 +74,7 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     /// <exception cref="RefusalException">The node has no such shadow.</exception>
     public void Renew(string application, ShadowLease lease)
     {
-        parts.Table.Update(
+        table.Update(
             application,
             record =>
                 record is null || record.Info.Id != lease.Id
@@ -82,13 +82,13 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
                 : lease.Allowed > record.Allowed ? record with { Allowed = lease.Allowed }
                 : record
         );
-        _renewed[application] = parts.Clock.GetTimestamp();
+        _renewed[application] = clock.GetTimestamp();
     }
 
     /// <summary>Whether the command that a shadow depends on is gone. A daemon's restart renews the lease.</summary>
     public bool HasExpired(ShadowRecord shadow) =>
         shadow.NeedsLease
-        && parts.Clock.GetElapsedTime(_renewed.GetOrAdd(shadow.Info.Application, parts.Clock.GetTimestamp())).TotalSeconds
+        && clock.GetElapsedTime(_renewed.GetOrAdd(shadow.Info.Application, clock.GetTimestamp())).TotalSeconds
             > ShadowRequest.LeaseSeconds;
 
     /// <summary>Begins to remove a shadow, and keeps the reason and the log for the operator.</summary>
@@ -111,7 +111,7 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     {
         if (
             shadow.Info.State == ShadowState.Running
-            && parts.Guests.Of(shadow) is var guest and not { State: GuestState.Running }
+            && guests.Of(shadow) is var guest and not { State: GuestState.Running }
         )
             Fail(shadow, new(ProblemCode.GuestFailed, $"The shadow of {shadow.Key} crashed: {guest?.Reason ?? "it is gone."}"));
     }
@@ -135,24 +135,24 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     /// <summary>Removes a version's shadow before its release is replaced or deleted.</summary>
     public Task RemoveAsync(ReleaseKey key, CancellationToken cancellation)
     {
-        if (parts.Table.Find(key) is not { } shadow)
+        if (table.Find(key) is not { } shadow)
             return Task.CompletedTask;
         Remove(shadow, keepRelease: true, force: true);
-        return parts.Table.WaitAsync(key.Application, record => record?.Info.Id != shadow.Info.Id, cancellation);
+        return table.WaitAsync(key.Application, record => record?.Info.Id != shadow.Info.Id, cancellation);
     }
 
     /// <summary>Keeps the release of a shadow on the node, because an operator has published it.</summary>
     public void KeepRelease(ReleaseKey key) =>
-        parts.Table.Update(key.Application, record => record?.Key == key ? record with { OwnsRelease = false } : record);
+        table.Update(key.Application, record => record?.Key == key ? record with { OwnsRelease = false } : record);
 
     /// <summary>Ends a shadow that still works on the source, because its hooks would collide with a cutover's.</summary>
     public Task YieldToCutoverAsync(string application, CancellationToken cancellation)
     {
-        if (parts.Table.Find(application) is not { } shadow || !(shadow.IsPreparing || shadow.NeedsCleanup))
+        if (table.Find(application) is not { } shadow || !(shadow.IsPreparing || shadow.NeedsCleanup))
             return Task.CompletedTask;
         Fail(shadow, new RefusalException(ProblemCode.ShadowInterrupted, $"A cutover of '{application}' started."));
         End(shadow, record => record with { MayAbandonCleanup = true });
-        return parts.Table.WaitAsync(
+        return table.WaitAsync(
             application,
             record => record?.Info.Id != shadow.Info.Id || record.Info.State == ShadowState.Failed,
             cancellation
@@ -162,9 +162,9 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
     /// <summary>Ends what an earlier daemon left unfinished, and the shadow guests that have no record.</summary>
     public void Resume()
     {
-        foreach (GuestInfo guest in parts.Guests.All)
-            parts.Table.Update(ShadowName.ApplicationOf(guest.Application), record => record ?? parts.Admission.Orphan(guest));
-        foreach (ShadowRecord shadow in parts.Table.All)
+        foreach (GuestInfo guest in guests.All)
+            table.Update(ShadowName.ApplicationOf(guest.Application), record => record ?? admission.Orphan(guest));
+        foreach (ShadowRecord shadow in table.All)
         {
             if (shadow.IsPreparing)
                 Fail(shadow, new RefusalException(ProblemCode.ShadowInterrupted, "The daemon restarted during the migration."));
@@ -199,14 +199,14 @@ internal sealed class ShadowRunner(ShadowParts parts) : IAsyncDisposable
         string application = shadow.Info.Application;
         lock (_lock)
         {
-            ShadowRecord? ended = parts.Table.Update(
+            ShadowRecord? ended = table.Update(
                 application,
                 record => record?.Info.Id == shadow.Info.Id ? change(record) : record
             );
             if (ended is not { Info.State: ShadowState.Removing } || ended.Info.Id != shadow.Info.Id)
                 return;
             _preparations.Find(application)?.Cancel("the shadow is being removed.");
-            _removals.Start(application, new ShadowRemoval(application, Preparation, parts)).Wake();
+            _removals.Start(application, createRemoval(application, Preparation)).Wake();
         }
 
         Task Preparation() => _preparations.Find(application)?.Completion ?? Task.CompletedTask;
