@@ -114,7 +114,7 @@ internal static class FeatureServices
             )
             .AddSingleton<GatewayProcesses>();
         if (parts.Gateways is { } options)
-            services.AddWith<GatewayStarter>(options, parts.Network.Address.ToString()).AddWith<GatewayParts>(options);
+            services.AddSingleton(options).AddWith<GatewayStarter>(parts.Network.Address.ToString());
     }
 
     private static void AddTraffic(IServiceCollection services, DaemonParts parts) =>

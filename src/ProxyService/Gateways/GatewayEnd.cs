@@ -6,9 +6,7 @@ using static Tmds.Linux.LibC;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Ends a gateway's process, and what the process has left behind. The process may finish its requests first.</summary>
-/// <param name="record">The process, as it is in the store.</param>
-/// <param name="parts">What the operation works with.</param>
-internal sealed class GatewayEnd(GatewayRecord record, GatewayParts parts) : UnsavedOperation
+internal sealed class GatewayEnd(GatewayRecord record, TimeSpan timeout, GatewayStore store, TimeProvider clock, ILogger log) : UnsavedOperation
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 
@@ -21,7 +19,7 @@ internal sealed class GatewayEnd(GatewayRecord record, GatewayParts parts) : Uns
     /// <inheritdoc/>
     public override Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation) =>
         Task.FromResult<IReadOnlyList<OperationStep>>(
-            parts.Store.Find(_process) is null ? [] : [Step("Ask", AskAsync), Step("Wait", WaitAsync), Step("Clear", ClearAsync)]
+            store.Find(_process) is null ? [] : [Step("Ask", AskAsync), Step("Wait", WaitAsync), Step("Clear", ClearAsync)]
         );
 
     /// <inheritdoc/>
@@ -29,7 +27,7 @@ internal sealed class GatewayEnd(GatewayRecord record, GatewayParts parts) : Uns
     {
         if (failure is null)
             return null;
-        GatewayLog.NotEnded(parts.Log, _application, _process.Id, failure);
+        GatewayLog.NotEnded(log, _application, _process.Id, failure);
         return new Retry(RetryAfter);
     }
 
@@ -37,25 +35,25 @@ internal sealed class GatewayEnd(GatewayRecord record, GatewayParts parts) : Uns
     /// ask.</summary>
     private Task AskAsync(CancellationToken cancellation)
     {
-        if (parts.Store.Find(_process) is { Retiring: null } asked && _process.IsAlive())
+        if (store.Find(_process) is { Retiring: null } asked && _process.IsAlive())
         {
             _process.Terminate();
-            parts.Store.Put(asked with { Retiring = parts.Clock.GetUtcNow() });
+            store.Put(asked with { Retiring = clock.GetUtcNow() });
         }
         return Task.CompletedTask;
     }
 
     private async Task WaitAsync(CancellationToken cancellation)
     {
-        Task ended = parts.Store.EndOf(_process);
-        TimeSpan left = parts.Left(parts.Store.Find(_process)?.Retiring, parts.Options.Retirement);
+        Task ended = store.EndOf(_process);
+        TimeSpan left = clock.Left(store.Find(_process)?.Retiring, timeout);
         try
         {
-            await ended.WaitAsync(left, parts.Clock, cancellation);
+            await ended.WaitAsync(left, clock, cancellation);
         }
         catch (TimeoutException)
         {
-            GatewayLog.Killed(parts.Log, _application, _process.Id);
+            GatewayLog.Killed(log, _application, _process.Id);
             if (_process.IsAlive())
                 ProcessCalls.Kill(_process.Id, SIGKILL);
             await ended.WaitAsync(cancellation);
@@ -65,7 +63,7 @@ internal sealed class GatewayEnd(GatewayRecord record, GatewayParts parts) : Uns
     /// <summary>Ends what the process has started, which may go on without it.</summary>
     private async Task ClearAsync(CancellationToken cancellation)
     {
-        await ControlGroup.RemoveAsync(record.ControlGroup, parts.Clock, cancellation);
-        parts.Store.Remove(_process);
+        await ControlGroup.RemoveAsync(record.ControlGroup, clock, cancellation);
+        store.Remove(_process);
     }
 }

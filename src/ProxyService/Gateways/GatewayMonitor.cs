@@ -1,10 +1,7 @@
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Finds out whether the process of one application's gateway serves. That it runs does not prove it.</summary>
-/// <param name="application">The application's name.</param>
-/// <param name="parts">What the gateway's operation works with.</param>
-/// <param name="changed">Called when <see cref="Fault"/> may have changed.</param>
-internal sealed class GatewayMonitor(string application, GatewayParts parts, Action changed)
+internal sealed class GatewayMonitor(string application, GatewayProcessOptions options, GatewayFolders folders, GatewayCertificates certificates, TimeProvider clock, Action faultChanged)
 {
     private const int LastingFailures = 3;
 
@@ -30,7 +27,7 @@ internal sealed class GatewayMonitor(string application, GatewayParts parts, Act
     /// <summary>Records that the process in use has exited after running for some time.</summary>
     public void Exited(TimeSpan ran)
     {
-        if (ran >= parts.Options.Settled)
+        if (ran >= options.Settled)
             Reset();
         else
             (_exits, _lastRun) = (_exits + 1, ran);
@@ -40,52 +37,52 @@ internal sealed class GatewayMonitor(string application, GatewayParts parts, Act
     public void Failed(string reason)
     {
         if (_failures++ == 0)
-            _firstFailure = parts.Clock.GetTimestamp();
-        bool lasts = _failures >= LastingFailures && parts.Clock.GetElapsedTime(_firstFailure) >= LastingTime;
+            _firstFailure = clock.GetTimestamp();
+        bool lasts = _failures >= LastingFailures && clock.GetElapsedTime(_firstFailure) >= LastingTime;
         Set(new GatewayFault(lasts ? GatewayFaultKind.Lasting : GatewayFaultKind.Interrupted, reason));
     }
 
     /// <summary>Checks a running process until the token is cancelled. A release's program can be observed only to run.</summary>
     public async Task WatchAsync(GatewayRecord current, CancellationToken cancellation)
     {
-        await Task.Delay(parts.Left(current.Since, Probation(current)), parts.Clock, cancellation);
+        await Task.Delay(clock.Left(current.Since, Probation(current)), clock, cancellation);
         _failures = _exits;
         if (current.Spec.Release is not null)
         {
             Set(null);
             await Task.Delay(Timeout.InfiniteTimeSpan, cancellation);
         }
-        using var client = new GatewayClient(parts.Folders.SocketOf(application));
-        long responded = parts.Clock.GetTimestamp();
+        using var client = new GatewayClient(folders.SocketOf(application));
+        long responded = clock.GetTimestamp();
         while (true)
         {
             bool responds = await client.UsageAsync(cancellation) is not null;
             if (responds)
-                responded = parts.Clock.GetTimestamp();
-            Set(responds ? CertificateFault(current) : Silence(parts.Clock.GetElapsedTime(responded)));
-            await Task.Delay(responds ? parts.Options.CheckInterval : RetryInterval, parts.Clock, cancellation);
+                responded = clock.GetTimestamp();
+            Set(responds ? CertificateFault(current) : Silence(clock.GetElapsedTime(responded)));
+            await Task.Delay(responds ? options.CheckInterval : RetryInterval, clock, cancellation);
         }
     }
 
     // In a crash loop every process starts well, so it must outlast the one before.
     private TimeSpan Probation(GatewayRecord current) =>
-        _exits > 1 ? TimeSpan.FromTicks(Math.Min(parts.Options.Settled.Ticks, (parts.Options.Observed + (2 * _lastRun)).Ticks))
+        _exits > 1 ? TimeSpan.FromTicks(Math.Min(options.Settled.Ticks, (options.Observed + (2 * _lastRun)).Ticks))
         : current.Spec.Release is null ? TimeSpan.Zero
-        : parts.Options.Observed;
+        : options.Observed;
 
     private GatewayFault Silence(TimeSpan time) =>
-        time < parts.Options.ResponseTimeout
+        time < options.ResponseTimeout
             ? _fault ?? GatewayFault.Starting(application)
             : new GatewayFault(
                 GatewayFaultKind.Lasting,
-                $"The gateway of '{application}' does not respond. Its log is {parts.Folders.LogOf(application)}. "
+                $"The gateway of '{application}' does not respond. Its log is {folders.LogOf(application)}. "
                     + "If you kill its process, the daemon starts another."
             );
 
     private GatewayFault? CertificateFault(GatewayRecord current) =>
         current.Spec.HttpsPort is not null
-        && parts.Certificates.Find(application)?.Current is { NotAfter: var end }
-        && end < parts.Clock.GetUtcNow()
+        && certificates.Find(application)?.Current is { NotAfter: var end }
+        && end < clock.GetUtcNow()
             ? new GatewayFault(
                 GatewayFaultKind.Lasting,
                 $"The certificate of the gateway of '{application}' expired at {end:u}. "
@@ -98,6 +95,6 @@ internal sealed class GatewayMonitor(string application, GatewayParts parts, Act
         if (_fault == fault)
             return;
         _fault = fault;
-        changed();
+        faultChanged();
     }
 }

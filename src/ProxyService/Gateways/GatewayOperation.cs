@@ -12,20 +12,15 @@ namespace VersionManager.ProxyService.Gateways;
 /// watches it. When the process ends, or another one is wanted, the next attempt begins. Every attempt begins with the processes
 /// that run, whichever daemon has started them.
 /// </summary>
-/// <param name="application">The application's name.</param>
-/// <param name="parts">What the operation works with.</param>
-/// <param name="end">Ends a process.</param>
-/// <param name="changed">Called when <see cref="FaultOf"/> may have another result.</param>
-internal sealed class GatewayOperation(string application, GatewayParts parts, Action<GatewayRecord> end, Action changed)
+internal sealed class GatewayOperation(string application, GatewayMonitor monitor, GatewayStarter starter, GatewayStore store, GatewayFolders folders, GatewayProcessOptions options, TimeProvider clock, ILogger log, Action<GatewayRecord> end, Action faultChanged)
     : UnsavedOperation,
         IDisposable
 {
     private readonly GatewaySockets _sockets = new();
-    private readonly ChangeFeed<GatewaySpec?> _wanted = new(null, parts.Clock);
-    private readonly GatewayMonitor _monitor = new(application, parts, changed);
+    private readonly ChangeFeed<GatewaySpec?> _wanted = new(null, clock);
     private volatile GatewaySpec? _monitored;
     private volatile GatewayRecord? _current;
-    private volatile Shown _shown = new(GatewayState.Starting, parts.Clock.GetUtcNow(), Starts: 0, Reason: null);
+    private volatile Shown _shown = new(GatewayState.Starting, clock.GetUtcNow(), Starts: 0, Reason: null);
 
     /// <summary>Whether a process of the gateway runs, one that finishes its requests included.</summary>
     public bool IsUp => _current is not null || Records.Any(record => record.Process.IsAlive());
@@ -57,7 +52,7 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
         }
     }
 
-    private IEnumerable<GatewayRecord> Records => parts.Store.All.Where(record => record.Spec.Application == application);
+    private IEnumerable<GatewayRecord> Records => store.All.Where(record => record.Spec.Application == application);
 
     /// <inheritdoc/>
     public override string ToString() => $"The gateway of {application}";
@@ -70,7 +65,7 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
         GatewayRecord? current = _current;
         if (current is not null && current.Spec != wanted && current.Process.IsAlive() && Suffices(current.Spec))
             return null;
-        return _monitored == wanted ? _monitor.Fault : GatewayFault.Starting(application);
+        return _monitored == wanted ? monitor.Fault : GatewayFault.Starting(application);
 
         // A process serves until it is replaced, but only on its own ports and with its own program.
         bool Suffices(GatewaySpec running) =>
@@ -115,10 +110,10 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
             _current = old.LastOrDefault();
         if (_monitored != wanted)
         {
-            _monitor.Reset();
+            monitor.Reset();
             _monitored = wanted;
         }
-        changed();
+        faultChanged();
         List<OperationStep> steps = [];
         if (starts)
             steps.Add(Step("Start", async token => next = await StartAsync(wanted, token)));
@@ -138,10 +133,10 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
             return _wanted.Value is null ? null : new Retry(TimeSpan.Zero, IsCounted: false);
         }
         if (_shown.Reason != failure.Message)
-            GatewayLog.Failed(parts.Log, application, failure.Message);
+            GatewayLog.Failed(log, application, failure.Message);
         Show(GatewayState.Failed, failure.Message);
-        _monitor.Failed(failure.Message);
-        return new Retry(parts.Options.Restart.After(Status.Attempt));
+        monitor.Failed(failure.Message);
+        return new Retry(options.Restart.After(Status.Attempt));
     }
 
     /// <inheritdoc/>
@@ -158,18 +153,14 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
     /// port.</summary>
     private async Task RemoveStrangersAsync(CancellationToken cancellation)
     {
-        foreach (
-            string group in parts
-                .Starter.ControlGroups(application)
-                .Except(Records.Select(record => record.ControlGroup), StringComparer.Ordinal)
-                .ToArray()
-        )
-            await ControlGroup.RemoveAsync(group, parts.Clock, cancellation);
+        IEnumerable<string> known = Records.Select(record => record.ControlGroup);
+        foreach (string group in folders.ControlGroups(application).Except(known, StringComparer.Ordinal).ToArray())
+            await ControlGroup.RemoveAsync(group, clock, cancellation);
     }
 
     private Task EndAsync(GatewayRecord[] running)
     {
-        GatewayLog.Ending(parts.Log, application);
+        GatewayLog.Ending(log, application);
         Array.ForEach(running, end);
         _current = null;
         return Task.CompletedTask;
@@ -179,51 +170,51 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
     {
         if (_current is null)
             Show(GatewayState.Starting, _shown.Reason);
-        GatewayRecord started = await parts.Starter.StartAsync(wanted, _sockets.Open(wanted.Ports), cancellation);
-        parts.Store.Put(started);
+        GatewayRecord started = await starter.StartAsync(wanted, _sockets.Open(wanted.Ports), cancellation);
+        store.Put(started);
         return started;
     }
 
     /// <summary>The old process serves until the next one has run for a moment.</summary>
     private async Task ObserveAsync(GatewayRecord next, CancellationToken cancellation)
     {
-        TimeSpan left = parts.Left(next.Since, parts.Options.Observed);
+        TimeSpan left = clock.Left(next.Since, options.Observed);
         try
         {
-            await parts.Store.EndOf(next.Process).WaitAsync(left, parts.Clock, cancellation);
+            await store.EndOf(next.Process).WaitAsync(left, clock, cancellation);
         }
         catch (TimeoutException)
         {
             return;
         }
-        throw parts.Starter.Ended(next.Spec);
+        throw starter.Ended(next.Spec);
     }
 
     private Task UseAsync(GatewayRecord next, GatewayRecord[] old, bool started)
     {
         Array.ForEach(old, end);
         if (old.Length > 0)
-            GatewayLog.Replaced(parts.Log, application, old[^1].Process.Id, next.Process.Id);
+            GatewayLog.Replaced(log, application, old[^1].Process.Id, next.Process.Id);
         else if (started)
-            GatewayLog.Started(parts.Log, application, next.Process.Id, next.Spec.Listen);
+            GatewayLog.Started(log, application, next.Process.Id, next.Spec.Listen);
         else if (_current != next)
-            GatewayLog.Adopted(parts.Log, application, next.Process.Id);
+            GatewayLog.Adopted(log, application, next.Process.Id);
         _current = next;
         if (started)
-            _shown = new Shown(GatewayState.Running, parts.Clock.GetUtcNow(), _shown.Starts + 1, Reason: null);
+            _shown = new Shown(GatewayState.Running, clock.GetUtcNow(), _shown.Starts + 1, Reason: null);
         else
             Show(GatewayState.Running, null);
-        changed();
+        faultChanged();
         return Task.CompletedTask;
     }
 
     /// <summary>Returns when another process is wanted, or this one has ended after a while; fails if it ended soon.</summary>
     private async Task WatchAsync(GatewayRecord current, CancellationToken cancellation)
     {
-        Task ended = parts.Store.EndOf(current.Process);
+        Task ended = store.EndOf(current.Process);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         Task replaced = _wanted.WaitAsync(wanted => wanted != current.Spec, over.Token);
-        Task monitored = _monitor.WatchAsync(current, over.Token);
+        Task monitored = monitor.WatchAsync(current, over.Token);
         await Task.WhenAny(ended, replaced);
         await over.CancelAsync();
         await Task.WhenAll(replaced, monitored).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -231,18 +222,18 @@ internal sealed class GatewayOperation(string application, GatewayParts parts, A
         if (!ended.IsCompleted)
             return;
         _current = null;
-        GatewayLog.Ended(parts.Log, application, current.Process.Id);
+        GatewayLog.Ended(log, application, current.Process.Id);
         // Negative where the clock was put back meanwhile.
-        TimeSpan ran = parts.Clock.GetUtcNow() - current.Since;
-        _monitor.Exited(ran < TimeSpan.Zero ? TimeSpan.MaxValue : ran);
-        if (_wanted.Value is not null && ran >= TimeSpan.Zero && ran < parts.Options.Settled)
-            throw parts.Starter.Ended(current.Spec);
+        TimeSpan ran = clock.GetUtcNow() - current.Since;
+        monitor.Exited(ran < TimeSpan.Zero ? TimeSpan.MaxValue : ran);
+        if (_wanted.Value is not null && ran >= TimeSpan.Zero && ran < options.Settled)
+            throw starter.Ended(current.Spec);
     }
 
     private void Show(GatewayState state, string? reason)
     {
         if (_shown.State != state || _shown.Reason != reason)
-            _shown = _shown with { State = state, Since = parts.Clock.GetUtcNow(), Reason = reason };
+            _shown = _shown with { State = state, Since = clock.GetUtcNow(), Reason = reason };
     }
 
     private sealed record Shown(GatewayState State, DateTimeOffset Since, int Starts, string? Reason);

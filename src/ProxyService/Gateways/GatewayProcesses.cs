@@ -14,23 +14,18 @@ namespace VersionManager.ProxyService.Gateways;
 /// The gateways' processes: one an application that has a version which is wished to run and has a gateway section. They outlive
 /// the daemon, as guests do.
 /// </summary>
-/// <param name="versions">The versions, which decide what gateways there shall be.</param>
-/// <param name="store">The releases, which have the gateway sections.</param>
-/// <param name="settings">The operator's settings for gateways.</param>
-/// <param name="folders">The folders of gateways.</param>
-/// <param name="records">The processes that run.</param>
-/// <param name="clock">The clock.</param>
-/// <param name="log">The log.</param>
-/// <param name="parts">What the operations of gateways work with; null where the node runs no gateways.</param>
+/// <remarks>A node that runs no gateways has no options and no starter.</remarks>
 internal sealed class GatewayProcesses(
     VersionTable versions,
     ReleaseStore store,
     SettingStore settings,
     GatewayFolders folders,
     GatewayStore records,
+    GatewayCertificates certificates,
     TimeProvider clock,
     ILogger<GatewayProcesses> log,
-    GatewayParts? parts = null
+    GatewayProcessOptions? options = null,
+    GatewayStarter? starter = null
 ) : IAsyncDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -60,7 +55,7 @@ internal sealed class GatewayProcesses(
     /// <summary>Resumes the operations of the last daemon, and begins to start what is missing.</summary>
     public void Start()
     {
-        if (parts is null)
+        if (options is null)
             return;
         lock (_lock)
         {
@@ -82,7 +77,7 @@ internal sealed class GatewayProcesses(
     /// <summary>Why clients cannot reach a version through its gateway; null if they can, or it has none.</summary>
     public GatewayFault? FaultOf(ReleaseKey key)
     {
-        if (parts is null || store.Find(key) is not { Manifest.Gateway: not null } release)
+        if (options is null || store.Find(key) is not { Manifest.Gateway: not null } release)
             return null;
         if (!versions.View.StateOf(key).ShallRun || Wanted(key.Application) is not { } wanted)
             return null;
@@ -147,7 +142,7 @@ internal sealed class GatewayProcesses(
             string path = folders.LogOf(application);
             try
             {
-                LogFile.Trim(path, parts!.Options.LogLimit);
+                LogFile.Trim(path, options!.LogLimit);
             }
             catch (IOException e)
             {
@@ -173,15 +168,22 @@ internal sealed class GatewayProcesses(
         }
     }
 
-    private GatewayOperation Of(string application) =>
-        _gateways.GetOrAdd(application, name => new GatewayOperation(name, parts!, End, () => Changed?.Invoke()));
+    private GatewayOperation Of(string application) => _gateways.GetOrAdd(application, Create);
+
+    private GatewayOperation Create(string application)
+    {
+        var monitor = new GatewayMonitor(application, options!, folders, certificates, clock, Notify);
+        return new GatewayOperation(application, monitor, starter!, records, folders, options!, clock, log, End, Notify);
+    }
+
+    private void Notify() => Changed?.Invoke();
 
     private void Begin(string application) => _runner.Start(application, Of(application)).Wake();
 
     private void End(GatewayRecord record)
     {
         if (_ends.Find(record.Process) is null)
-            _ends.Start(record.Process, new GatewayEnd(record, parts!));
+            _ends.Start(record.Process, new GatewayEnd(record, options!.Retirement, records, clock, log));
     }
 
     // A version whose guest has just ended, or that is being stopped, keeps the gateway: clients wait in it, or are finished
@@ -203,6 +205,6 @@ internal sealed class GatewayProcesses(
         ];
         return releases.Length == 0
             ? null
-            : GatewaySpec.Of(application, releases, parts!.Options.Program, settings.GatewayOf(application));
+            : GatewaySpec.Of(application, releases, options!.Program, settings.GatewayOf(application));
     }
 }

@@ -67,9 +67,6 @@ internal sealed class GatewayStarter(
         return new GatewayRecord(started, spec, launch.ControlGroup, clock.GetUtcNow(), Retiring: null);
     }
 
-    /// <summary>The control groups of every process of an application's gateway.</summary>
-    public IEnumerable<string> ControlGroups(string application) => folders.ControlGroups(application);
-
     /// <summary>Why a process that ended did so, as far as it said.</summary>
     public RefusalException Ended(GatewaySpec spec) =>
         new(
