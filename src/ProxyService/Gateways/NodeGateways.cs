@@ -81,23 +81,19 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
 
     /// <inheritdoc/>
     public async Task<GatewayUsage?> UsageAsync(string application, CancellationToken cancellation) =>
-        fleet.IsUp(application) && !fleet.IsProgram(application) ? await Client(application).UsageAsync(cancellation) : null;
+        ClientOf(application) is { } client ? await client.UsageAsync(cancellation) : null;
 
     /// <inheritdoc/>
     public async Task<DivergenceList?> DivergencesAsync(string application, CancellationToken cancellation) =>
-        fleet.IsUp(application) && !fleet.IsProgram(application)
-            ? await Client(application).DivergencesAsync(cancellation)
-            : null;
+        ClientOf(application) is { } client ? await client.DivergencesAsync(cancellation) : null;
 
     /// <summary>The result of mirroring; null if no HTTP gateway with a shadow responds.</summary>
     public async Task<ComparisonInfo?> ComparisonAsync(string application, CancellationToken cancellation) =>
-        fleet.IsUp(application) && !fleet.IsProgram(application) ? await Client(application).ComparisonAsync(cancellation) : null;
+        ClientOf(application) is { } client ? await client.ComparisonAsync(cancellation) : null;
 
     /// <summary>Starts a new comparison; false if no HTTP gateway with a shadow responds.</summary>
     public async Task<bool> RestartComparisonAsync(string application, ComparisonRules rules, CancellationToken cancellation) =>
-        fleet.IsUp(application)
-        && !fleet.IsProgram(application)
-        && await Client(application).RestartComparisonAsync(rules, cancellation);
+        ClientOf(application) is { } client && await client.RestartComparisonAsync(rules, cancellation);
 
     /// <inheritdoc/>
     public async Task<ImmutableHashSet<Version>> BehindAsync(string application, CancellationToken cancellation) =>
@@ -131,14 +127,14 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
     private async Task TellAsync(ReleaseKey key, Func<GatewayClient, Task<bool>> tell, CancellationToken cancellation)
     {
         const int attempts = 40;
-        for (int i = 0; i < attempts && fleet.IsUp(key.Application) && !fleet.IsProgram(key.Application); i++)
+        for (int i = 0; i < attempts && ClientOf(key.Application) is { } client; i++)
         {
-            if (await tell(Client(key.Application)))
+            if (await tell(client))
                 return;
             await Task.Delay(Interval, clock, cancellation);
         }
     }
 
-    private GatewayClient Client(string application) =>
-        _clients.GetOrAdd(application, name => new GatewayClient(fleet.Socket(name)));
+    private GatewayClient? ClientOf(string application) =>
+        fleet.IsUp(application) && !fleet.IsProgram(application) ? _clients.GetOrAdd(application, name => new GatewayClient(fleet.Socket(name))) : null;
 }
