@@ -7,34 +7,15 @@ using VersionManager.Storage;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Keeps every gateway's <see cref="CertificateCopy"/> up to date.</summary>
-internal sealed class GatewayCertificates : SupervisedLoop
+internal sealed class GatewayCertificates(SettingStore settings, GatewayFolders folders, string user, TimeProvider clock, ILogger<GatewayCertificates> log) : SupervisedLoop(clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
-    private readonly SettingStore _settings;
-    private readonly GatewayFolders _folders;
-    private readonly string _user;
-    private readonly ILogger _log;
-    private readonly ChangeFeed<ImmutableDictionary<string, CertificateCopy>> _copies;
+    private readonly ChangeFeed<ImmutableDictionary<string, CertificateCopy>> _copies = new(
+        settings.Gateways.Where(gateway => gateway.Https is not null).ToImmutableDictionary(gateway => gateway.Application, gateway => NewCopy(gateway, folders, user, clock)),
+        clock
+    );
     private readonly Lock _lock = new();
-
-    public GatewayCertificates(
-        SettingStore settings,
-        GatewayFolders folders,
-        string user,
-        TimeProvider clock,
-        ILogger<GatewayCertificates> log
-    )
-        : base(clock)
-    {
-        (_settings, _folders, _user, _log) = (settings, folders, user, log);
-        _copies = new(
-            settings
-                .Gateways.Where(gateway => gateway.Https is not null)
-                .ToImmutableDictionary(gateway => gateway.Application, NewCopy),
-            clock
-        );
-    }
 
     /// <summary>An application's certificate; null if it has no HTTPS port.</summary>
     public CertificateCopy? Find(string application) => _copies.Value.GetValueOrDefault(application);
@@ -45,14 +26,14 @@ internal sealed class GatewayCertificates : SupervisedLoop
     {
         lock (_lock)
         {
-            _folders.CreateRoot();
-            CertificateCopy? copy = gateway.Https is null ? null : NewCopy(gateway);
+            folders.CreateRoot();
+            CertificateCopy? copy = gateway.Https is null ? null : NewCopy(gateway, folders, user, Clock);
             copy?.Install();
-            _settings.SetGateway(gateway);
+            settings.SetGateway(gateway);
             string application = gateway.Application;
             _copies.Publish(copy is null ? _copies.Value.Remove(application) : _copies.Value.SetItem(application, copy));
             if (copy is null)
-                File.Delete(_folders.CertificateOf(application));
+                File.Delete(folders.CertificateOf(application));
         }
     }
 
@@ -60,7 +41,7 @@ internal sealed class GatewayCertificates : SupervisedLoop
     /// <exception cref="RefusalException">The node's settings were lost, or there is no usable certificate.</exception>
     public void RequireReady(string application)
     {
-        _settings.RequireIntact();
+        settings.RequireIntact();
         Update(application);
         if (Find(application) is { Current: null } copy)
             throw new RefusalException(
@@ -78,7 +59,7 @@ internal sealed class GatewayCertificates : SupervisedLoop
         await Task.Delay(Interval, Clock, stoppingToken);
     }
 
-    protected override void ReportFailure(Exception exception, int inARow) => GatewayLog.CertificatesNotChecked(_log, exception);
+    protected override void ReportFailure(Exception exception, int inARow) => GatewayLog.CertificatesNotChecked(log, exception);
 
     private void Update(string application)
     {
@@ -87,15 +68,15 @@ internal sealed class GatewayCertificates : SupervisedLoop
             if (Find(application) is not { } copy)
                 return;
             (CertificatePair? before, string? reported) = (copy.Current, copy.Problem);
-            _folders.CreateRoot();
+            folders.CreateRoot();
             copy.Update();
             if (copy.Current is { } current && current != before)
-                GatewayLog.CertificateLoaded(_log, application, current.Thumbprint, current.NotAfter);
+                GatewayLog.CertificateLoaded(log, application, current.Thumbprint, current.NotAfter);
             if (copy.Problem is { } problem && problem != reported)
-                GatewayLog.CertificateRejected(_log, application, problem);
+                GatewayLog.CertificateRejected(log, application, problem);
         }
     }
 
-    private CertificateCopy NewCopy(GatewaySettings gateway) =>
-        new(gateway.Https!, _folders.CertificateOf(gateway.Application), _user, Clock);
+    private static CertificateCopy NewCopy(GatewaySettings gateway, GatewayFolders folders, string user, TimeProvider clock) =>
+        new(gateway.Https!, folders.CertificateOf(gateway.Application), user, clock);
 }
