@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Routes;
@@ -36,7 +37,7 @@ internal sealed class NetworkReconciler(
     /// <inheritdoc/>
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
-        bool changed = _looked && await WaitForChangeAsync(stoppingToken);
+        bool changed = _looked && await Deadline.TryWaitAsync(nextChange, Interval, Clock, stoppingToken);
         // Until this look is over: after one that fails, the next does not wait for a change.
         _looked = false;
         long start = Stopwatch.GetTimestamp();
@@ -64,17 +65,5 @@ internal sealed class NetworkReconciler(
         health.IsDamaged(exception.Message);
         if (inARow == 1)
             DaemonLog.NetworkNotRestored(log, exception);
-    }
-
-    /// <summary>Waits for a change; false if none came within the interval.</summary>
-    private async Task<bool> WaitForChangeAsync(CancellationToken cancellation)
-    {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        Task change = nextChange(over.Token);
-        await Task.WhenAny(change, Task.Delay(Interval, Clock, over.Token));
-        await over.CancelAsync();
-        await change.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        cancellation.ThrowIfCancellationRequested();
-        return change.IsCompletedSuccessfully;
     }
 }
