@@ -15,6 +15,8 @@ internal sealed class PortRegistry
 {
     private const int Format = 1;
 
+    private static readonly Comparer<ManagedPort> PortOrder = Comparer<ManagedPort>.Create((x, y) => (x.Protocol, x.Port).CompareTo((y.Protocol, y.Port)));
+
     private readonly IPAddress _address;
     private readonly RepeatingFile<PortsState> _file;
     private readonly ILogger<PortRegistry> _log;
@@ -30,8 +32,8 @@ internal sealed class PortRegistry
         _file = folder.Open("ports.json", PortsJson.Default.PortsState, Format, clock);
         _ports =
             _file.Load(file =>
-                file.Load()?.Ports.ToImmutableSortedDictionary(entry => entry.Managed, entry => entry, PortOrder.Instance)
-            ) ?? ImmutableSortedDictionary.Create<ManagedPort, PortEntry>(PortOrder.Instance);
+                file.Load()?.Ports.ToImmutableSortedDictionary(entry => entry.Managed, entry => entry, PortOrder)
+            ) ?? ImmutableSortedDictionary.Create<ManagedPort, PortEntry>(PortOrder);
     }
 
     /// <summary>Whether the saved ports were damaged, so that the registry began empty.</summary>
@@ -46,12 +48,12 @@ internal sealed class PortRegistry
     /// <summary>Registers a port for an application, or for one of its versions; repeating this is no error.</summary>
     /// <exception cref="RefusalException">Another application or a program of the host has the port, or no application may have
     /// it.</exception>
-    public PortEntry Register(string application, Version? version, ManagedPort port, PortSource source) =>
-        Register(application, version, [port], source)[0];
+    public void Register(string application, Version? version, ManagedPort port, PortSource source) =>
+        Register(application, version, [port], source);
 
     /// <summary>Registers several ports at once, or none.</summary>
     /// <inheritdoc cref="Register(string, Version?, ManagedPort, PortSource)"/>
-    public IReadOnlyList<PortEntry> Register(
+    public void Register(
         string application,
         Version? version,
         IReadOnlyCollection<ManagedPort> ports,
@@ -64,7 +66,6 @@ internal sealed class PortRegistry
             CheckRules(port);
         CheckHost(ports);
         List<ManagedPort> registered = [];
-        IReadOnlyList<PortEntry> entries;
         lock (_lock)
         {
             ImmutableSortedDictionary<ManagedPort, PortEntry>.Builder all = _ports.ToBuilder();
@@ -85,15 +86,13 @@ internal sealed class PortRegistry
                 all[port] = new PortEntry(application, port.Protocol, port.Port, present?.Source ?? source, pinned, versions);
                 registered.Add(port);
             }
-            entries = [.. ports.Select(port => all[port])];
             if (registered.Count == 0)
-                return entries;
+                return;
             Save(all.ToImmutable(), isFact: source != PortSource.Operator);
         }
         foreach (ManagedPort port in registered)
             PortLog.Registered(_log, port, application, source);
         Changed?.Invoke();
-        return entries;
     }
 
     /// <summary>Checks that every port could be registered, and registers none.</summary>
@@ -221,11 +220,4 @@ internal sealed class PortRegistry
             $"{port} belongs to the application '{present.Application}'; '{application}' cannot have it too.",
             $"Let '{application}' use another port, or stop '{present.Application}' on this node first."
         );
-
-    private sealed class PortOrder : IComparer<ManagedPort>
-    {
-        public static readonly PortOrder Instance = new();
-
-        public int Compare(ManagedPort x, ManagedPort y) => (x.Protocol, x.Port).CompareTo((y.Protocol, y.Port));
-    }
 }
