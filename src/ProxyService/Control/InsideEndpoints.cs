@@ -47,14 +47,14 @@ internal sealed class InsideEndpoints(
         http.Response.ContentType = "text/plain; charset=utf-8";
         // The client learns at once that there is a log, which may be silent for long.
         await http.Response.StartAsync(http.RequestAborted);
-        await using var redacted = new RedactingStream(http.Response.Body, () => settings.RedactorOf(key.Application));
-        await new LogReader(path, TimeProvider.System).CopyAsync(
-            redacted,
+        var redactor = new StreamRedactor(() => settings.RedactorOf(key.Application));
+        await new LogReader(path, TimeProvider.System, piece => redactor.Redact(piece, isFinal: false)).CopyAsync(
+            http.Response.Body,
             lines,
             Requests.Query(http, "follow") == "true",
             http.RequestAborted
         );
-        await redacted.CompleteAsync(http.RequestAborted);
+        await http.Response.Body.WriteAsync(redactor.Redact([], isFinal: true), http.RequestAborted);
     }
 
     private async Task RunAsync(HttpContext http)

@@ -10,8 +10,8 @@ namespace VersionManager.ProxyService.Settings;
 /// <param name="redactor">Returns the application's current redactor.</param>
 internal sealed class RedactedCommand(GuestCommand command, Func<Redactor> redactor)
 {
-    private byte[] _undecidedOutput = [];
-    private byte[] _undecidedError = [];
+    private readonly StreamRedactor _output = new(redactor);
+    private readonly StreamRedactor _error = new(redactor);
 
     /// <summary>Runs the command by <paramref name="run"/>.</summary>
     public async Task<CommandResult> RunAsync(Func<GuestCommand, Task<CommandResult>> run)
@@ -27,18 +27,18 @@ internal sealed class RedactedCommand(GuestCommand command, Func<Redactor> redac
 
     private async Task PassAsync(GuestCommandOutput part, bool isFinal)
     {
-        string? output = Redact(part.Output, isFinal, ref _undecidedOutput);
-        string? error = Redact(part.Error, isFinal, ref _undecidedError);
+        string? output = Redact(part.Output, isFinal, _output);
+        string? error = Redact(part.Error, isFinal, _error);
         if (command.Output is { } pass && (output ?? error) is not null)
             await pass(part with { Output = output, Error = error });
     }
 
-    private string? Redact(string? text, bool isFinal, ref byte[] undecided)
+    private static string? Redact(string? text, bool isFinal, StreamRedactor stream)
     {
         // The two streams arrive concurrently, so a part of one must not touch the other's state.
         if (text is null)
             return null;
-        byte[] redacted = redactor().Redact([.. undecided, .. Encoding.UTF8.GetBytes(text)], isFinal, out undecided);
+        byte[] redacted = stream.Redact(Encoding.UTF8.GetBytes(text), isFinal);
         return redacted.Length == 0 ? null : Encoding.UTF8.GetString(redacted);
     }
 }

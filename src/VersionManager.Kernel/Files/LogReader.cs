@@ -3,7 +3,8 @@ namespace VersionManager.Kernel.Files;
 /// <summary>Reads a log that <see cref="LogFile"/> keeps within its limit, with the older lines that were copied away.</summary>
 /// <param name="path">The log.</param>
 /// <param name="clock">The clock of the pauses between two looks at it.</param>
-internal sealed class LogReader(string path, TimeProvider clock)
+/// <param name="filter">Turns each piece of the log into what is copied.</param>
+internal sealed class LogReader(string path, TimeProvider clock, Func<ReadOnlySpan<byte>, byte[]> filter)
 {
     private const int Piece = 64 << 10;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
@@ -37,7 +38,7 @@ internal sealed class LogReader(string path, TimeProvider clock)
     }
 
     /// <summary>Copies what the log has now, and returns where that ends.</summary>
-    private static async Task<long> CopyAsync(FileStream log, long at, Stream target, CancellationToken cancellation)
+    private async Task<long> CopyAsync(FileStream log, long at, Stream target, CancellationToken cancellation)
     {
         byte[] piece = new byte[Piece];
         log.Position = at;
@@ -46,7 +47,7 @@ internal sealed class LogReader(string path, TimeProvider clock)
             int count = await log.ReadAsync(piece.AsMemory(0, (int)Math.Min(left, Piece)), cancellation);
             if (count == 0)
                 break;
-            await target.WriteAsync(piece.AsMemory(0, count), cancellation);
+            await target.WriteAsync(filter(piece.AsSpan(0, count)), cancellation);
             left -= count;
         }
         return log.Position;

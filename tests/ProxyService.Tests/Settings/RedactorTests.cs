@@ -22,16 +22,16 @@ public sealed class RedactorTests
     [InlineData("""+ login 'it'\''s "a"/b'""", "+ login '***'")]
     [InlineData("""PASSWORD 'it''s "a"/b'""", "PASSWORD '***'")]
     [InlineData("1: first-line\n2: second-line\n", "1: ***\n2: ***\n")]
-    public async Task Redact_InPiecesOfAnySize_HidesEverySecret(string text, string expected)
+    public void Redact_InPiecesOfAnySize_HidesEverySecret(string text, string expected)
     {
         Assert.Equal(expected, Secrets.Redact(text));
         for (int size = 1; size <= text.Length; size++)
         {
             using var output = new MemoryStream();
-            await using var stream = new RedactingStream(output, () => Secrets);
+            var stream = new StreamRedactor(() => Secrets);
             foreach (byte[] piece in Encoding.UTF8.GetBytes(text).Chunk(size))
-                await stream.WriteAsync(piece, TestContext.Current.CancellationToken);
-            await stream.CompleteAsync(TestContext.Current.CancellationToken);
+                output.Write(stream.Redact(piece, isFinal: false));
+            output.Write(stream.Redact([], isFinal: true));
             Assert.Equal(expected, Encoding.UTF8.GetString(output.ToArray()));
         }
     }
