@@ -196,7 +196,7 @@ public sealed class Journal : IAsyncDisposable
         {
             // The old file has every line: keep it, and try again when it has grown by the same amount.
             file?.Dispose();
-            TryDelete(fresh);
+            AtomicFile.TryDelete(fresh);
             _base = _file.Position;
             _nextTry = Environment.TickCount64 + TryInterval;
             _failed(e);
@@ -232,18 +232,6 @@ public sealed class Journal : IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // It is there until the next rewrite.
-        }
-    }
-
-    private static void TryDelete(string path)
-    {
-        try
-        {
-            File.Delete(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The next rewrite overwrites it.
         }
     }
 
