@@ -13,7 +13,20 @@ namespace VersionManager.ProxyService.Daemon;
 
 /// <summary>Passes each event to the room that handles it, one event at a time.</summary>
 /// <remarks>It receives events from its construction on, and handles them once it is started.</remarks>
-internal sealed class EventDispatcher(DaemonEvents events, IGuestHost guests, MarkTable markTable, MigrationTable migrations, VersionTable versions, UpgradeRunner upgrades, StopRunner stops, MarkExchange marks, ReleaseSources sources, PeerReleases releases, TimeProvider clock, ILogger<EventDispatcher> log) : SupervisedLoop(clock)
+internal sealed class EventDispatcher(
+    DaemonEvents events,
+    IGuestHost guests,
+    MarkTable markTable,
+    MigrationTable migrations,
+    VersionTable versions,
+    UpgradeRunner upgrades,
+    StopRunner stops,
+    MarkExchange marks,
+    ReleaseSources sources,
+    PeerReleases releases,
+    TimeProvider clock,
+    ILogger<EventDispatcher> log
+) : SupervisedLoop(clock)
 {
     private readonly DaemonEvents _events = Subscribe(events, guests, markTable, migrations);
 

@@ -176,8 +176,13 @@ internal static class FeatureServices
             .AddSingleton<ShadowDisk>()
             .AddSingleton<ShadowGuests>()
             .AddSingleton<ShadowHooks>()
-            .AddSingleton<Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation>>(provider => (shadow, manifest, failed) => ActivatorUtilities.CreateInstance<ShadowPreparation>(provider, shadow, manifest, failed))
-            .AddSingleton<Func<string, Func<Task>, ShadowRemoval>>(provider => (application, ended) => ActivatorUtilities.CreateInstance<ShadowRemoval>(provider, application, ended))
+            .AddSingleton<Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation>>(provider =>
+                (shadow, manifest, failed) =>
+                    ActivatorUtilities.CreateInstance<ShadowPreparation>(provider, shadow, manifest, failed)
+            )
+            .AddSingleton<Func<string, Func<Task>, ShadowRemoval>>(provider =>
+                (application, ended) => ActivatorUtilities.CreateInstance<ShadowRemoval>(provider, application, ended)
+            )
             .AddSingleton<ShadowRunner>()
             .AddSingleton<ShadowAdmission>()
             .AddSingleton<JournalReader>()
@@ -286,8 +291,11 @@ internal static class FeatureServices
         where T : class => services.AddSingleton(provider => ActivatorUtilities.CreateInstance<T>(provider, values));
 
     /// <summary>Adds a function that creates a class from one value besides services.</summary>
-    private static IServiceCollection AddFactory<TValue, [DynamicallyAccessedMembers(Constructors)] T>(this IServiceCollection services)
-        where TValue : notnull => services.AddSingleton<Func<TValue, T>>(provider => value => ActivatorUtilities.CreateInstance<T>(provider, value));
+    private static IServiceCollection AddFactory<TValue, [DynamicallyAccessedMembers(Constructors)] T>(
+        this IServiceCollection services
+    )
+        where TValue : notnull =>
+        services.AddSingleton<Func<TValue, T>>(provider => value => ActivatorUtilities.CreateInstance<T>(provider, value));
 
     private static IServiceCollection AddAlias<TAlias, TService>(this IServiceCollection services)
         where TAlias : class

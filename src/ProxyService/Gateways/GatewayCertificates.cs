@@ -7,12 +7,20 @@ using VersionManager.Storage;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Keeps every gateway's <see cref="CertificateCopy"/> up to date.</summary>
-internal sealed class GatewayCertificates(SettingStore settings, GatewayFolders folders, string user, TimeProvider clock, ILogger<GatewayCertificates> log) : SupervisedLoop(clock)
+internal sealed class GatewayCertificates(
+    SettingStore settings,
+    GatewayFolders folders,
+    string user,
+    TimeProvider clock,
+    ILogger<GatewayCertificates> log
+) : SupervisedLoop(clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly ChangeFeed<ImmutableDictionary<string, CertificateCopy>> _copies = new(
-        settings.Gateways.Where(gateway => gateway.Https is not null).ToImmutableDictionary(gateway => gateway.Application, gateway => NewCopy(gateway, folders, user, clock)),
+        settings
+            .Gateways.Where(gateway => gateway.Https is not null)
+            .ToImmutableDictionary(gateway => gateway.Application, gateway => NewCopy(gateway, folders, user, clock)),
         clock
     );
     private readonly Lock _lock = new();

@@ -6,7 +6,8 @@ using static Tmds.Linux.LibC;
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Ends a gateway's process, and what the process has left behind. The process may finish its requests first.</summary>
-internal sealed class GatewayEnd(GatewayRecord record, TimeSpan timeout, GatewayStore store, TimeProvider clock, ILogger log) : UnsavedOperation
+internal sealed class GatewayEnd(GatewayRecord record, TimeSpan timeout, GatewayStore store, TimeProvider clock, ILogger log)
+    : UnsavedOperation
 {
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(5);
 

@@ -1,7 +1,14 @@
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>Finds out whether the process of one application's gateway serves. That it runs does not prove it.</summary>
-internal sealed class GatewayMonitor(string application, GatewayProcessOptions options, GatewayFolders folders, GatewayCertificates certificates, TimeProvider clock, Action faultChanged)
+internal sealed class GatewayMonitor(
+    string application,
+    GatewayProcessOptions options,
+    GatewayFolders folders,
+    GatewayCertificates certificates,
+    TimeProvider clock,
+    Action faultChanged
+)
 {
     private const int LastingFailures = 3;
 

@@ -12,9 +12,18 @@ namespace VersionManager.ProxyService.Gateways;
 /// watches it. When the process ends, or another one is wanted, the next attempt begins. Every attempt begins with the processes
 /// that run, whichever daemon has started them.
 /// </summary>
-internal sealed class GatewayOperation(string application, GatewayMonitor monitor, GatewayStarter starter, GatewayStore store, GatewayFolders folders, GatewayProcessOptions options, TimeProvider clock, ILogger log, Action<GatewayRecord> end, Action faultChanged)
-    : UnsavedOperation,
-        IDisposable
+internal sealed class GatewayOperation(
+    string application,
+    GatewayMonitor monitor,
+    GatewayStarter starter,
+    GatewayStore store,
+    GatewayFolders folders,
+    GatewayProcessOptions options,
+    TimeProvider clock,
+    ILogger log,
+    Action<GatewayRecord> end,
+    Action faultChanged
+) : UnsavedOperation, IDisposable
 {
     private readonly GatewaySockets _sockets = new();
     private readonly ChangeFeed<GatewaySpec?> _wanted = new(null, clock);

@@ -136,5 +136,7 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
     }
 
     private GatewayClient? ClientOf(string application) =>
-        fleet.IsUp(application) && !fleet.IsProgram(application) ? _clients.GetOrAdd(application, name => new GatewayClient(fleet.Socket(name))) : null;
+        fleet.IsUp(application) && !fleet.IsProgram(application)
+            ? _clients.GetOrAdd(application, name => new GatewayClient(fleet.Socket(name)))
+            : null;
 }

@@ -23,7 +23,15 @@ internal sealed class MigrationRunner : IAsyncDisposable
     private readonly Lock _lock = new();
 
     /// <summary>A runner that has begun nothing yet.</summary>
-    public MigrationRunner(MigrationTable table, MigrationSources sources, VersionTable versions, ReleaseStore store, Func<ReleaseKey, MigrationOperation> createOperation, TimeProvider clock, ILogger<MigrationRunner> log)
+    public MigrationRunner(
+        MigrationTable table,
+        MigrationSources sources,
+        VersionTable versions,
+        ReleaseStore store,
+        Func<ReleaseKey, MigrationOperation> createOperation,
+        TimeProvider clock,
+        ILogger<MigrationRunner> log
+    )
     {
         (_table, _sources, _versions, _store) = (table, sources, versions, store);
         (_createOperation, _clock, _log) = (createOperation, clock, log);
@@ -197,10 +205,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
         if (other.Version < to.Version)
         {
             using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            Task superseded = _versions.WaitAsync(
-                view => view.Running.Contains(to) && !view.Running.Contains(other),
-                over.Token
-            );
+            Task superseded = _versions.WaitAsync(view => view.Running.Contains(to) && !view.Running.Contains(other), over.Token);
             await Task.WhenAny(run.Completion, superseded);
             if (superseded.IsCompletedSuccessfully)
                 run.Cancel(

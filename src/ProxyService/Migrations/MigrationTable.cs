@@ -25,7 +25,8 @@ internal sealed class MigrationTable(DataFolder folder, TimeProvider clock)
     /// <summary>How many attempts ended since the daemon started, by application and by whether they succeeded.</summary>
     public IReadOnlyDictionary<(string Application, bool Succeeded), long> Attempts => _attempts;
 
-    public void CountAttempt(string application, bool succeeded) => _attempts.AddOrUpdate((application, succeeded), 1, (_, count) => count + 1);
+    public void CountAttempt(string application, bool succeeded) =>
+        _attempts.AddOrUpdate((application, succeeded), 1, (_, count) => count + 1);
 
     public void ReportSucceeded(ReleaseKey to) => Succeeded?.Invoke(to);
 

@@ -15,7 +15,9 @@ internal sealed class PortRegistry
 {
     private const int Format = 1;
 
-    private static readonly Comparer<ManagedPort> PortOrder = Comparer<ManagedPort>.Create((x, y) => (x.Protocol, x.Port).CompareTo((y.Protocol, y.Port)));
+    private static readonly Comparer<ManagedPort> PortOrder = Comparer<ManagedPort>.Create(
+        (x, y) => (x.Protocol, x.Port).CompareTo((y.Protocol, y.Port))
+    );
 
     private readonly IPAddress _address;
     private readonly RepeatingFile<PortsState> _file;
@@ -31,9 +33,8 @@ internal sealed class PortRegistry
         _log = log;
         _file = folder.Open("ports.json", PortsJson.Default.PortsState, Format, clock);
         _ports =
-            _file.Load(file =>
-                file.Load()?.Ports.ToImmutableSortedDictionary(entry => entry.Managed, entry => entry, PortOrder)
-            ) ?? ImmutableSortedDictionary.Create<ManagedPort, PortEntry>(PortOrder);
+            _file.Load(file => file.Load()?.Ports.ToImmutableSortedDictionary(entry => entry.Managed, entry => entry, PortOrder))
+            ?? ImmutableSortedDictionary.Create<ManagedPort, PortEntry>(PortOrder);
     }
 
     /// <summary>Whether the saved ports were damaged, so that the registry began empty.</summary>
@@ -53,12 +54,7 @@ internal sealed class PortRegistry
 
     /// <summary>Registers several ports at once, or none.</summary>
     /// <inheritdoc cref="Register(string, Version?, ManagedPort, PortSource)"/>
-    public void Register(
-        string application,
-        Version? version,
-        IReadOnlyCollection<ManagedPort> ports,
-        PortSource source
-    )
+    public void Register(string application, Version? version, IReadOnlyCollection<ManagedPort> ports, PortSource source)
     {
         if (ReleaseRules.Application(application) is { } wrong)
             throw new RefusalException(ProblemCode.InvalidRequest, wrong);

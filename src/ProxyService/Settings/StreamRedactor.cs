@@ -7,5 +7,6 @@ internal sealed class StreamRedactor(Func<Redactor> redactor)
     private byte[] _undecided = [];
 
     /// <summary>Redacts the next part. An end that might start a secret is held back, unless the part is final.</summary>
-    public byte[] Redact(ReadOnlySpan<byte> part, bool isFinal) => redactor().Redact([.. _undecided, .. part], isFinal, out _undecided);
+    public byte[] Redact(ReadOnlySpan<byte> part, bool isFinal) =>
+        redactor().Redact([.. _undecided, .. part], isFinal, out _undecided);
 }

@@ -13,7 +13,15 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Decides whether a version may run as a shadow, and with which limits.</summary>
-internal sealed class ShadowAdmission(OwnAddress self, VersionTable versions, UpgradeTable upgrades, ShadowDisk disk, PortRegistry ports, ReleaseStore releases, TimeProvider clock)
+internal sealed class ShadowAdmission(
+    OwnAddress self,
+    VersionTable versions,
+    UpgradeTable upgrades,
+    ShadowDisk disk,
+    PortRegistry ports,
+    ReleaseStore releases,
+    TimeProvider clock
+)
 {
     /// <summary>The record of a new shadow.</summary>
     /// <exception cref="RefusalException">The request is malformed, or the node cannot run the shadow now.</exception>

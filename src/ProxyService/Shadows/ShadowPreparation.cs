@@ -13,7 +13,19 @@ namespace VersionManager.ProxyService.Shadows;
 /// Starts a shadow and copies the state into it, with the hooks of a real upgrade. The source is never paused, fenced or
 /// deactivated. There is one attempt, because a migration that fails is what the operator wants to learn about.
 /// </summary>
-internal sealed class ShadowPreparation(ShadowRecord shadow, ReleaseManifest manifest, Action<RefusalException> failed, ShadowTable table, VersionTable versions, ShadowGuests guests, ShadowHooks hooks, ShadowDisk disk, IRoutePublisher routes, IGateways gateways, TimeProvider clock) : UnsavedOperation
+internal sealed class ShadowPreparation(
+    ShadowRecord shadow,
+    ReleaseManifest manifest,
+    Action<RefusalException> failed,
+    ShadowTable table,
+    VersionTable versions,
+    ShadowGuests guests,
+    ShadowHooks hooks,
+    ShadowDisk disk,
+    IRoutePublisher routes,
+    IGateways gateways,
+    TimeProvider clock
+) : UnsavedOperation
 {
     private readonly string _application = shadow.Info.Application;
     private RefusalException? _failure;
@@ -162,10 +174,7 @@ internal sealed class ShadowPreparation(ShadowRecord shadow, ReleaseManifest man
         long began = clock.GetTimestamp();
         CheckReport report = await hooks.RunAsync(Own(table.Find(_application)), hook, phase, cancellation);
         double elapsed = phase is "final" or "verify" or "activate" ? clock.GetElapsedTime(began).TotalMilliseconds : 0;
-        table.Show(
-            shadow,
-            record => record.With(info => info with { PauseMilliseconds = info.PauseMilliseconds + elapsed })
-        );
+        table.Show(shadow, record => record.With(info => info with { PauseMilliseconds = info.PauseMilliseconds + elapsed }));
         return report;
     }
 
@@ -177,8 +186,7 @@ internal sealed class ShadowPreparation(ShadowRecord shadow, ReleaseManifest man
         await gateways.WaitUntilCurrentAsync(_application, cancellation);
     }
 
-    private void Change(Func<ShadowRecord, ShadowRecord> change) =>
-        table.Update(_application, record => change(Own(record)));
+    private void Change(Func<ShadowRecord, ShadowRecord> change) => table.Update(_application, record => change(Own(record)));
 
     private ShadowRecord Own(ShadowRecord? record) =>
         record is { IsPreparing: true } && record.Info.Id == shadow.Info.Id

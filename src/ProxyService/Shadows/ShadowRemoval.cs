@@ -10,7 +10,19 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Removes a shadow, and what its hooks set up in the source. It is retried until it succeeds.</summary>
-internal sealed class ShadowRemoval(string application, Func<Task> preparationEnded, ShadowTable table, ShadowAdmission admission, VersionTable versions, ShadowGuests guests, ShadowHooks hooks, ShadowDisk disk, ReleaseStore store, IRoutePublisher routes, ILogger<ShadowRunner> log) : UnsavedOperation
+internal sealed class ShadowRemoval(
+    string application,
+    Func<Task> preparationEnded,
+    ShadowTable table,
+    ShadowAdmission admission,
+    VersionTable versions,
+    ShadowGuests guests,
+    ShadowHooks hooks,
+    ShadowDisk disk,
+    ReleaseStore store,
+    IRoutePublisher routes,
+    ILogger<ShadowRunner> log
+) : UnsavedOperation
 {
     private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
 

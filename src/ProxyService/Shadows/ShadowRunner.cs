@@ -11,7 +11,16 @@ using VersionManager.Storage;
 namespace VersionManager.ProxyService.Shadows;
 
 /// <summary>Starts and ends shadows. An application has at most one on a node.</summary>
-internal sealed class ShadowRunner(ShadowTable table, ShadowAdmission admission, ShadowGuests guests, ShadowDisk disk, Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation> createPreparation, Func<string, Func<Task>, ShadowRemoval> createRemoval, TimeProvider clock, ILogger<ShadowRunner> log) : IAsyncDisposable
+internal sealed class ShadowRunner(
+    ShadowTable table,
+    ShadowAdmission admission,
+    ShadowGuests guests,
+    ShadowDisk disk,
+    Func<ShadowRecord, ReleaseManifest, Action<RefusalException>, ShadowPreparation> createPreparation,
+    Func<string, Func<Task>, ShadowRemoval> createRemoval,
+    TimeProvider clock,
+    ILogger<ShadowRunner> log
+) : IAsyncDisposable
 {
     private readonly OperationRunner<string, Operation> _preparations = new(clock, log),
         _removals = new(clock, log);
@@ -53,10 +62,7 @@ internal sealed class ShadowRunner(ShadowTable table, ShadowAdmission admission,
             _renewed[key.Application] = clock.GetTimestamp();
             shadow = shadow.With(info => info with { AvailableBytes = Math.Max(0, disk.Available) });
             table.Commit(key.Application, present => present is null ? shadow : throw InUse(present));
-            _preparations.Start(
-                key.Application,
-                createPreparation(shadow, manifest, failure => Fail(shadow, failure))
-            );
+            _preparations.Start(key.Application, createPreparation(shadow, manifest, failure => Fail(shadow, failure)));
         }
     }
 
@@ -109,10 +115,7 @@ internal sealed class ShadowRunner(ShadowTable table, ShadowAdmission admission,
     /// <summary>Fails a ready shadow whose guest has ended.</summary>
     public void FailIfCrashed(ShadowRecord shadow)
     {
-        if (
-            shadow.Info.State == ShadowState.Running
-            && guests.Of(shadow) is var guest and not { State: GuestState.Running }
-        )
+        if (shadow.Info.State == ShadowState.Running && guests.Of(shadow) is var guest and not { State: GuestState.Running })
             Fail(shadow, new(ProblemCode.GuestFailed, $"The shadow of {shadow.Key} crashed: {guest?.Reason ?? "it is gone."}"));
     }
 

@@ -60,7 +60,15 @@ public sealed class MigrationGatewayTests : IDisposable
         var hooks = new HookRunner(_store, _guests, new SettingStore(state, TimeProvider.System));
         TimeProvider clock = TimeProvider.System;
         NullLogger<MigrationRunner> log = NullLogger<MigrationRunner>.Instance;
-        _runner = new MigrationRunner(_table, _sources, _versions, _store, to => new(to, _table, _versions, _store, _guests, hooks, new NoRoutes(), _gateways, options, clock, log), clock, log);
+        _runner = new MigrationRunner(
+            _table,
+            _sources,
+            _versions,
+            _store,
+            to => new(to, _table, _versions, _store, _guests, hooks, new NoRoutes(), _gateways, options, clock, log),
+            clock,
+            log
+        );
         _guests.During = (command, _) =>
         {
             _notes.Enqueue(command.Arguments[1]);
