@@ -8,7 +8,9 @@ namespace VersionManager.Cmdlets;
 /// Cancels nodes' upgrades to a version: what they began is taken back, and the running version goes on. The node does not
 /// upgrade to the version again, also after a restart, until Sync-AppVersion or Publish-AppVersion tells it to.
 /// </summary>
-/// <remarks>A cutover to the version is aborted unless it is already committed.</remarks>
+/// <remarks>A cutover to the version is aborted unless the node has already prepared it. A version that runs and waits for a
+/// cutover is not stopped: its upgrade stays Waiting, and no cutover starts by itself. Switch-AppVersion gives it the clients,
+/// and Undo-AppUpgrade withdraws it.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppUpgrade sourcerouter 2.0</code>
 /// <para>Cancels the upgrade on every node, after asking; a node where none is under way or has failed is an error.

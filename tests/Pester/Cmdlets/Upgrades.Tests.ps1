@@ -148,6 +148,10 @@ Describe 'Get-AppUpgrade' -Tag Unit {
 }
 
 Describe 'Stop-AppUpgrade' -Tag Unit {
+    It 'says in its help that an upgrade which waits for a cutover stays Waiting' {
+        -join (Get-Help Stop-AppUpgrade).description.Text | Should -BeLike '*stays Waiting*Switch-AppVersion*Undo-AppUpgrade*'
+    }
+
     BeforeEach { Reset-FakeNode $nodes }
 
     It 'cancels the upgrade and puts out its end' {

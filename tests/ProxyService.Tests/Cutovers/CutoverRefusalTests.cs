@@ -117,6 +117,7 @@ public sealed class CutoverRefusalTests : IAsyncLifetime
         await _node.RunBothAsync();
         Assert.Equal(HttpStatusCode.NoContent, (await _node.SendAsync("DELETE", "/v1/upgrades/db/2.0")).Status);
         Assert.Equal(0, _node.Get<VersionTable>().View.TrafficOf("db").AttemptsLeft[Two.Version]);
+        Assert.True(await _node.ShownUpgradeAsync() is { State: UpgradeState.Waiting, AwaitsOperator: true });
         Assert.Equal(ProblemCode.NotFound, (await _node.RefusalAsync("DELETE", "/v1/traffic/db/switch")).Code);
     }
 
