@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Management.Automation;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 
@@ -87,9 +88,9 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
         }
         output.EndProgress();
         TimeSpan limit = TimeoutSec * TimeSpan.FromSeconds(1) ?? Timeout.InfiniteTimeSpan;
-        await NodeWait
-            .WithinAsync(limit, late => Task.WhenAll(known.Select(version => ReadAsync(version, late))), cancellation)
-            .ConfigureAwait(false);
+        await Deadline.TryWaitAsync(ReadAllAsync, limit, TimeProvider.System, cancellation).ConfigureAwait(false);
+
+        Task ReadAllAsync(CancellationToken late) => Task.WhenAll(known.Select(version => ReadAsync(version, late)));
 
         async Task ReadAsync(Version version, CancellationToken token)
         {

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
@@ -12,7 +13,7 @@ internal static class Describe
     {
         try
         {
-            if (await NodeWait.WithinAsync(Patience, node.RefreshAsync, cancellation).ConfigureAwait(false))
+            if (await Deadline.TryWaitAsync(node.RefreshAsync, Patience, TimeProvider.System, cancellation).ConfigureAwait(false))
                 return;
             output.WriteWarning(
                 $"{node.Name}: it did not answer within {Patience.TotalSeconds:0} s. What is shown of it may be out of date. "

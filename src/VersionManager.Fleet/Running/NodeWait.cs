@@ -19,20 +19,4 @@ internal static class NodeWait
             await Task.Delay(Pauses.After(attempt), cancellation).ConfigureAwait(false);
         }
     }
-
-    /// <summary>Runs work with a time limit. Returns false if the limit cancelled it.</summary>
-    public static async Task<bool> WithinAsync(TimeSpan limit, Func<CancellationToken, Task> work, CancellationToken cancellation)
-    {
-        using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(limit);
-        try
-        {
-            await work(late.Token).ConfigureAwait(false);
-            return true;
-        }
-        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
-        {
-            return false;
-        }
-    }
 }

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
@@ -67,7 +68,9 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
     private async Task<string?> RunCheckAsync(GateScript script, GateContext context)
     {
         string? failure = null;
-        return await NodeWait.WithinAsync(CheckTimeout, RunScriptAsync, work.Cancellation).ConfigureAwait(false)
+        return await Deadline
+            .TryWaitAsync(RunScriptAsync, CheckTimeout, TimeProvider.System, work.Cancellation)
+            .ConfigureAwait(false)
             ? failure
             : $"It took longer than {CheckTimeout.TotalSeconds:0} s (-CheckTimeoutSec).";
 
@@ -80,7 +83,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
     {
         work.Output.Done(member.Name);
         foreach (string warning in member.Info?.Warnings ?? [])
-            work.Output.WriteWarning($"{member.Name}: {Contracts.TerminalText.EscapeLine(warning)}");
+            work.Output.WriteWarning($"{member.Name}: {TerminalText.EscapeLine(warning)}");
         if (member is not { IsReady: true, Info: { } shadow })
             return;
         long limit = _manifest.Migration?.MaxPauseMilliseconds ?? ReleaseMigration.DefaultMaxPauseMilliseconds;
@@ -102,7 +105,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
         [
             .. new[] { member.Failure, member.RemovalFailure }.OfType<Exception>().Select(WithoutNode).Distinct(),
         ];
-        string? reason = reasons.Length == 0 ? null : Contracts.TerminalText.Escape(string.Join(' ', reasons));
+        string? reason = reasons.Length == 0 ? null : TerminalText.Escape(string.Join(' ', reasons));
         return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version, reason)
         {
             Verified = reason is null && IsVerified,
@@ -115,7 +118,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
                     : null,
             DiskBytes = shadow?.DiskBytes ?? 0,
             AvailableBytes = shadow?.AvailableBytes ?? 0,
-            Note = shadow?.Note is { } note ? Contracts.TerminalText.EscapeLine(note) : null,
+            Note = shadow?.Note is { } note ? TerminalText.EscapeLine(note) : null,
         };
 
         string WithoutNode(Exception error) =>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
 namespace VersionManager.Fleet.Upgrades;
@@ -114,13 +115,11 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
     )
     {
         TimeSpan left = limit - _waited.Elapsed;
-        return NodeWait.WithinAsync(
+        TimeSpan timeout =
             limit <= TimeSpan.Zero ? Timeout.InfiniteTimeSpan
-                : left < TimeSpan.Zero ? TimeSpan.Zero
-                : left,
-            FollowAsync,
-            cancellation
-        );
+            : left < TimeSpan.Zero ? TimeSpan.Zero
+            : left;
+        return Deadline.TryWaitAsync(FollowAsync, timeout, TimeProvider.System, cancellation);
 
         async Task FollowAsync(CancellationToken late)
         {

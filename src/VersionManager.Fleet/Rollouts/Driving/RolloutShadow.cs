@@ -72,7 +72,7 @@ internal sealed class RolloutShadow(RolloutTarget target, RolloutPlan plan, Flee
     private async Task<ShadowOutcome> JudgeAsync(ShadowGroup group)
     {
         var limit = TimeSpan.FromSeconds(plan.Times.StartTimeout);
-        if (!await NodeWait.WithinAsync(limit, group.PrepareAsync, work.Cancellation).ConfigureAwait(false))
+        if (!await Deadline.TryWaitAsync(group.PrepareAsync, limit, TimeProvider.System, work.Cancellation).ConfigureAwait(false))
         {
             string slow = NodeNames.Of(group.Members.Where(member => !member.IsReady).Select(member => member.Name));
             return Outcome(GateOutcome.Failed, $"The shadow on {slow} was not ready in {plan.Times.StartTimeout} s.");
