@@ -11,7 +11,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Sets the ignore rules, and restarts the counts.</summary>
     public Task StartComparisonAsync(string application, ComparisonRules rules, CancellationToken cancellation) =>
-        PutAsync($"/v1/comparisons/{Escape(application)}", rules, ContractsJson.Default.ComparisonRules, cancellation);
+        PutAsync($"/v1/comparisons/{Escape(application)}", rules, cancellation);
 
     /// <summary>Whether the application's clients pass the HTTP gateway, which alone can mirror them.</summary>
     public async Task<bool> HasHttpGatewayAsync(string application, CancellationToken cancellation) =>

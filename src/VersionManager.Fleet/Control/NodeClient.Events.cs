@@ -51,7 +51,6 @@ internal sealed partial class NodeClient
             {
                 Results = [.. request.Results.OrderByDescending(result => result.Outcome).Take(RecordGatesRequest.MaxResults)],
             },
-            ContractsJson.Default.RecordGatesRequest,
             cancellation
         );
 }

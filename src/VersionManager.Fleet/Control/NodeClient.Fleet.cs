@@ -1,5 +1,4 @@
 using System.Text;
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
 namespace VersionManager.Fleet;
@@ -17,5 +16,5 @@ internal sealed partial class NodeClient
 
     /// <summary>Makes the node join a fleet.</summary>
     public Task JoinFleetAsync(JoinFleetRequest request, CancellationToken cancellation) =>
-        PutAsync("/v1/fleet", request, ContractsJson.Default.JoinFleetRequest, cancellation);
+        PutAsync("/v1/fleet", request, cancellation);
 }

@@ -25,13 +25,7 @@ internal sealed partial class NodeClient
             await RequireAsync(Capability.WriteJournal, "the write journal", cancellation).ConfigureAwait(false);
         if (request.Voting is not null || request.VotingIgnore is not null)
             await RequireAsync(Capability.Voting, "voting", cancellation).ConfigureAwait(false);
-        await PostAsync(
-                $"/v1/gateway-settings/{Escape(application)}",
-                request,
-                ContractsJson.Default.SetGatewayRequest,
-                cancellation
-            )
-            .ConfigureAwait(false);
+        await PostAsync($"/v1/gateway-settings/{Escape(application)}", request, cancellation).ConfigureAwait(false);
     }
 
     private Task RequireGatewaySettingsAsync(CancellationToken cancellation) =>

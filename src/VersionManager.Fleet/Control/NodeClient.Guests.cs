@@ -11,7 +11,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Asks for a guest of a release that the node has.</summary>
     public Task NewGuestAsync(NewGuestRequest request, CancellationToken cancellation) =>
-        PostAsync("/v1/guests", request, ContractsJson.Default.NewGuestRequest, cancellation);
+        PostAsync("/v1/guests", request, cancellation);
 
     /// <summary>Stops a guest.</summary>
     public Task RemoveGuestAsync(string application, Version version, CancellationToken cancellation) =>
@@ -23,7 +23,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Registers a managed port.</summary>
     public Task RegisterPortAsync(RegisterPortRequest request, CancellationToken cancellation) =>
-        PostAsync("/v1/ports", request, ContractsJson.Default.RegisterPortRequest, cancellation);
+        PostAsync("/v1/ports", request, cancellation);
 
     /// <summary>Releases a managed port of an application.</summary>
     public Task UnregisterPortAsync(string application, ManagedPort port, CancellationToken cancellation) =>

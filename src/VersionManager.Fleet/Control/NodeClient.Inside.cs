@@ -1,4 +1,3 @@
-using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
@@ -55,7 +54,7 @@ internal sealed partial class NodeClient
         await ReadLinesAsync(
                 new HttpRequestMessage(HttpMethod.Post, $"/v1/guests/{Version(application, version)}/commands")
                 {
-                    Content = Json(JsonSerializer.SerializeToUtf8Bytes(command, ContractsJson.Default.GuestCommandLine)),
+                    Content = JsonOf(command),
                 },
                 Deadline + TimeSpan.FromSeconds(command.TimeoutSeconds),
                 line =>

@@ -10,13 +10,13 @@ internal sealed partial class NodeClient
     private static readonly TimeSpan VerificationTime = TimeSpan.FromMinutes(5);
 
     /// <summary>Begins an upload; returns the files that the node needs.</summary>
-    public async Task<ReleaseUpload> BeginReleaseAsync(byte[] manifest, byte[]? signature, CancellationToken cancellation)
+    public Task<ReleaseUpload> BeginReleaseAsync(byte[] manifest, byte[]? signature, CancellationToken cancellation)
     {
         ByteArrayContent content = Json(manifest);
         if (signature is not null)
             content.Headers.Add(ReleaseSignature.Header, Convert.ToBase64String(signature));
-        return Read(
-            await SendAsync(HttpMethod.Post, "/v1/releases", content, VerificationTime, cancellation).ConfigureAwait(false),
+        return ReadAsync(
+            SendAsync(HttpMethod.Post, "/v1/releases", content, VerificationTime, cancellation),
             ContractsJson.Default.ReleaseUpload
         );
     }
@@ -51,14 +51,7 @@ internal sealed partial class NodeClient
         Version version,
         CommitReleaseRequest request,
         CancellationToken cancellation
-    ) =>
-        PostAsync(
-            $"/v1/releases/{Version(application, version)}/commit",
-            request,
-            ContractsJson.Default.CommitReleaseRequest,
-            cancellation,
-            VerificationTime
-        );
+    ) => PostAsync($"/v1/releases/{Version(application, version)}/commit", request, cancellation, VerificationTime);
 
     /// <summary>The versions that the node has, had or is upgrading to.</summary>
     public Task<IReadOnlyList<AppVersionInfo>> GetVersionsAsync(CancellationToken cancellation) =>
@@ -76,13 +69,7 @@ internal sealed partial class NodeClient
         Version version,
         StopVersionRequest request,
         CancellationToken cancellation
-    ) =>
-        PostAsync(
-            $"/v1/versions/{Version(application, version)}/stop",
-            request,
-            ContractsJson.Default.StopVersionRequest,
-            cancellation
-        );
+    ) => PostAsync($"/v1/versions/{Version(application, version)}/stop", request, cancellation);
 
     /// <summary>Resets the client connections of a version that is not the default.</summary>
     public Task DisconnectClientsAsync(string application, Version version, CancellationToken cancellation) =>
@@ -98,13 +85,7 @@ internal sealed partial class NodeClient
         if (!request.Obsolete)
             (await GetCapabilitiesAsync(cancellation).ConfigureAwait(false)).RequireWithdraw();
         return Read(
-            await PostAsync(
-                    $"/v1/versions/{Escape(application)}/rollback",
-                    request,
-                    ContractsJson.Default.RollBackRequest,
-                    cancellation
-                )
-                .ConfigureAwait(false),
+            await PostAsync($"/v1/versions/{Escape(application)}/rollback", request, cancellation).ConfigureAwait(false),
             ContractsJson.Default.RollBackResult
         );
     }

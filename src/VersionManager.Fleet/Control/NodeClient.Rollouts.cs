@@ -25,28 +25,12 @@ internal sealed partial class NodeClient
         );
 
     /// <summary>Offers a record. The response has the record that the node keeps.</summary>
-    public async Task<RolloutStatus> PutRolloutAsync(
-        string application,
-        RolloutEnvelope record,
-        CancellationToken cancellation
-    ) =>
-        Read(
-            await PutAsync(RolloutPath(application), record, ContractsJson.Default.RolloutEnvelope, cancellation)
-                .ConfigureAwait(false),
-            ContractsJson.Default.RolloutStatus
-        );
+    public Task<RolloutStatus> PutRolloutAsync(string application, RolloutEnvelope record, CancellationToken cancellation) =>
+        ReadAsync(PutAsync(RolloutPath(application), record, cancellation), ContractsJson.Default.RolloutStatus);
 
     /// <summary>Takes or renews the rollout lock. The response has another token if someone else holds it.</summary>
-    public async Task<RolloutLock> LockRolloutAsync(
-        string application,
-        RolloutLockRequest request,
-        CancellationToken cancellation
-    ) =>
-        Read(
-            await PutAsync($"{RolloutPath(application)}/lock", request, ContractsJson.Default.RolloutLockRequest, cancellation)
-                .ConfigureAwait(false),
-            ContractsJson.Default.RolloutLock
-        );
+    public Task<RolloutLock> LockRolloutAsync(string application, RolloutLockRequest request, CancellationToken cancellation) =>
+        ReadAsync(PutAsync($"{RolloutPath(application)}/lock", request, cancellation), ContractsJson.Default.RolloutLock);
 
     /// <summary>Releases the rollout lock if the token holds it.</summary>
     public Task UnlockRolloutAsync(string application, string token, CancellationToken cancellation) =>

@@ -16,8 +16,7 @@ internal sealed partial class NodeClient
     public async Task SetSettingAsync(string application, string name, SetSettingRequest request, CancellationToken cancellation)
     {
         await RequireSettingsAsync(cancellation).ConfigureAwait(false);
-        await PutAsync(SettingPath(application, name), request, ContractsJson.Default.SetSettingRequest, cancellation)
-            .ConfigureAwait(false);
+        await PutAsync(SettingPath(application, name), request, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Removes a setting.</summary>

@@ -16,7 +16,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Renews a shadow's lease.</summary>
     public Task RenewShadowAsync(string application, ShadowLease lease, CancellationToken cancellation) =>
-        PutAsync($"/v1/shadows/{Escape(application)}/lease", lease, ContractsJson.Default.ShadowLease, cancellation);
+        PutAsync($"/v1/shadows/{Escape(application)}/lease", lease, cancellation);
 
     /// <summary>Begins to remove a shadow, if it is still there. With <paramref name="force"/>, a failing cleanup is given
     /// up.</summary>

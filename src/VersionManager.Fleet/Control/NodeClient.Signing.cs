@@ -18,14 +18,9 @@ internal sealed partial class NodeClient
 
     /// <summary>Fails if the node requires signed records and does not trust a key. It changes nothing.</summary>
     public Task VerifyKeyAsync(string application, KeyProbe probe, CancellationToken cancellation) =>
-        PostAsync($"/v1/versions/{Escape(application)}/verify-key", probe, ContractsJson.Default.KeyProbe, cancellation);
+        PostAsync($"/v1/versions/{Escape(application)}/verify-key", probe, cancellation);
 
     /// <summary>Fails if the node would reject the signature of a rollout record. It changes nothing.</summary>
     public Task VerifyRolloutAsync(RolloutEnvelope envelope, CancellationToken cancellation) =>
-        PostAsync(
-            $"/v1/rollouts/{Escape(envelope.Open().Application)}/verify",
-            envelope,
-            ContractsJson.Default.RolloutEnvelope,
-            cancellation
-        );
+        PostAsync($"/v1/rollouts/{Escape(envelope.Open().Application)}/verify", envelope, cancellation);
 }

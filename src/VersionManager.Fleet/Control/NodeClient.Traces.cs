@@ -6,27 +6,12 @@ namespace VersionManager.Fleet;
 internal sealed partial class NodeClient
 {
     /// <summary>Starts a trace, or diverts its flows to the relay again.</summary>
-    public async Task<TraceInfo> StartTraceAsync(
-        string application,
-        string id,
-        TraceRequest request,
-        CancellationToken cancellation
-    ) =>
-        Read(
-            await PutAsync(TracePath(application, id), request, ContractsJson.Default.TraceRequest, cancellation)
-                .ConfigureAwait(false),
-            ContractsJson.Default.TraceInfo
-        );
+    public Task<TraceInfo> StartTraceAsync(string application, string id, TraceRequest request, CancellationToken cancellation) =>
+        ReadAsync(PutAsync(TracePath(application, id), request, cancellation), ContractsJson.Default.TraceInfo);
 
     /// <summary>Sends a probe to a traced version, and waits for its response.</summary>
     public Task SendProbeAsync(string application, string id, ProbeRequest probe, CancellationToken cancellation) =>
-        PostAsync(
-            TracePath(application, id) + "/probes",
-            probe,
-            ContractsJson.Default.ProbeRequest,
-            cancellation,
-            TimeSpan.FromSeconds(probe.TimeoutSeconds)
-        );
+        PostAsync(TracePath(application, id) + "/probes", probe, cancellation, TimeSpan.FromSeconds(probe.TimeoutSeconds));
 
     /// <summary>What a trace has recorded.</summary>
     public Task<TraceInfo> GetTraceAsync(string application, string id, CancellationToken cancellation) =>

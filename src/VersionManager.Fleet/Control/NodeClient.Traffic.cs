@@ -24,11 +24,8 @@ internal sealed partial class NodeClient
     }
 
     /// <summary>Runs the checks of a cutover, and changes nothing.</summary>
-    public async Task<SwitchPlan> PlanSwitchAsync(string application, SwitchRequest request, CancellationToken cancellation)
-    {
-        byte[] body = await PostSwitchAsync(application, "plan", request, cancellation).ConfigureAwait(false);
-        return Read(body, ContractsJson.Default.SwitchPlan);
-    }
+    public Task<SwitchPlan> PlanSwitchAsync(string application, SwitchRequest request, CancellationToken cancellation) =>
+        ReadAsync(PostSwitchAsync(application, "plan", request, cancellation), ContractsJson.Default.SwitchPlan);
 
     /// <summary>Starts a cutover that this node coordinates; null if none is needed.</summary>
     public async Task<CutoverInfo?> SwitchAsync(string application, SwitchRequest request, CancellationToken cancellation)
@@ -52,24 +49,12 @@ internal sealed partial class NodeClient
 
     /// <summary>Tells the node the addresses of a cluster's members.</summary>
     public Task AddMembersAsync(string application, IReadOnlyList<string> members, CancellationToken cancellation) =>
-        PostAsync(
-            $"/v1/traffic/{Escape(application)}/members",
-            new AddMembersRequest(members),
-            ContractsJson.Default.AddMembersRequest,
-            cancellation
-        );
+        PostAsync($"/v1/traffic/{Escape(application)}/members", new AddMembersRequest(members), cancellation);
 
     private Task<byte[]> PostSwitchAsync(
         string application,
         string action,
         SwitchRequest request,
         CancellationToken cancellation
-    ) =>
-        PostAsync(
-            $"/v1/traffic/{Escape(application)}/{action}",
-            request,
-            ContractsJson.Default.SwitchRequest,
-            cancellation,
-            CheckHookTimeout
-        );
+    ) => PostAsync($"/v1/traffic/{Escape(application)}/{action}", request, cancellation, CheckHookTimeout);
 }

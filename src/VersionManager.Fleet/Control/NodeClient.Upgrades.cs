@@ -29,7 +29,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Tells the node that a version exists, as a version header would.</summary>
     public Task SyncVersionAsync(SyncVersionRequest request, CancellationToken cancellation) =>
-        PostAsync("/v1/upgrades", request, ContractsJson.Default.SyncVersionRequest, cancellation);
+        PostAsync("/v1/upgrades", request, cancellation);
 
     /// <summary>Cancels an upgrade.</summary>
     public Task CancelUpgradeAsync(string application, Version version, CancellationToken cancellation) =>
@@ -46,7 +46,7 @@ internal sealed partial class NodeClient
 
     /// <summary>Starts a migration.</summary>
     public Task StartMigrationAsync(StartMigrationRequest request, CancellationToken cancellation) =>
-        PostAsync("/v1/migrations", request, ContractsJson.Default.StartMigrationRequest, cancellation);
+        PostAsync("/v1/migrations", request, cancellation);
 
     /// <summary>Cancels an application's migration.</summary>
     public Task CancelMigrationAsync(string application, CancellationToken cancellation) =>

@@ -14,25 +14,14 @@ internal sealed partial class NodeClient
         GetAsync(WritesOf(key) + "/gaps", ContractsJson.Default.IReadOnlyListJournalGap, cancellation);
 
     /// <summary>Checks a repair and counts its writes, without running anything.</summary>
-    public async Task<RepairResult> PlanRepairAsync(ReleaseKey key, RepairRequest request, CancellationToken cancellation) =>
-        Read(
-            await PostAsync(WritesOf(key) + "/plan", request, ContractsJson.Default.RepairRequest, cancellation)
-                .ConfigureAwait(false),
-            ContractsJson.Default.RepairResult
-        );
+    public Task<RepairResult> PlanRepairAsync(ReleaseKey key, RepairRequest request, CancellationToken cancellation) =>
+        ReadAsync(PostAsync(WritesOf(key) + "/plan", request, cancellation), ContractsJson.Default.RepairResult);
 
     /// <summary>Repairs some of a version's writes.</summary>
     public async Task<RepairResult> RepairAsync(ReleaseKey key, RepairRequest request, CancellationToken cancellation)
     {
         TimeSpan hook = TimeSpan.FromSeconds(request.TimeoutSeconds);
-        byte[] response = await PostAsync(
-                WritesOf(key) + "/repairs",
-                request,
-                ContractsJson.Default.RepairRequest,
-                cancellation,
-                hook
-            )
-            .ConfigureAwait(false);
+        byte[] response = await PostAsync(WritesOf(key) + "/repairs", request, cancellation, hook).ConfigureAwait(false);
         return Read(response, ContractsJson.Default.RepairResult);
     }
 

@@ -43,25 +43,20 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     /// <inheritdoc/>
     public void Dispose() => _channel.Dispose();
 
-    private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation, int waitSeconds = 0) =>
-        Read(
-            await SendAsync(HttpMethod.Get, path, null, TimeSpan.FromSeconds(waitSeconds), cancellation).ConfigureAwait(false),
-            type
-        );
+    private Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation, int waitSeconds = 0) =>
+        ReadAsync(SendAsync(HttpMethod.Get, path, null, TimeSpan.FromSeconds(waitSeconds), cancellation), type);
 
     private Task<byte[]> DeleteAsync(string path, CancellationToken cancellation) =>
         SendAsync(HttpMethod.Delete, path, null, TimeSpan.Zero, cancellation);
 
-    private Task<byte[]> PostAsync<T>(
-        string path,
-        T body,
-        JsonTypeInfo<T> type,
-        CancellationToken cancellation,
-        TimeSpan more = default
-    ) => SendAsync(HttpMethod.Post, path, Json(JsonSerializer.SerializeToUtf8Bytes(body, type)), more, cancellation);
+    private Task<byte[]> PostAsync<T>(string path, T body, CancellationToken cancellation, TimeSpan more = default) =>
+        SendAsync(HttpMethod.Post, path, JsonOf(body), more, cancellation);
 
-    private Task<byte[]> PutAsync<T>(string path, T body, JsonTypeInfo<T> type, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Put, path, Json(JsonSerializer.SerializeToUtf8Bytes(body, type)), TimeSpan.Zero, cancellation);
+    private Task<byte[]> PutAsync<T>(string path, T body, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Put, path, JsonOf(body), TimeSpan.Zero, cancellation);
+
+    private static ByteArrayContent JsonOf<T>(T body) =>
+        Json(JsonSerializer.SerializeToUtf8Bytes(body, typeof(T), ContractsJson.Default));
 
     private static ByteArrayContent Json(byte[] body) =>
         new(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
@@ -110,6 +105,9 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
                 + "Look at its log on the node; Install-VmNode restarts it.",
             error
         );
+
+    private async Task<T> ReadAsync<T>(Task<byte[]> response, JsonTypeInfo<T> type) =>
+        Read(await response.ConfigureAwait(false), type);
 
     private T Read<T>(byte[] body, JsonTypeInfo<T> type)
     {
