@@ -85,10 +85,9 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
                 if (end.Warning is { } warning)
                     output.WriteWarning($"{target.Name}: {warning}");
                 if (end.TimedOut)
-                    throw new NodeException(
-                        NodeErrorKind.TimedOut,
+                    throw NodeErrorKind.TimedOut.At(
                         target.Name,
-                        $"{target.Name}: '{text}' was killed after {TimeoutSec} s. Give it more time with -TimeoutSec."
+                        $"'{text}' was killed after {TimeoutSec} s. Give it more time with -TimeoutSec."
                     );
                 if (end.ExitStatus != 0)
                     throw new NodeException(

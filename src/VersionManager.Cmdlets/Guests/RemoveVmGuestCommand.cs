@@ -54,10 +54,9 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
                         return target;
                     return waited.Elapsed.TotalSeconds <= TimeoutSec
                         ? null
-                        : throw new NodeException(
-                            NodeErrorKind.TimedOut,
+                        : throw NodeErrorKind.TimedOut.At(
                             target.Name,
-                            $"{target.Name}: the guest of {application} {version} did not stop in {TimeoutSec} s. "
+                            $"the guest of {application} {version} did not stop in {TimeoutSec} s. "
                                 + "See it with Get-VmGuest; the daemon's log says what it waits for."
                         );
                 }

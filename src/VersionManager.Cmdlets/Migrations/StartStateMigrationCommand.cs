@@ -64,10 +64,9 @@ public sealed class StartStateMigrationCommand : ApplicationActionCmdlet
                 output.Write(migration);
                 if (migration.State is MigrationState.Failed or MigrationState.Cancelled)
                 {
-                    throw new NodeException(
-                        NodeErrorKind.MigrationFailed,
+                    throw NodeErrorKind.MigrationFailed.At(
                         target.Name,
-                        $"{target.Name}: the migration of {application} from {migration.From} to {migration.To} {(migration.State == MigrationState.Failed ? "failed" : "was cancelled")}: {migration.Reason ?? "the guest's log says why"}"
+                        $"the migration of {application} from {migration.From} to {migration.To} {(migration.State == MigrationState.Failed ? "failed" : "was cancelled")}: {migration.Reason ?? "the guest's log says why"}"
                     );
                 }
             }

@@ -54,7 +54,7 @@ internal sealed class ShadowComparison(string application, Version? version, Fle
             return null;
         string name = $"the shadow of {application} {shadow.Version}";
         if (shadow.Failure is not null)
-            throw new NodeException(NodeErrorKind.ShadowFailed, node.Name, $"{node.Name}: {name} has failed. {shadow.Reason}");
+            throw NodeErrorKind.ShadowFailed.At(node.Name, $"{name} has failed. {shadow.Reason}");
         if (shadow.State != ShadowState.Running)
             throw Unavailable($"{name} is {shadow.State}, not Running. Follow it with Get-AppShadow.");
         return await node.Client.HasHttpGatewayAsync(application, cancellation).ConfigureAwait(false)
@@ -64,7 +64,7 @@ internal sealed class ShadowComparison(string application, Version? version, Fle
                     + "Test-AppRelease -Rehearse works with any protocol."
             );
 
-        NodeException Unavailable(string why) => new(NodeErrorKind.ComparisonUnavailable, node.Name, $"{node.Name}: {why}");
+        NodeException Unavailable(string why) => NodeErrorKind.ComparisonUnavailable.At(node.Name, why);
     }
 
     private ProblemException NoShadow(string nodes) =>

@@ -62,7 +62,7 @@ public sealed record NodeConnectOptions
         }
         catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
         {
-            throw new NodeException(NodeErrorKind.SshConfigInvalid, name, $"{name}: {error.Message}", error);
+            throw NodeErrorKind.SshConfigInvalid.At(name, error.Message, error);
         }
     }
 }

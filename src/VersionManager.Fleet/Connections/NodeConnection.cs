@@ -129,10 +129,9 @@ internal sealed class NodeConnection : IDisposable
 
     /// <summary>The error for a lost connection.</summary>
     public NodeException Lost(Exception cause) =>
-        new(
-            NodeErrorKind.ConnectionLost,
+        NodeErrorKind.ConnectionLost.At(
             Name,
-            $"{Name}: the SSH connection is gone ({cause.Message}). Connect again with Connect-VmNode.",
+            $"the SSH connection is gone ({cause.Message}). Connect again with Connect-VmNode.",
             cause
         );
 
@@ -180,10 +179,9 @@ internal sealed class NodeConnection : IDisposable
     }
 
     private NodeException Refused(SshExecStream stream, int status, string error) =>
-        new(
-            NodeErrorKind.PermissionDenied,
+        NodeErrorKind.PermissionDenied.At(
             Name,
-            $"{Name}: the login shell of '{Settings.User}' runs no commands: "
+            $"the login shell of '{Settings.User}' runs no commands: "
                 + $"{new RemoteResult(status, stream.LoginText, error).Reason} "
                 + "Give the user a shell such as /bin/sh on the node, or connect as another user."
         );

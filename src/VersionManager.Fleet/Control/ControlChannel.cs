@@ -73,10 +73,9 @@ internal sealed class ControlChannel : IDisposable
     public NodeException Ended(Exception cause) =>
         !_connection.IsConnected
             ? _connection.Lost(cause)
-            : new NodeException(
-                NodeErrorKind.ConnectionLost,
+            : NodeErrorKind.ConnectionLost.At(
                 _connection.Name,
-                $"{_connection.Name}: the daemon ended the connection before it answered. It may have been restarted: try again, and look at its log if it happens twice.",
+                "the daemon ended the connection before it answered. It may have been restarted: try again, and look at its log if it happens twice.",
                 cause
             );
 
@@ -101,22 +100,19 @@ internal sealed class ControlChannel : IDisposable
         string name = _connection.Name;
         return ended.ExitStatus switch
         {
-            127 => new NodeException(
-                NodeErrorKind.DaemonNotInstalled,
+            127 => NodeErrorKind.DaemonNotInstalled.At(
                 name,
-                $"{name}: there is no daemon at {_connection.Layout.DaemonPath}. Install it with Install-VmNode."
+                $"there is no daemon at {_connection.Layout.DaemonPath}. Install it with Install-VmNode."
             ),
-            _ when ended.Error.Contains("sudo", StringComparison.Ordinal) => new NodeException(
-                NodeErrorKind.PermissionDenied,
+            _ when ended.Error.Contains("sudo", StringComparison.Ordinal) => NodeErrorKind.PermissionDenied.At(
                 name,
-                $"{name}: '{_connection.Settings.User}' may not use the daemon's control socket ({ended.Error.Trim()}). "
+                $"'{_connection.Settings.User}' may not use the daemon's control socket ({ended.Error.Trim()}). "
                     + $"Add the user to the group {WellKnown.ControlGroup} on the node, allow sudo without a password, "
                     + "or connect with -SudoPassword."
             ),
-            _ => new NodeException(
-                NodeErrorKind.DaemonNotRunning,
+            _ => NodeErrorKind.DaemonNotRunning.At(
                 name,
-                $"{name}: the daemon does not answer ({(ended.ExitStatus == 0 ? "it accepted the connection and ended it" : ended.Reason)}). Start it again with Install-VmNode; its log on the node says why it ended."
+                $"the daemon does not answer ({(ended.ExitStatus == 0 ? "it accepted the connection and ended it" : ended.Reason)}). Start it again with Install-VmNode; its log on the node says why it ended."
             ),
         };
     }
@@ -136,10 +132,9 @@ internal sealed class ControlChannel : IDisposable
                 {
                     HttpRequestError: HttpRequestError.InvalidResponse or HttpRequestError.ConfigurationLimitExceeded
                 }
-            ? new NodeException(
-                NodeErrorKind.ProtocolError,
+            ? NodeErrorKind.ProtocolError.At(
                 _connection.Name,
-                $"{_connection.Name}: {error.Message} Check that the daemon's version fits this module's: Install-VmNode updates the daemon.",
+                $"{error.Message} Check that the daemon's version fits this module's: Install-VmNode updates the daemon.",
                 error
             )
             : Ended(error);

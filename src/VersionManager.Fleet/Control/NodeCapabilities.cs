@@ -73,10 +73,9 @@ internal sealed class NodeCapabilities(string node, NodeInfo info)
     {
         if (Has(capability))
             return;
-        throw new NodeException(
-            NodeErrorKind.CapabilityMissing,
+        throw NodeErrorKind.CapabilityMissing.At(
             node,
-            $"{node}: its daemon ({info.DaemonBuild ?? info.DaemonVersion}) does not support {feature}. "
+            $"its daemon ({info.DaemonBuild ?? info.DaemonVersion}) does not support {feature}. "
                 + "Upgrade the daemon with Install-VmNode."
         );
     }

@@ -98,10 +98,9 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     }
 
     private NodeException Late(HttpRequestMessage request, TimeSpan deadline, Exception error) =>
-        new(
-            NodeErrorKind.TimedOut,
+        NodeErrorKind.TimedOut.At(
             connection.Name,
-            $"{connection.Name}: the daemon did not answer {Describe(request)} in {deadline.TotalSeconds:0} s. "
+            $"the daemon did not answer {Describe(request)} in {deadline.TotalSeconds:0} s. "
                 + "Look at its log on the node; Install-VmNode restarts it.",
             error
         );
@@ -117,10 +116,9 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
         }
         catch (JsonException error)
         {
-            throw new NodeException(
-                NodeErrorKind.ProtocolError,
+            throw NodeErrorKind.ProtocolError.At(
                 connection.Name,
-                $"{connection.Name}: this module does not understand the daemon's answer ({error.Message}). Install-VmNode updates the daemon to the module's version.",
+                $"this module does not understand the daemon's answer ({error.Message}). Install-VmNode updates the daemon to the module's version.",
                 error
             );
         }
@@ -140,10 +138,9 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
         {
             // Reported below.
         }
-        return new NodeException(
-            NodeErrorKind.ProtocolError,
+        return NodeErrorKind.ProtocolError.At(
             connection.Name,
-            $"{connection.Name}: the daemon answered {Describe(request)} with status {(int)response.StatusCode}. Install-VmNode updates the daemon to the module's version."
+            $"the daemon answered {Describe(request)} with status {(int)response.StatusCode}. Install-VmNode updates the daemon to the module's version."
         );
     }
 

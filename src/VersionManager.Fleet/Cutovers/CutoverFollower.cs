@@ -99,10 +99,9 @@ internal sealed class CutoverFollower(NodeReference node, string application, Fl
     }
 
     private NodeException Aborted(CutoverInfo cutover) =>
-        new(
-            NodeErrorKind.CutoverAborted,
+        NodeErrorKind.CutoverAborted.At(
             node.Name,
-            $"{node.Name}: the cutover of {application} to {cutover.To} was aborted"
+            $"the cutover of {application} to {cutover.To} was aborted"
                 // A restarted daemon reports the first phase, because phases are not stored.
                 + (cutover.Phase == CutoverPhase.Check ? "" : $" in phase {cutover.Phase}")
                 + (cutover.From is null ? ". " : $", and {cutover.From} is still active. ")
@@ -110,18 +109,16 @@ internal sealed class CutoverFollower(NodeReference node, string application, Fl
         );
 
     private NodeException NotResumed(CutoverInfo cutover) =>
-        new(
-            NodeErrorKind.ClientsPaused,
+        NodeErrorKind.ClientsPaused.At(
             node.Name,
-            $"{node.Name}: the cutover of {application} to {cutover.To} is committed, but some clients are still paused "
+            $"the cutover of {application} to {cutover.To} is committed, but some clients are still paused "
                 + $"(see Get-AppTraffic {application}). {cutover.Reason}"
         );
 
     private NodeException Paused(Version version, TrafficInfo? traffic) =>
-        new(
-            NodeErrorKind.ClientsPaused,
+        NodeErrorKind.ClientsPaused.At(
             node.Name,
-            $"{node.Name}: {application} {version} "
+            $"{application} {version} "
                 + (traffic?.Active == version ? "is active, but its clients are still paused" : "is not active there yet")
                 + $" (see Get-AppTraffic {application}). {traffic?.Reason}"
         );

@@ -49,7 +49,7 @@ internal sealed class NodePoller(string name, Func<CancellationToken, Task<VmNod
             {
                 Events = _status.Events,
                 Error = deadline.IsCancellationRequested
-                    ? new NodeException(NodeErrorKind.TimedOut, name, $"{name}: no response in {Timeout.TotalSeconds} s.", error)
+                    ? NodeErrorKind.TimedOut.At(name, $"no response in {Timeout.TotalSeconds} s.", error)
                     : error,
             };
         }

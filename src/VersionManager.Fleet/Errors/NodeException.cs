@@ -35,3 +35,11 @@ public sealed class NodeException : Exception
                 or NodeErrorKind.HostUnreachable
                 or NodeErrorKind.TimedOut;
 }
+
+/// <summary>Makes the usual <see cref="NodeException"/>.</summary>
+internal static class NodeErrors
+{
+    /// <summary>A failure of this kind at a node. The message starts with the node's name.</summary>
+    public static NodeException At(this NodeErrorKind kind, string node, string message, Exception? cause = null) =>
+        new(kind, node, $"{node}: {message}", cause);
+}

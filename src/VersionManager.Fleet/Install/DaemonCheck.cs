@@ -62,10 +62,9 @@ internal sealed partial class DaemonCheck(NodeConnection connection, RemoteScrip
                 _ => 1,
             };
             if (!int.TryParse(kind, CultureInfo.InvariantCulture, out int format) || format > newest)
-                throw new NodeException(
-                    NodeErrorKind.InstallFailed,
+                throw NodeErrorKind.InstallFailed.At(
                     connection.Name,
-                    $"{connection.Name}: the downgrade is refused, because that daemon cannot read {path} "
+                    $"the downgrade is refused, because that daemon cannot read {path} "
                         + $"({Describe(kind)}). The daemon was not replaced."
                 );
         }

@@ -82,10 +82,9 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
     {
         DaemonFiles? files = setup.Programs.For(facts);
         if (setup.Programs.IsExplicit)
-            throw new NodeException(
-                NodeErrorKind.InstallFailed,
+            throw NodeErrorKind.InstallFailed.At(
                 node.Name,
-                $"{node.Name}: its programs belong to the Debian package vmproxy, so nothing was changed. Omit -DaemonPath and "
+                "its programs belong to the Debian package vmproxy, so nothing was changed. Omit -DaemonPath and "
                     + "-GatewayPath, and use apt-get to install another version (docs/packages.md)."
             );
         if (files is not null && files.Daemon.Sha256 != facts.PackageSha256)

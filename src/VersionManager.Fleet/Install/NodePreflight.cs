@@ -42,16 +42,14 @@ internal static class NodePreflight
     public static void RequireSystem(string node, NodeFacts facts)
     {
         if (facts.Kernel != "Linux" || facts.Architecture is null)
-            throw new NodeException(
-                NodeErrorKind.UnsupportedNode,
+            throw NodeErrorKind.UnsupportedNode.At(
                 node,
-                $"{node}: its system is {facts.Kernel} on {facts.Machine}; the daemon runs on Linux on x86_64 or aarch64."
+                $"its system is {facts.Kernel} on {facts.Machine}; the daemon runs on Linux on x86_64 or aarch64."
             );
         if (!facts.IsRoot && !facts.CanSudo)
-            throw new NodeException(
-                NodeErrorKind.PermissionDenied,
+            throw NodeErrorKind.PermissionDenied.At(
                 node,
-                $"{node}: the user is neither root nor may use sudo without a password. "
+                "the user is neither root nor may use sudo without a password. "
                     + "Connect as root or with -SudoPassword, or allow it in sudoers."
             );
     }
@@ -61,7 +59,7 @@ internal static class NodePreflight
     public static void RequirePlatform(string node, NodeFacts facts, DaemonSource source)
     {
         if (CheckPlatform(node, facts, source, needsPrograms: true).FirstOrDefault(check => !check.Passed) is { } failed)
-            throw new NodeException(NodeErrorKind.UnsupportedNode, node, $"{node}: it has {failed.Detail}.");
+            throw NodeErrorKind.UnsupportedNode.At(node, $"it has {failed.Detail}.");
     }
 
     /// <summary>Fails when a required program or library is missing or too old.</summary>
@@ -69,7 +67,7 @@ internal static class NodePreflight
     public static void RequireTools(string node, NodeFacts facts)
     {
         if (FindNftablesFault(facts) is { } fault)
-            throw new NodeException(NodeErrorKind.UnsupportedNode, node, $"{node}: it has {fault}.");
+            throw NodeErrorKind.UnsupportedNode.At(node, $"it has {fault}.");
         IReadOnlyList<NodeTool> missing = MissingTools(facts);
         if (missing.Count == 0)
             return;
@@ -78,10 +76,9 @@ internal static class NodePreflight
                 + "or let Install-VmNode do it with -InstallDependencies."
             : "It has neither apt-get nor dnf, so install the equivalents of these Debian packages: "
                 + $"{string.Join(", ", PackageManager.Apt.PackagesOf(missing))}.";
-        throw new NodeException(
-            NodeErrorKind.ToolMissing,
+        throw NodeErrorKind.ToolMissing.At(
             node,
-            $"{node}: {string.Join(", ", missing.Select(t => t.Program))} "
+            $"{string.Join(", ", missing.Select(t => t.Program))} "
                 + $"{(missing.Count == 1 ? "is" : "are")} not on the node. {advice}"
         );
     }

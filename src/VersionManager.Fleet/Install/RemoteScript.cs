@@ -84,5 +84,5 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
     /// <summary>The error of a step.</summary>
     /// <param name="what">Which failed, and why.</param>
     public NodeException Fault(string what) =>
-        new(failure, connection.Name, $"{connection.Name}: {what.TrimEnd('.')}. Fix this on the node and run the command again.");
+        failure.At(connection.Name, $"{what.TrimEnd('.')}. Fix this on the node and run the command again.");
 }

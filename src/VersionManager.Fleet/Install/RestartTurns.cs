@@ -27,10 +27,9 @@ internal sealed class RestartTurns
         {
             if (_failed is string before)
             {
-                throw new NodeException(
-                    NodeErrorKind.InstallFailed,
+                throw NodeErrorKind.InstallFailed.At(
                     node,
-                    $"{node}: its daemon was not restarted, because the rollout stopped at {before}. "
+                    $"its daemon was not restarted, because the rollout stopped at {before}. "
                         + "Fix that first, then run Install-VmNode again."
                 );
             }

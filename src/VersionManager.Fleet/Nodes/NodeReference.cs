@@ -46,10 +46,9 @@ public sealed class NodeReference
             return Node;
         if (Node is not null && NodeRegistry.Shared.Find(Name) is VmNode there && !there.IsAt(Node.Connection.Settings))
         {
-            throw new NodeException(
-                NodeErrorKind.ConnectionLost,
+            throw NodeErrorKind.ConnectionLost.At(
                 Name,
-                $"{Name}: this was {PlaceOf(Node)}, but Connect-VmNode has given the name to {PlaceOf(there)} since. "
+                $"this was {PlaceOf(Node)}, but Connect-VmNode has given the name to {PlaceOf(there)} since. "
                     + "Connect to the first again, with -Name for another name."
             );
         }

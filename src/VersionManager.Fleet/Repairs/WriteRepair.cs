@@ -29,10 +29,9 @@ internal sealed class WriteRepair(ReleaseKey key, RepairRequest request, IWorkOu
             )
         );
         if (result.Failure is { } failure)
-            throw new NodeException(
-                NodeErrorKind.RepairFailed,
+            throw NodeErrorKind.RepairFailed.At(
                 node.Name,
-                $"{node.Name}: the repair of {key} stopped. {failure.TrimEnd('.')}. Run Repair-AppWrite again to resume there."
+                $"the repair of {key} stopped. {failure.TrimEnd('.')}. Run Repair-AppWrite again to resume there."
             );
     }
 }

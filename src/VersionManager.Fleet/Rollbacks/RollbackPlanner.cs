@@ -39,7 +39,7 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         foreach (NodeReference node in plan.Absent)
         {
             string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
-            work.Fail(new NodeException(NodeErrorKind.NothingToUndo, node.Name, $"{node.Name}: {message}"), node.Name);
+            work.Fail(NodeErrorKind.NothingToUndo.At(node.Name, message), node.Name);
         }
         if (!survey.NeedsCutover)
             return plan;

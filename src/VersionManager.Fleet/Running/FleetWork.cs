@@ -95,10 +95,9 @@ internal sealed record FleetWork(IWorkOutput Output, int Throttle, CancellationT
         }
         catch (OperationCanceledException error) when (!Cancellation.IsCancellationRequested)
         {
-            throw new NodeException(
-                NodeErrorKind.TimedOut,
+            throw NodeErrorKind.TimedOut.At(
                 node.Name,
-                $"{node.Name}: it did not answer within {Timeout.TotalSeconds:0} s. Run the command again when it responds.",
+                $"it did not answer within {Timeout.TotalSeconds:0} s. Run the command again when it responds.",
                 error
             );
         }

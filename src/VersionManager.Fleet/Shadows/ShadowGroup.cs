@@ -134,10 +134,9 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
     private async Task SendAsync(ShadowMember member, ReleasePublisher? publisher, CancellationToken cancellation)
     {
         if (Release is not null && ShadowRecipe.IsOutdated(Release))
-            throw new NodeException(
-                NodeErrorKind.ShadowFailed,
+            throw NodeErrorKind.ShadowFailed.At(
                 member.Name,
-                $"{member.Name}: the release's recipe does not support shadows, and would disturb the active version. "
+                "the release's recipe does not support shadows, and would disturb the active version. "
                     + "Make the release again with New-AppRelease -Recipe -Force."
             );
         VmNode node = await member.ConnectAsync(cancellation).ConfigureAwait(false);
@@ -214,20 +213,15 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
     private void Take(ShadowMember member, ShadowInfo? shadow)
     {
         if (shadow is null || shadow.Id != Id || shadow is { State: ShadowState.Removing, Failure: null })
-            throw new NodeException(
-                NodeErrorKind.ShadowFailed,
+            throw NodeErrorKind.ShadowFailed.At(
                 member.Name,
-                $"{member.Name}: the shadow of {Application} was removed. Get-AppEvent shows by whom."
+                $"the shadow of {Application} was removed. Get-AppEvent shows by whom."
             );
         if (shadow != member.Info && shadow.State is ShadowState.Preparing or ShadowState.Waiting)
             Progress(member.Name, $"{shadow.Phase}{(shadow.Message is { } said ? $": {said}" : "")}", shadow.Progress);
         member.Info = shadow;
         if (shadow.Failure is not null)
-            throw new NodeException(
-                NodeErrorKind.ShadowFailed,
-                member.Name,
-                $"{member.Name}: the shadow failed in phase {shadow.Phase}. {shadow.Reason}"
-            );
+            throw NodeErrorKind.ShadowFailed.At(member.Name, $"the shadow failed in phase {shadow.Phase}. {shadow.Reason}");
     }
 
     private bool FailTogether()
@@ -235,13 +229,7 @@ internal sealed class ShadowGroup(ReleaseKey key, bool isCluster, IReadOnlyList<
         if (!isCluster || members.FirstOrDefault(member => member.Failure is not null) is not { } failed)
             return false;
         foreach (ShadowMember member in Working)
-            member.Fail(
-                new NodeException(
-                    NodeErrorKind.ShadowFailed,
-                    member.Name,
-                    $"{member.Name}: the cluster's shadow failed on {failed.Name}."
-                )
-            );
+            member.Fail(NodeErrorKind.ShadowFailed.At(member.Name, $"the cluster's shadow failed on {failed.Name}."));
         return true;
     }
 }

@@ -59,12 +59,7 @@ internal sealed class ShadowMember(string name, Func<CancellationToken, Task<VmN
             }
             catch (OperationCanceledException error) when (!cancellation.IsCancellationRequested)
             {
-                throw new NodeException(
-                    NodeErrorKind.TimedOut,
-                    name,
-                    $"{name}: it has not responded for {Lease.TotalSeconds} s.",
-                    error
-                );
+                throw NodeErrorKind.TimedOut.At(name, $"it has not responded for {Lease.TotalSeconds} s.", error);
             }
         }
     }
@@ -91,10 +86,9 @@ internal sealed class ShadowMember(string name, Func<CancellationToken, Task<VmN
         {
             // The node's first retries come within seconds.
             if (shadow.CleanupFailure is { } failure && (failing ??= Stopwatch.StartNew()).Elapsed > Lease / 3 && !force)
-                throw new NodeException(
-                    NodeErrorKind.ShadowNotRemoved,
+                throw NodeErrorKind.ShadowNotRemoved.At(
                     name,
-                    $"{name}: the shadow of {application} has not cleaned up, and the node keeps trying. {failure} "
+                    $"the shadow of {application} has not cleaned up, and the node keeps trying. {failure} "
                         + "Remove-AppShadow -AbandonCleanup gives the cleanup up."
                 );
             await Task.Delay(ShadowGroup.PollInterval, cancellation).ConfigureAwait(false);

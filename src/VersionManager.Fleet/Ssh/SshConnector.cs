@@ -140,6 +140,6 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
                 : $" What ssh_config says at {string.Join(" and ", settings.UndecidedSections)} was not heeded, "
                     + "since only ssh can tell whether it applies.";
         string rejected = settings.OpenSshError is { } said ? $" 'ssh -G' failed, so the built-in reader was used: {said}" : "";
-        return new NodeException(kind, settings.Alias, $"{settings.Alias}: {message}{unheeded}{rejected}", error);
+        return kind.At(settings.Alias, $"{message}{unheeded}{rejected}", error);
     }
 }

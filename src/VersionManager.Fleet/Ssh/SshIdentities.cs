@@ -55,7 +55,7 @@ internal sealed class SshIdentities : IPrivateKeySource
                 if (KeyOf(file, agent.Value) is HostAlgorithm key)
                     keys.Add(key);
                 else if (filesAreRequired)
-                    throw new NodeException(NodeErrorKind.KeyFileInvalid, settings.Alias, $"{settings.Alias}: {reason}", error);
+                    throw NodeErrorKind.KeyFileInvalid.At(settings.Alias, reason, error);
                 else
                     notes.Add(reason);
             }

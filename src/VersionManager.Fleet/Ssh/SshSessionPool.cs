@@ -154,11 +154,9 @@ internal sealed class SshSessionPool : IDisposable
     }
 
     private NodeException NoSession() =>
-        new(
-            NodeErrorKind.PermissionDenied,
+        NodeErrorKind.PermissionDenied.At(
             _settings.Alias,
-            $"{_settings.Alias}: the SSH server refuses to open a session for '{_settings.User}'. "
-                + "Raise MaxSessions in its sshd_config."
+            $"the SSH server refuses to open a session for '{_settings.User}'. " + "Raise MaxSessions in its sshd_config."
         );
 
     private sealed class Connection(SshClient client)

@@ -66,7 +66,7 @@ internal sealed class VersionStop(
             if (found is not null && (NoWait || found.State is not (AppVersionState.Running or AppVersionState.Stopping)))
                 return new AppVersion(node.Name, found);
             if (found is { Reason: { } reason } && (found.State == AppVersionState.Running || IsFailure(reason)))
-                throw new NodeException(NodeErrorKind.MigrationFailed, node.Name, $"{node.Name}: {reason}");
+                throw NodeErrorKind.MigrationFailed.At(node.Name, reason);
             if (found?.MigratingTo is { } successor)
             {
                 ending.Restart();
@@ -86,10 +86,9 @@ internal sealed class VersionStop(
             }
             else if (ending.Elapsed > limit)
             {
-                throw new NodeException(
-                    NodeErrorKind.TimedOut,
+                throw NodeErrorKind.TimedOut.At(
                     node.Name,
-                    $"{node.Name}: {application} {version} did not stop in {limit.TotalSeconds:0} s. "
+                    $"{application} {version} did not stop in {limit.TotalSeconds:0} s. "
                         + "It goes on stopping: see it with Get-AppVersion; the daemon's log says what it waits for."
                 );
             }

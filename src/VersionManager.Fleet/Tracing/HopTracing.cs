@@ -69,7 +69,7 @@ internal sealed class HopTracing(string application, string marker, ProbeRequest
             ? (version, baseline)
             : throw NotFound($"{application} {version} is the baseline itself. Name the other version with -Baseline.");
 
-        NodeException NotFound(string why) => new(NodeErrorKind.VersionNotFound, entry.Name, $"{entry.Name}: {why}");
+        NodeException NotFound(string why) => NodeErrorKind.VersionNotFound.At(entry.Name, why);
     }
 
     /// <summary>The two versions, and what the nodes recorded of them.</summary>

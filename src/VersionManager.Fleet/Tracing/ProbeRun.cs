@@ -62,10 +62,9 @@ internal sealed class ProbeRun(string application, IReadOnlyList<VmNode> nodes, 
     {
         NodeTrace[] traces = await PutAsync().ConfigureAwait(false);
         if (request.Versions.Except(traces[0].Info.Versions.Select(trace => trace.Version)).FirstOrDefault() is { } missing)
-            throw new NodeException(
-                NodeErrorKind.VersionNotFound,
+            throw NodeErrorKind.VersionNotFound.At(
                 nodes[0].Name,
-                $"{nodes[0].Name}: {application} {missing} does not run there. The entry node must run both versions."
+                $"{application} {missing} does not run there. The entry node must run both versions."
             );
         // The kernel repeats a refusal from before the trace for this long, which would look like a node that sends nothing.
         await Task.Delay(RefusalLifetime, cancellation).ConfigureAwait(false);

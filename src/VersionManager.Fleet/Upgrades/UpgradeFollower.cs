@@ -74,10 +74,9 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
     {
         if (!await WatchAsync(application, version, limit, Retry(limit), IsOver, cancellation).ConfigureAwait(false))
         {
-            throw new NodeException(
-                NodeErrorKind.TimedOut,
+            throw NodeErrorKind.TimedOut.At(
                 node.Name,
-                $"{node.Name}: {application} {version} does not run after {limit.TotalSeconds:0} s. "
+                $"{application} {version} does not run after {limit.TotalSeconds:0} s. "
                     + "The upgrade goes on: see it with Get-AppUpgrade."
             );
         }

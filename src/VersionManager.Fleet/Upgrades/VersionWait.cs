@@ -31,7 +31,7 @@ internal sealed class VersionWait(VmNode node, ReleaseKey key, Lazy<Task<int>> f
         if (known.State == AppVersionState.Withdrawn && await IsReturningAsync(cancellation).ConfigureAwait(false))
             return false;
         string fate = known.State == AppVersionState.Withdrawn ? "was withdrawn" : "is obsolete";
-        throw new NodeException(NodeErrorKind.UpgradeFailed, node.Name, $"{node.Name}: {key} {fate}: {known.Reason}");
+        throw NodeErrorKind.UpgradeFailed.At(node.Name, $"{key} {fate}: {known.Reason}");
     }
 
     /// <summary>Whether a gate can still withdraw the version.</summary>

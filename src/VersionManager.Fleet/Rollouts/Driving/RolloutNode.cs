@@ -99,7 +99,7 @@ internal sealed class RolloutNode(string application, RolloutMember member, Node
         {
             if (isHeartbeat && !_isUploading)
                 _stalled = node;
-            throw new NodeException(NodeErrorKind.TimedOut, Member, $"{Member}: no response in {Timeout.TotalSeconds} s.", error);
+            throw NodeErrorKind.TimedOut.At(Member, $"no response in {Timeout.TotalSeconds} s.", error);
         }
     }
 }
