@@ -34,7 +34,7 @@ internal sealed class ProgressDisplay(VmCmdlet cmdlet)
             // The screen is limited: only the first few nodes have a line each, but all count in the parent's.
             if (_free.Count == 0)
                 return;
-            child = new Child(_free.Min);
+            child = new Child(_free.Min, Stopwatch.StartNew());
             _free.Remove(child.Id);
             _children.Add(item, child);
         }
@@ -75,9 +75,8 @@ internal sealed class ProgressDisplay(VmCmdlet cmdlet)
 
     private void Remove(string item)
     {
-        if (!_children.TryGetValue(item, out Child? child))
+        if (!_children.Remove(item, out Child? child))
             return;
-        _children.Remove(item);
         _free.Add(child.Id);
         cmdlet.WriteProgress(
             new ProgressRecord(child.Id, item, "Done") { ParentActivityId = ParentId, RecordType = ProgressRecordType.Completed }
@@ -92,10 +91,5 @@ internal sealed class ProgressDisplay(VmCmdlet cmdlet)
             }
         );
 
-    private sealed class Child(int id)
-    {
-        public int Id { get; } = id;
-
-        public Stopwatch Shown { get; } = Stopwatch.StartNew();
-    }
+    private sealed record Child(int Id, Stopwatch Shown);
 }

@@ -46,11 +46,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]
     [ValidateNotNullOrEmpty]
-    public override NodeReference[] Node
-    {
-        get => base.Node;
-        set => base.Node = value;
-    }
+    public override NodeReference[] Node { get; set; } = [];
 
     /// <summary>The daemon's file on this machine; when absent, the module's own for each node's architecture.</summary>
     [Parameter]

@@ -26,11 +26,7 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]
     [ValidateNotNullOrEmpty]
-    public override NodeReference[]? Node
-    {
-        get => base.Node;
-        set => base.Node = value;
-    }
+    public override NodeReference[]? Node { get; set; }
 
     /// <summary>Puts out only true or false for each node: whether it can run the daemon.</summary>
     [Parameter]

@@ -21,11 +21,7 @@ public sealed class UninstallVmNodeCommand : NodeActionCmdlet
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]
     [ValidateNotNullOrEmpty]
-    public override NodeReference[] Node
-    {
-        get => base.Node;
-        set => base.Node = value;
-    }
+    public override NodeReference[] Node { get; set; } = [];
 
     /// <summary>Keeps releases, the applications' state and the configuration on the node.</summary>
     [Parameter]

@@ -135,20 +135,17 @@ internal sealed class NodeRegistry
         }
     }
 
-    /// <summary>Ends the connection to a node; false when there was none.</summary>
-    public bool Disconnect(string name)
+    /// <summary>Ends the connection to a node, if there is one.</summary>
+    public void Disconnect(string name)
     {
         Task<VmNode>? node;
         lock (_gate)
         {
             _lastAddresses.Remove(name);
             _listed.Remove(name);
-            if (!_nodes.TryGetValue(name, out node))
-                return false;
-            _nodes.Remove(name);
+            _nodes.Remove(name, out node);
         }
         Close(node);
-        return true;
     }
 
     /// <summary>Ends every connection.</summary>
