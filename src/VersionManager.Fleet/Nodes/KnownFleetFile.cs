@@ -6,6 +6,7 @@ namespace VersionManager.Fleet;
 internal static class KnownFleetFile
 {
     private const int Format = 1;
+    private static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     // XDG_DATA_HOME or ~/.local/share on Linux, ~/Library/Application Support on macOS, %LOCALAPPDATA% on Windows.
     private static string Location =>
@@ -67,7 +68,16 @@ internal static class KnownFleetFile
             if (!OperatingSystem.IsWindows())
                 options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
             using (FileStream file = new(temporary, options))
-                Write(file, all);
+                JsonSerializer.Serialize(
+                    file,
+                    new
+                    {
+                        Format,
+                        all.Nodes,
+                        all.Applications,
+                    },
+                    Json
+                );
             File.Move(temporary, path, overwrite: true);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or NotSupportedException)
@@ -75,26 +85,5 @@ internal static class KnownFleetFile
             // The home folder cannot be written: the names last as long as the session.
         }
         return all;
-    }
-
-    private static void Write(Stream file, KnownNames names)
-    {
-        using Utf8JsonWriter json = new(file, new JsonWriterOptions { Indented = true });
-        json.WriteStartObject();
-        json.WriteNumber("format", Format);
-        json.WriteStartArray("nodes");
-        foreach (string node in names.Nodes)
-            json.WriteStringValue(node);
-        json.WriteEndArray();
-        json.WriteStartObject("applications");
-        foreach ((string application, IEnumerable<Version> versions) in names.Applications)
-        {
-            json.WriteStartArray(application);
-            foreach (Version version in versions)
-                json.WriteStringValue(version.ToString());
-            json.WriteEndArray();
-        }
-        json.WriteEndObject();
-        json.WriteEndObject();
     }
 }
