@@ -1,56 +1,39 @@
-using System.Collections.ObjectModel;
 using System.Management.Automation;
 
 namespace VersionManager.HelpBuilder;
 
-/// <summary>The help of a cmdlet.</summary>
-internal sealed record CmdletHelp(
-    string Name,
-    string Verb,
-    string Noun,
-    string Synopsis,
-    IReadOnlyList<string> Description,
-    IReadOnlyList<CommandParameterSetInfo> ParameterSets,
-    IReadOnlyDictionary<string, IReadOnlyList<string>> Parameters,
-    IReadOnlyList<string> OutputTypes,
-    IReadOnlyList<(string Code, string Remarks)> Examples,
-    IReadOnlyList<string> Missing
-)
+/// <summary>The help of a cmdlet, from the engine's view of it and from its comments.</summary>
+internal sealed class CmdletHelp(CmdletInfo cmdlet, Type type, DocComments comments)
 {
-    /// <summary>Collects the help from the engine's view of the cmdlet and from its comments.</summary>
-    public static CmdletHelp From(CmdletInfo cmdlet, Type type, DocComments comments)
+    private readonly IReadOnlyList<string> _summary = comments.OfType(type, "summary");
+
+    public string Name => cmdlet.Name;
+    public string Verb => cmdlet.Verb;
+    public string Noun => cmdlet.Noun;
+    public string Synopsis => string.Join(' ', _summary);
+    public IReadOnlyList<string> Description => comments.OfType(type, "remarks") is [_, ..] remarks ? remarks : _summary;
+    public IReadOnlyList<CommandParameterSetInfo> ParameterSets { get; } = cmdlet.ParameterSets;
+    public IReadOnlyList<string> OutputTypes => [.. cmdlet.OutputType.Select(output => output.Name)];
+    public IReadOnlyList<(string Code, string Remarks)> Examples => comments.Examples(type);
+
+    /// <summary>The paragraphs of each parameter.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> Parameters =>
+        field ??= ParameterSets
+            .SelectMany(set => set.Parameters)
+            .Where(IsOwn)
+            .Select(parameter => parameter.Name)
+            .Distinct()
+            .ToDictionary(name => name, name => comments.OfProperty(type, name));
+
+    /// <summary>A message for each comment that the help lacks.</summary>
+    public IEnumerable<string> Missing()
     {
-        IReadOnlyList<string> summary = comments.OfType(type, "summary"),
-            remarks = comments.OfType(type, "remarks");
-        ReadOnlyCollection<CommandParameterSetInfo> sets = cmdlet.ParameterSets;
-        Dictionary<string, IReadOnlyList<string>> parameters = [];
-        foreach (
-            string parameter in sets.SelectMany(set => set.Parameters).Where(IsOwn).Select(parameter => parameter.Name).Distinct()
-        )
-            parameters[parameter] = comments.OfProperty(type, parameter);
-        IReadOnlyList<(string, string)> examples = comments.Examples(type);
-        List<string> missing =
-        [
-            .. parameters
-                .Where(parameter => parameter.Value.Count == 0)
-                .Select(parameter => $"{cmdlet.Name} -{parameter.Key} has no summary."),
-        ];
-        if (summary.Count == 0)
-            missing.Add($"{cmdlet.Name} has no summary.");
-        if (examples.Count == 0)
-            missing.Add($"{cmdlet.Name} has no example.");
-        return new CmdletHelp(
-            cmdlet.Name,
-            cmdlet.Verb,
-            cmdlet.Noun,
-            string.Join(' ', summary),
-            remarks.Count > 0 ? remarks : summary,
-            sets,
-            parameters,
-            [.. cmdlet.OutputType.Select(output => output.Name)],
-            examples,
-            missing
-        );
+        foreach (string name in Parameters.Keys.Where(name => Parameters[name].Count == 0))
+            yield return $"{Name} -{name} has no summary.";
+        if (_summary.Count == 0)
+            yield return $"{Name} has no summary.";
+        if (Examples.Count == 0)
+            yield return $"{Name} has no example.";
     }
 
     /// <summary>A parameter by its name, as declared in the first parameter set that has it.</summary>

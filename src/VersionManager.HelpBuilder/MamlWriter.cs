@@ -51,17 +51,11 @@ internal static class MamlWriter
                     .Where(parameter => parameter.ValueFromPipeline)
                     .Select(parameter => ParameterText.OfType(parameter.ParameterType))
                     .Distinct()
-                    .Select(name => new XElement(
-                        s_command + "inputType",
-                        new XElement(s_dev + "type", new XElement(s_maml + "name", name))
-                    ))
+                    .Select(name => new XElement(s_command + "inputType", TypeName(name)))
             ),
             new XElement(
                 s_command + "returnValues",
-                help.OutputTypes.Select(name => new XElement(
-                    s_command + "returnValue",
-                    new XElement(s_dev + "type", new XElement(s_maml + "name", name))
-                ))
+                help.OutputTypes.Select(name => new XElement(s_command + "returnValue", TypeName(name)))
             ),
             new XElement(
                 s_command + "examples",
@@ -80,9 +74,9 @@ internal static class MamlWriter
     private static XElement Parameter(CmdletHelp help, CommandParameterInfo parameter) =>
         new(
             s_command + "parameter",
-            new XAttribute("required", Word(parameter.IsMandatory)),
-            new XAttribute("variableLength", Word(parameter.ParameterType.IsArray)),
-            new XAttribute("globbing", Word(ParameterText.TakesWildcards(parameter))),
+            new XAttribute("required", parameter.IsMandatory),
+            new XAttribute("variableLength", parameter.ParameterType.IsArray),
+            new XAttribute("globbing", ParameterText.TakesWildcards(parameter)),
             new XAttribute("pipelineInput", ParameterText.OfPipeline(parameter)),
             new XAttribute(
                 "position",
@@ -96,14 +90,14 @@ internal static class MamlWriter
                 : new XElement(
                     s_command + "parameterValue",
                     new XAttribute("required", "true"),
-                    new XAttribute("variableLength", Word(parameter.ParameterType.IsArray)),
+                    new XAttribute("variableLength", parameter.ParameterType.IsArray),
                     ParameterText.OfType(parameter.ParameterType)
                 ),
-            new XElement(s_dev + "type", new XElement(s_maml + "name", ParameterText.OfType(parameter.ParameterType)))
+            TypeName(ParameterText.OfType(parameter.ParameterType))
         );
 
     private static XElement Paragraphs(string name, IReadOnlyList<string> paragraphs) =>
         new(s_maml + name, paragraphs.Select(text => new XElement(s_maml + "para", text)));
 
-    private static string Word(bool value) => value ? "true" : "false";
+    private static XElement TypeName(string name) => new(s_dev + "type", new XElement(s_maml + "name", name));
 }

@@ -17,8 +17,8 @@ foreach (Type type in assembly.GetExportedTypes())
 {
     if (type.GetCustomAttribute<CmdletAttribute>() is not { } cmdlet)
         continue;
-    CmdletHelp help = CmdletHelp.From(new CmdletInfo($"{cmdlet.VerbName}-{cmdlet.NounName}", type), type, comments);
-    missing.AddRange(help.Missing);
+    var help = new CmdletHelp(new CmdletInfo($"{cmdlet.VerbName}-{cmdlet.NounName}", type), type, comments);
+    missing.AddRange(help.Missing());
     cmdlets.Add(help);
 }
 foreach (string gap in missing)
