@@ -80,7 +80,7 @@ internal sealed class ClientDrain : IClientDrain
         {
             sockets.Capture(clients.Link);
             var watch = new ConnectionWatch(clients, tracked, sockets, _context.Options.Time);
-            if (WatchUntilRequested(watch) is not { } request)
+            if (WatchUntilRequested(watch, tracked) is not { } request)
                 return true;
             EnsureFenced(request);
             TimeSpan paused = watch.Now;
@@ -103,14 +103,17 @@ internal sealed class ClientDrain : IClientDrain
         }
     }
 
-    private CloseRequest? WatchUntilRequested(ConnectionWatch watch)
+    private CloseRequest? WatchUntilRequested(ConnectionWatch watch, TrackedClients tracked)
     {
         watch.Start();
         while (!_request.Task.Wait(millisecondsTimeout: watch.Read() ? 2 : 0))
         {
             watch.Prune();
-            if (watch.IsReady)
-                _ready.TrySetResult();
+            if (!watch.IsReady || _ready.Task.IsCompleted)
+                continue;
+            // The pause may start now, and would have to look up each connection that has ended since the last pruning.
+            tracked.Refresh();
+            _ready.TrySetResult();
         }
         _ready.TrySetResult();
         return _request.Task.Result;
