@@ -31,6 +31,7 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<PortInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<PathInfo>))]
 [JsonSerializable(typeof(RegisterPortRequest))]
+[JsonSerializable(typeof(FolderGrant))]
 [JsonSerializable(typeof(IReadOnlyList<SettingInfo>))]
 [JsonSerializable(typeof(SetSettingRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GatewaySettingsInfo>))]
