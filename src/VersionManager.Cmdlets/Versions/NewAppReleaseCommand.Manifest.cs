@@ -23,6 +23,10 @@ public sealed partial class NewAppReleaseCommand
             Path = GuestPath,
             WorkingFolder = WorkingFolder ?? defaults?.WorkingFolder,
             Root = Root,
+            // The user's own start script may write where the recipe's does not.
+            ReadOnlyRoot = IsBound(nameof(ReadOnlyRoot))
+                ? ReadOnlyRoot
+                : Start is not { Length: > 0 } && defaults?.ReadOnlyRoot == true,
             Ports = Port?.Select(port => port.ToString()).ToArray() ?? defaults?.Ports,
             HostPorts = HostPort?.Select(port => port.ToString()).ToArray() ?? defaults?.HostPorts,
             State = State ?? defaults?.State,

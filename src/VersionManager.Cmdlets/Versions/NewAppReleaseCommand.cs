@@ -178,6 +178,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ValidateNotNullOrEmpty]
     public string? StopSignal { get; set; }
 
+    /// <summary>Makes writes fail outside state folders, shared folders, /tmp, /run and /dev/shm. Without it, such files are lost
+    /// when the guest stops. A recipe turns it on, unless you give -Start.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public SwitchParameter ReadOnlyRoot { get; set; }
+
     /// <summary>The application becomes healthy only together with its peers, as with a quorum: nodes announce the version as
     /// soon as it listens on its ports.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]

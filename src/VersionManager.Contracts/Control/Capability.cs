@@ -61,6 +61,9 @@ public static class Capability
     /// <summary>Supports <c>cpus</c>, <c>stopSignal</c>, numeric users and any variable name in <c>release.json</c>.</summary>
     public const string ReleaseProcess = "release-process";
 
+    /// <summary>Supports <c>readOnlyRoot</c> in <c>release.json</c>.</summary>
+    public const string ReleaseReadOnlyRoot = "release-read-only-root";
+
     /// <summary>Supports <c>root</c> in <c>release.json</c>.</summary>
     public const string ReleaseRoot = "release-root";
 
@@ -122,6 +125,7 @@ public static class Capability
         ReleaseLabel,
         ReleaseLinks,
         ReleaseProcess,
+        ReleaseReadOnlyRoot,
         ReleaseRoot,
         ReleaseTimeouts,
         ReleaseWorkingFolder,

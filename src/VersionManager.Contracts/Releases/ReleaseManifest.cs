@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 
 namespace VersionManager.Contracts.Releases;
 
@@ -51,6 +52,10 @@ public sealed record ReleaseManifest
     /// <summary>The file of the release that holds the guest's root file system, an archive of tar(1); absent for the node's
     /// own.</summary>
     public string? Root { get; init; }
+
+    /// <summary>Whether the guest can write only to its state, shared and temporary folders.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadOnlyRoot { get; init; }
 
     /// <summary>Managed ports, as <c>tcp/7000</c>; a guest may register no others, except those that an operator
     /// allowed.</summary>

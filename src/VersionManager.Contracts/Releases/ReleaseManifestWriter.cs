@@ -41,6 +41,8 @@ public static class ReleaseManifestWriter
                 json.WriteString("workingFolder", folder);
             if (manifest.Root is { } root)
                 json.WriteString("root", root);
+            if (manifest.ReadOnlyRoot)
+                json.WriteBoolean("readOnlyRoot", true);
             Strings(json, "ports", manifest.Ports);
             if (manifest.HostPorts.Count > 0)
                 Strings(json, "hostPorts", manifest.HostPorts);

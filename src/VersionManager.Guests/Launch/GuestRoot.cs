@@ -17,6 +17,9 @@ internal sealed class GuestRoot
         Temporary = (UnixFileMode)0b1_111_111_111;
 
     private readonly string _layers;
+
+    // The visible mounts whose changes are lost with the guest, apart from its temporary folders.
+    private readonly List<string> _volatile = [];
     private int _overlays;
 
     private GuestRoot(string mountPoint)
@@ -40,6 +43,7 @@ internal sealed class GuestRoot
         Directory.CreateDirectory(root._layers);
         Directory.CreateDirectory(root.Location);
         root.Overlay(plan.Root ?? "/", root.Location);
+        root._volatile.Add(root.Location);
         string[] replaced = ["/run", "/tmp", "/proc", "/sys", "/dev", .. plan.Hidden];
         foreach (HostMount mount in hostMounts)
         {
@@ -54,7 +58,7 @@ internal sealed class GuestRoot
         }
         else
         {
-            root.PrepareImage();
+            root.PrepareImage(plan.ReadOnlyRoot);
         }
         foreach (string hidden in plan.Hidden)
             root.Hide(hidden);
@@ -68,6 +72,8 @@ internal sealed class GuestRoot
             root.ShareResolver(servers);
         else if (plan.Root is not null)
             root.Share(ResolverFile.Usual);
+        foreach (string mount in plan.ReadOnlyRoot ? root._volatile : [])
+            ProcessCalls.Mount(null, mount, null, MountFlags.Bind | MountFlags.Remount | MountFlags.ReadOnly, null);
         return root.Location;
     }
 
@@ -111,7 +117,7 @@ internal sealed class GuestRoot
     public const string UmlControlFolder = "/run/uml";
 
     // The image keeps its /run and /tmp. What it has in place of a system folder is removed, so that runc follows no link there.
-    private void PrepareImage()
+    private void PrepareImage(bool isReadOnly)
     {
         string run = RootedPath.Resolve(Location, "/run");
         foreach (string folder in new[] { Location + "/dev", Location + "/proc", Location + "/sys", run, run + "/vm" })
@@ -120,8 +126,12 @@ internal sealed class GuestRoot
                 File.Delete(folder);
             Directory.CreateDirectory(folder);
         }
+        string temporary = RootedPath.Resolve(Location, "/tmp");
+        Directory.CreateDirectory(temporary).UnixFileMode = Temporary;
+        // As mounts of their own, they stay writable.
+        foreach (string folder in isReadOnly ? new[] { temporary, run } : [])
+            BindOver(folder, folder, readOnly: false);
         Own(GuestLayout.Folder, Readable);
-        Directory.CreateDirectory(RootedPath.Resolve(Location, "/tmp")).UnixFileMode = Temporary;
     }
 
     // Other versions' state is mounted in the agent's folder. Their guests could swap in a link while the launcher works there.
@@ -158,7 +168,9 @@ internal sealed class GuestRoot
         if (!Directory.Exists(path) || !Directory.Exists(target))
             return;
         // Some file systems cannot be the lower layer of an overlay: the guest sees those read-only.
-        if (!TryOverlay(path, target))
+        if (TryOverlay(path, target))
+            _volatile.Add(target);
+        else
             BindOver(path, target, readOnly: true);
     }
 
@@ -193,14 +205,17 @@ internal sealed class GuestRoot
     private void Hide(string path)
     {
         string target = RootedPath.Resolve(Location, path);
-        if (Directory.Exists(target))
-            ProcessCalls.Mount(
-                "tmpfs",
-                target,
-                "tmpfs",
-                MountFlags.NoSetUser | MountFlags.NoDevices | MountFlags.NoExecute,
-                "mode=755,size=64k"
-            );
+        if (!Directory.Exists(target))
+            return;
+        ProcessCalls.Mount(
+            "tmpfs",
+            target,
+            "tmpfs",
+            MountFlags.NoSetUser | MountFlags.NoDevices | MountFlags.NoExecute,
+            "mode=755,size=64k"
+        );
+        _volatile.RemoveAll(mount => IsIn(mount, target));
+        _volatile.Add(target);
     }
 
     private void Bind(LaunchBind bind)
@@ -257,8 +272,9 @@ internal sealed class GuestRoot
         }
     }
 
-    private static void BindOver(string source, string target, bool readOnly)
+    private void BindOver(string source, string target, bool readOnly)
     {
+        _volatile.RemoveAll(mount => IsIn(mount, target));
         ProcessCalls.Mount(source, target, null, MountFlags.Bind, null);
         const MountFlags data = MountFlags.Bind | MountFlags.Remount | MountFlags.NoSetUser | MountFlags.NoDevices;
         ProcessCalls.Mount(null, target, null, readOnly ? data | MountFlags.ReadOnly : data, null);

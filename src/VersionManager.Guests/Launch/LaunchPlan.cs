@@ -21,6 +21,10 @@ internal sealed record LaunchPlan
     /// <summary>The folder that is the guest's root; null for the node's own.</summary>
     public string? Root { get; init; }
 
+    /// <summary>Whether only <c>/tmp</c>, <c>/run</c> and writable binds can be written.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ReadOnlyRoot { get; init; }
+
     /// <summary>Folders of the node that the guest finds empty.</summary>
     public required IReadOnlyList<string> Hidden { get; init; }
 

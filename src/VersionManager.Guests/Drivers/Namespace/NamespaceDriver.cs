@@ -41,6 +41,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         {
             MountPoint = guest.Folders.MountPoint,
             Scratch = options.Scratch,
+            ReadOnlyRoot = guest.Spec.Manifest.ReadOnlyRoot,
             Root = ReleaseRoot.FolderOf(guest.Spec),
             Hidden = guest.Spec.Manifest.Root is null ? GuestLayout.Hidden(guest) : [],
             Binds = GuestLayout.Binds(guest),

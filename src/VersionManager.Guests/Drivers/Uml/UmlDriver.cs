@@ -47,6 +47,7 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
         {
             MountPoint = guest.Folders.MountPoint,
             Scratch = options.Scratch,
+            ReadOnlyRoot = guest.Spec.Manifest.ReadOnlyRoot,
             Hidden = GuestLayout.Hidden(guest),
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
