@@ -1,21 +1,46 @@
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/settings</c>: the settings and secrets of applications.</summary>
-internal sealed class SettingEndpoints(SettingStore settings) : Endpoints
+internal sealed class SettingEndpoints(SettingStore settings, WorkingSettings working, IGuestHost guests) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
-        routes.MapGet("/v1/settings", Ok(Json.IReadOnlyListSettingInfo, _ => settings.All));
+        routes.MapGet("/v1/settings", Ok(Json.IReadOnlyListSettingInfo, _ => List()));
         routes.MapPut("/v1/settings/{application}/{name}", NoContent(SetAsync));
         routes.MapDelete("/v1/settings/{application}/{name}", NoContent(Remove));
+        routes.MapPost("/v1/settings/{application}/{name}/reapply", NoContent(Reapply));
+    }
+
+    private IReadOnlyList<SettingInfo> List()
+    {
+        ILookup<(string, string), Version> pending = guests
+            .All.OrderBy(guest => guest.Version)
+            .SelectMany(working.PendingIn, (guest, name) => (Guest: guest, Name: name))
+            .ToLookup(found => (found.Guest.Application, found.Name), found => found.Guest.Version);
+        return
+        [
+            .. settings.All.Select(setting =>
+                pending[(setting.Application, setting.Name)].ToArray() is [_, ..] versions
+                    ? setting with
+                    {
+                        PendingIn = versions,
+                    }
+                    : setting
+            ),
+        ];
     }
 
     private async Task SetAsync(HttpContext http) =>
         settings.Set(Requests.Application(http), Name(http), await Requests.ReadAsync(http, Json.SetSettingRequest));
 
-    private void Remove(HttpContext http) => settings.Remove(Requests.Application(http), Name(http));
+    private void Remove(HttpContext http) =>
+        settings.Remove(Requests.Application(http), Name(http), Requests.Query(http, "noRollback") == "true");
+
+    private void Reapply(HttpContext http) => settings.Reapply(Requests.Application(http), Name(http));
 
     private static string Name(HttpContext http) => (string)http.Request.RouteValues["name"]!;
 }

@@ -34,7 +34,11 @@ internal sealed class VersionEndpoints(
         RollBackRequest request = await Requests.ReadAsync(http, Json.RollBackRequest);
         ReleaseKey key = Requests.Key((string?)http.Request.RouteValues["application"], request.Version?.ToString());
         await tombstones.AdmitAsync(key, request, http.RequestAborted);
-        return await rollback.RunAsync(key, request);
+        RollBackResult result = await rollback.RunAsync(key, request);
+        AppVersionInfo? to = report
+            .All()
+            .FirstOrDefault(known => known.Application == key.Application && known.Version == result.To);
+        return result with { PendingSettings = to?.PendingSettings };
     }
 
     private async Task StopAsync(HttpContext http)

@@ -97,6 +97,7 @@ internal static class DaemonServices
         services.AddSingleton(parts.Data);
         services.AddSingleton(parts.Guests);
         services.AddSingleton(parts.Settings ?? new SettingStore(parts.Data, parts.Clock));
+        services.AddSingleton<WorkingSettings>();
         services.AddSingleton(parts.Tools);
         services.AddSingleton(parts.Kernel);
         services.AddSingleton(parts.SyncConnect);
@@ -138,6 +139,7 @@ internal static class DaemonServices
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<Recovery>(provider, parts.RecoverGuests));
         services.AddHostedService<EventWriter>().AddHostedService<NodeEvents>();
         services.AddHostedService<DissentEvents>().AddHostedService<RolloutEvents>();
+        services.AddHostedService(provider => provider.GetRequiredService<SettingGuard>());
         services.AddHostedService<Carrying>();
         services.AddHostedService(provider =>
             ActivatorUtilities.CreateInstance<NetworkReconciler>(provider, parts.NextNetworkRemoval)

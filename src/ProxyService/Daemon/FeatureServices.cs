@@ -201,6 +201,7 @@ internal static class FeatureServices
         services
             .AddSingleton<RolloutTable>()
             .AddSingleton<RolloutTombstones>()
+            .AddSingleton<SettingGuard>()
             .AddSingleton<RolloutAdmission>()
             .AddSingleton<RolloutIntake>()
             .AddSingleton<RolloutExchange>()

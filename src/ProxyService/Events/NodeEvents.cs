@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
@@ -20,7 +21,8 @@ internal sealed class NodeEvents(
     HealthTable health,
     UpgradeTable upgrades,
     MigrationTable migrations,
-    ShadowTable shadows
+    ShadowTable shadows,
+    WorkingSettings settings
 ) : IHostedService
 {
     private readonly Lock _lock = new();
@@ -33,6 +35,7 @@ internal sealed class NodeEvents(
         _seen = versions.View;
         versions.Changed += OnVersionsChanged;
         guests.Ended += (key, reason) => Record(EventKind.Crashed, key, $"crashed: {reason}", EventSeverity.Error);
+        settings.Restored += OnSettingsRestored;
         health.Changed += OnHealthChanged;
         upgrades.StateChanged += record => OnUpgradeChanged(record.Key, record.Info);
         migrations.StateChanged += record => OnMigrationChanged(record.Key, record.Info);
@@ -60,6 +63,11 @@ internal sealed class NodeEvents(
                 events.Record(change);
         }
     }
+
+    private void OnSettingsRestored(string application, IReadOnlyList<string> names) =>
+        events.Record(
+            new(EventKind.Settings, application, null, SettingText.Restored(application, names), EventSeverity.Warning)
+        );
 
     private void OnHealthChanged(ReleaseKey key, HealthState from, HealthState to, string? reason)
     {

@@ -110,6 +110,7 @@ internal static class RequestEvents
             "POST /v1/traffic/{application}/members" => $"Add cluster members of {target}",
             "PUT /v1/settings/{application}/{name}" => $"Set {setting} of {target}",
             "DELETE /v1/settings/{application}/{name}" => $"Remove {setting} of {target}",
+            "POST /v1/settings/{application}/{name}/reapply" => $"Reapply the change to {setting} of {target}",
             "POST /v1/gateway-settings/{application}" => $"Change the gateway settings of {target}",
             "POST /v1/gateways/{application}/compensations" => $"Run the compensate hook of {target}",
             "POST /v1/writes/{application}/{version}/repairs" => $"Repair the writes of {target}",
@@ -142,6 +143,7 @@ internal static class RequestEvents
             ],
             CommitReleaseRequest commit => [If(!commit.Start && commit.Shadow is null, "without starting it")],
             SetGatewayRequest gateway => [If(gateway.Journal == true, "journal on"), If(gateway.Journal == false, "journal off")],
+            SetSettingRequest setting => [If(setting.NoRollback, "without rollback")],
             RegisterPortRequest port => [$"{port.Port}/{port.Protocol}".ToLowerInvariant()],
             // Only the program, even if a whole command line was passed as one word.
             GuestCommandLine { Command: [{ } program, ..] } => [program.Split([' ', '\t', '\n', '='])[0]],

@@ -2,14 +2,23 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Reporting;
 
 /// <summary>Composes the control API's answers about versions.</summary>
-internal sealed class VersionReport(VersionTable versions, ReleaseStore store, UpgradeTable upgrades, HealthTable health)
+internal sealed class VersionReport(
+    VersionTable versions,
+    ReleaseStore store,
+    UpgradeTable upgrades,
+    HealthTable health,
+    IGuestHost guests,
+    WorkingSettings settings
+)
 {
     /// <summary>Every version that the node knows: by a release, a saved state, or an upgrade.</summary>
     public IReadOnlyList<AppVersionInfo> All()
@@ -52,6 +61,7 @@ internal sealed class VersionReport(VersionTable versions, ReleaseStore store, U
         {
             Label = release?.Manifest.Label,
             Health = checks?.State,
+            PendingSettings = guests.All.Of(key) is { } guest && settings.PendingIn(guest) is [_, ..] names ? names : null,
             HasServed = release?.HasServed == true,
             IsRollbackTarget = IsRollbackTarget(key, view),
             Warning = checks?.Warning,

@@ -21,6 +21,7 @@ internal sealed class RolloutReport
     private readonly IRolloutCoordinator _coordinator;
     private readonly RolloutProgress _progress;
     private readonly AppliedRoutes _routes;
+    private readonly SettingGuard _settings;
     private readonly TimeProvider _clock;
 
     // The sequence at which each application's record last changed.
@@ -35,11 +36,12 @@ internal sealed class RolloutReport
         RolloutProgress progress,
         AppliedRoutes routes,
         GatewayProcesses gateways,
+        SettingGuard settings,
         TimeProvider clock
     )
     {
         (_table, _versions, _intake, _coordinator) = (table, versions, intake, coordinator);
-        (_progress, _routes, _clock) = (progress, routes, clock);
+        (_progress, _routes, _settings, _clock) = (progress, routes, settings, clock);
         _changes = new(ImmutableDictionary<string, long>.Empty, clock);
         _first = _changes.Snapshot.Sequence;
         versions.Changed += () => Publish(null);
@@ -84,6 +86,7 @@ internal sealed class RolloutReport
             Reached = _progress.Reached(view, key),
             Failure = failure,
             Waiting = _progress.WhyWaiting(view, key) ?? problem,
+            RestoredSettings = _settings.RestoredBy(stored.Record),
         };
     }
 

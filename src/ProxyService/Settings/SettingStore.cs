@@ -24,6 +24,9 @@ internal sealed class SettingStore : IGuestSettings
         _current = new Snapshot(_file.Load());
     }
 
+    /// <summary>Raised with the application's name before an operator's change.</summary>
+    public event Action<string>? Changing;
+
     /// <summary>All settings, without the values of secrets.</summary>
     public IReadOnlyList<SettingInfo> All =>
         [
@@ -42,6 +45,17 @@ internal sealed class SettingStore : IGuestSettings
     /// <summary>The gateway settings of all applications that have some.</summary>
     public IReadOnlyList<GatewaySettings> Gateways => _current.State.Gateways ?? [];
 
+    /// <summary>The earlier settings of all applications that have some.</summary>
+    public IReadOnlyList<SettingHistory> Histories => _current.State.Histories ?? [];
+
+    /// <summary>An application's earlier settings; null for none.</summary>
+    public SettingHistory? HistoryOf(string application) =>
+        Histories.FirstOrDefault(history => history.Application == application);
+
+    /// <summary>An application's current settings.</summary>
+    public IReadOnlyList<Setting> Of(string application) =>
+        [.. _current.State.Settings.Where(setting => setting.Application == application)];
+
     /// <summary>An application's gateway settings, or the defaults.</summary>
     public GatewaySettings GatewayOf(string application) =>
         Gateways.FirstOrDefault(gateway => gateway.Application == application) ?? new GatewaySettings(application, []);
@@ -53,7 +67,7 @@ internal sealed class SettingStore : IGuestSettings
     /// <inheritdoc/>
     public string RedactTail(string application, string tail) => RedactorOf(application).RedactTail(tail);
 
-    /// <summary>The redactor of an application's current and former secrets.</summary>
+    /// <summary>The redactor of an application's current, kept and former secrets.</summary>
     public Redactor RedactorOf(string application) => _current.Redactors.GetValueOrDefault(application, Redactor.None);
 
     /// <summary>Guards work that is unsafe without the settings, such as starting a server without its password.</summary>
@@ -75,6 +89,7 @@ internal sealed class SettingStore : IGuestSettings
     {
         Reject(SettingRules.CheckName(name) ?? SettingRules.CheckValue(request));
         var added = new Setting(application, name, request.Value, request.IsSecret, _clock.GetUtcNow());
+        Changing?.Invoke(application);
         lock (_lock)
         {
             Setting[] settings = [.. Of(application).Where(setting => setting.Name != name), added];
@@ -82,16 +97,17 @@ internal sealed class SettingStore : IGuestSettings
                 Reject(
                     $"The settings of '{application}' would be larger than {MaxApplicationBytes >> 10} KB. Remove some first."
                 );
-            Replace(application, settings);
+            Save(With(application, settings, HistoryOf(application)?.After(name, added, request.NoRollback)));
         }
     }
 
     /// <summary>Removes a setting.</summary>
     /// <exception cref="RefusalException">There is no such setting.</exception>
     /// <exception cref="IOException">It could not be saved; nothing has changed.</exception>
-    public void Remove(string application, string name)
+    public void Remove(string application, string name, bool noRollback = false)
     {
         Reject(SettingRules.CheckName(name));
+        Changing?.Invoke(application);
         lock (_lock)
         {
             if (!Of(application).Any(setting => setting.Name == name))
@@ -100,7 +116,47 @@ internal sealed class SettingStore : IGuestSettings
                     $"'{application}' has no setting {name} on this node.",
                     "Get-AppSetting lists the settings. Names are case-sensitive."
                 );
-            Replace(application, [.. Of(application).Where(setting => setting.Name != name)]);
+            Setting[] settings = [.. Of(application).Where(setting => setting.Name != name)];
+            Save(With(application, settings, HistoryOf(application)?.After(name, null, noRollback)));
+        }
+    }
+
+    /// <summary>Repeats a change that was rolled back. Later rollbacks keep it.</summary>
+    /// <exception cref="RefusalException">There is no such change.</exception>
+    /// <exception cref="IOException">It could not be saved; nothing has changed.</exception>
+    public void Reapply(string application, string name)
+    {
+        Reject(SettingRules.CheckName(name));
+        UndoneChange change =
+            HistoryOf(application)?.Undone.FirstOrDefault(undone => undone.Name == name)
+            ?? throw new RefusalException(
+                ProblemCode.NotFound,
+                $"No change to the setting {name} of '{application}' was rolled back on this node.",
+                "Get-AppEvent lists the restored settings. Names are case-sensitive."
+            );
+        if (change.Setting is { } setting)
+            Set(application, name, new SetSettingRequest(setting.Value, setting.IsSecret) { NoRollback = true });
+        else
+            Remove(application, name, noRollback: true);
+    }
+
+    /// <summary>Changes an application's history and settings together, even if the disk is full.</summary>
+    /// <param name="application">The application's name.</param>
+    /// <param name="revise">Gets and returns both. If it returns the same history, nothing changes.</param>
+    public void Revise(
+        string application,
+        Func<SettingHistory?, IReadOnlyList<Setting>, (SettingHistory? History, IReadOnlyList<Setting> Settings)> revise
+    )
+    {
+        lock (_lock)
+        {
+            SettingHistory? before = HistoryOf(application);
+            (SettingHistory? history, IReadOnlyList<Setting> settings) = revise(before, Of(application));
+            if (ReferenceEquals(history, before))
+                return;
+            SettingsState next = With(application, settings, history);
+            _file.SaveSoon(next);
+            _current = new Snapshot(next);
         }
     }
 
@@ -122,10 +178,7 @@ internal sealed class SettingStore : IGuestSettings
         }
     }
 
-    private IEnumerable<Setting> Of(string application) =>
-        _current.State.Settings.Where(setting => setting.Application == application);
-
-    private void Replace(string application, Setting[] settings)
+    private SettingsState With(string application, IReadOnlyList<Setting> settings, SettingHistory? history)
     {
         SettingsState state = _current.State;
         IEnumerable<Setting> former = state
@@ -133,12 +186,14 @@ internal sealed class SettingStore : IGuestSettings
             .Where(old => old.Application == application && old.IsSecret)
             .Where(old => !settings.Any(setting => setting.Name == old.Name && setting.Value == old.Value))
             .TakeLast(FormerSecretsPerApplication);
-        SettingsState next = state with
+        return state with
         {
             Settings = [.. state.Settings.Where(setting => setting.Application != application), .. settings],
             FormerSecrets = [.. state.FormerSecrets.Where(setting => setting.Application != application), .. former],
+            Histories = history is null
+                ? state.Histories
+                : [.. Histories.Where(other => other.Application != application), history],
         };
-        Save(next);
     }
 
     private void Save(SettingsState next)
@@ -160,6 +215,7 @@ internal sealed class SettingStore : IGuestSettings
         public Dictionary<string, Redactor> Redactors { get; } =
             state
                 .Settings.Concat(state.FormerSecrets)
+                .Concat((state.Histories ?? []).SelectMany(history => history.Kept))
                 .Where(setting => setting.IsSecret)
                 .GroupBy(setting => setting.Application, setting => setting.Value)
                 .ToDictionary(secrets => secrets.Key, secrets => new Redactor(secrets));

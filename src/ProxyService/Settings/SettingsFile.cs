@@ -47,6 +47,13 @@ internal sealed class SettingsFile(DataFolder folder, TimeProvider clock)
         _backup.SaveSoon(state);
     }
 
+    /// <summary>Replaces the settings, now or as soon as the disk accepts it.</summary>
+    public void SaveSoon(SettingsState state)
+    {
+        _main.SaveSoon(state);
+        _backup.SaveSoon(state);
+    }
+
     private static SettingsState? Read(StateFile<SettingsState> file)
     {
         try

@@ -8,11 +8,13 @@ namespace VersionManager.ProxyService.Settings;
 /// <param name="Settings">The current settings of all applications.</param>
 /// <param name="FormerSecrets">Replaced and removed secrets, oldest first. Logs and running guests may still have them.</param>
 /// <param name="Gateways">The settings of gateways; null for none.</param>
+/// <param name="Histories">The earlier settings of applications; null for none.</param>
 internal sealed record SettingsState(
     int Format,
     IReadOnlyList<Setting> Settings,
     IReadOnlyList<Setting> FormerSecrets,
-    IReadOnlyList<GatewaySettings>? Gateways = null
+    IReadOnlyList<GatewaySettings>? Gateways = null,
+    IReadOnlyList<SettingHistory>? Histories = null
 ) : IVersionedState;
 
 /// <summary>One environment variable of one application.</summary>

@@ -4,6 +4,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Upgrades;
@@ -16,6 +17,7 @@ internal sealed class GuestSteps(
     ReleaseStore store,
     VersionTable versions,
     IRoutePublisher routes,
+    WorkingSettings settings,
     UpgradeOptions options,
     TimeProvider clock
 )
@@ -54,6 +56,7 @@ internal sealed class GuestSteps(
     public async Task<string?> StartAsync(UpgradeContext context, CancellationToken cancellation)
     {
         await routes.FlushAsync(cancellation);
+        settings.NoteStart(context.Key.Application, context.Key.Version);
         await guests.StartAsync(context.Key, cancellation);
         return null;
     }

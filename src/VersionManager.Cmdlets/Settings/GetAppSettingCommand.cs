@@ -5,6 +5,7 @@ using VersionManager.Fleet;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Gets the settings of applications on nodes, without the values of secrets.</summary>
+/// <remarks>PendingIn lists the running versions that need Restart-AppVersion to get the value.</remarks>
 /// <example>
 /// <code>Get-VmNode | Get-AppSetting sourcerouter</code>
 /// <para>Lists one application's settings on every node.</para>

@@ -3,7 +3,8 @@ using System.Management.Automation;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Removes settings or secrets of an application from nodes.</summary>
-/// <remarks>The release's own value applies again: to hooks at once, and to the application at its next start.</remarks>
+/// <remarks>The release's own value applies again: to hooks at once, and to the application at its next start.
+/// Running versions need Restart-AppVersion. If that or a rollout fails, the node restores the setting.</remarks>
 /// <example>
 /// <code>Get-VmNode | Remove-AppSetting sourcerouter LOG_LEVEL</code>
 /// <para>Removes a setting from every node after asking.</para>
@@ -16,6 +17,10 @@ public sealed class RemoveAppSettingCommand : ApplicationActionCmdlet
     [ValidateSettingName]
     public string[] Name { get; set; } = [];
 
+    /// <summary>Keeps the setting removed when a restart or rollout fails.</summary>
+    [Parameter]
+    public SwitchParameter NoRollback { get; set; }
+
     /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
@@ -27,8 +32,13 @@ public sealed class RemoveAppSettingCommand : ApplicationActionCmdlet
         string application = Application;
         foreach (string name in Name)
         {
+            var change = new SettingChange(
+                application,
+                name,
+                (client, token) => client.RemoveSettingAsync(application, name, NoRollback, token)
+            );
             if (Confirmed(node.Name, $"Remove the setting {name} of {application}", Force))
-                Enqueue(node, (target, _, cancellation) => target.Client.RemoveSettingAsync(application, name, cancellation));
+                Enqueue(node, change.RunAsync);
         }
     }
 }

@@ -8,7 +8,8 @@ namespace VersionManager.Cmdlets;
 /// <summary>Sets an environment variable or a secret for an application on nodes.</summary>
 /// <remarks>
 /// The setting overrides the environment of every release of the application, and can be set before the first one is published.
-/// Hooks and guest commands get it at once, and the application at its next start.
+/// Hooks and guest commands get it at once, and the application at its next start: running versions need Restart-AppVersion.
+/// If that or a rollout fails, the node restores the value that last worked.
 /// </remarks>
 /// <example>
 /// <code>Get-VmNode | Set-AppSetting sourcerouter LOG_LEVEL debug</code>
@@ -36,14 +37,43 @@ public sealed class SetAppSettingCommand : ApplicationActionCmdlet
     [Parameter(Mandatory = true, Position = 2, ParameterSetName = nameof(Secret))]
     public SecureString? Secret { get; set; }
 
+    /// <summary>Keeps the value when a restart or rollout fails. Use it for a rotated password, whose old value no longer
+    /// works.</summary>
+    [Parameter(ParameterSetName = nameof(Value))]
+    [Parameter(ParameterSetName = nameof(Secret))]
+    public SwitchParameter NoRollback { get; set; }
+
+    /// <summary>Repeats the change that a failed restart or rollout has undone, as with -NoRollback.</summary>
+    [Parameter(Mandatory = true, ParameterSetName = nameof(Reapply))]
+    public SwitchParameter Reapply { get; set; }
+
     private protected override string Activity => "Changing settings";
 
     private protected override void ProcessNode(NodeReference node)
     {
         string application = Application;
-        SetSettingRequest request = ValidatedRequest();
+        if (ParameterSetName == nameof(Reapply))
+        {
+            var repeat = new SettingChange(
+                application,
+                Name,
+                (client, token) => client.ReapplySettingAsync(application, Name, token)
+            )
+            {
+                Reapplies = true,
+            };
+            if (Reapply && Confirmed(node.Name, $"Reapply the change to {Name} of {application}"))
+                Enqueue(node, repeat.RunAsync);
+            return;
+        }
+        SetSettingRequest request = ValidatedRequest() with { NoRollback = NoRollback };
+        var change = new SettingChange(
+            application,
+            Name,
+            (client, token) => client.SetSettingAsync(application, Name, request, token)
+        );
         if (Confirmed(node.Name, $"Set {(request.IsSecret ? "the secret " : "")}{Name} of {application}"))
-            Enqueue(node, (target, _, cancellation) => target.Client.SetSettingAsync(application, Name, request, cancellation));
+            Enqueue(node, change.RunAsync);
     }
 
     private SetSettingRequest ValidatedRequest()

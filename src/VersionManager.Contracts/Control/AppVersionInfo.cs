@@ -71,6 +71,9 @@ public record AppVersionInfo(
     /// <summary>Whether a running version works; null for others, and from older daemons.</summary>
     public HealthState? Health { get; init; }
 
+    /// <summary>The names of the settings that were set or removed since its application started; null for none.</summary>
+    public IReadOnlyList<string>? PendingSettings { get; init; }
+
     /// <summary>Whether the release has run on the node, so that no other release of this version can replace it.</summary>
     public bool HasServed { get; init; }
 

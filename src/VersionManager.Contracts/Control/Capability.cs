@@ -76,6 +76,9 @@ public static class Capability
     /// <summary>Obeys rollout records, and serves <c>/v1/rollouts</c>.</summary>
     public const string Rollouts = "rollouts";
 
+    /// <summary>Reports pending settings, and restores those that last worked when a rollout fails.</summary>
+    public const string SettingRollback = "setting-rollback";
+
     /// <summary>Stores settings and secrets of applications.</summary>
     public const string Settings = "settings";
 
@@ -130,6 +133,7 @@ public static class Capability
         ReleaseTimeouts,
         ReleaseWorkingFolder,
         Rollouts,
+        SettingRollback,
         Settings,
         Shadows,
         Signatures,

@@ -60,6 +60,9 @@ public static class EventKind
     /// <summary>A version was retired, withdrawn or published again.</summary>
     public const string Tombstone = nameof(Tombstone);
 
+    /// <summary>The settings that last worked were restored.</summary>
+    public const string Settings = nameof(Settings);
+
     /// <summary>The daemon started or stopped, or its journal lost events.</summary>
     public const string Daemon = nameof(Daemon);
 }

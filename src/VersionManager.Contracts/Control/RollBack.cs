@@ -21,4 +21,8 @@ public sealed record RollBackRequest(Version Version, string? Reason, bool Obsol
 /// </param>
 /// <param name="MissedSince">Since when that version lacks writes of clients, because it was away; null where it missed
 /// none.</param>
-public sealed record RollBackResult(string Application, Version From, Version? To, DateTimeOffset? MissedSince = null);
+public sealed record RollBackResult(string Application, Version From, Version? To, DateTimeOffset? MissedSince = null)
+{
+    /// <summary>The names of the settings that have changed since <see cref="To"/> started; null for none.</summary>
+    public IReadOnlyList<string>? PendingSettings { get; init; }
+}

@@ -24,7 +24,11 @@ public sealed record RolloutStatus(
     RolloutLock? Lock,
     IReadOnlyDictionary<string, int> Generations,
     bool HasCoordinator
-);
+)
+{
+    /// <summary>The names of the settings that the node restored when the rollout failed; null for none.</summary>
+    public IReadOnlyList<string>? RestoredSettings { get; init; }
+}
 
 /// <summary>The lease of the operator who advances an application's rollout.</summary>
 /// <param name="Token">Identifies the holder's command. It is no secret.</param>

@@ -18,6 +18,12 @@ public sealed record AppSetting(
     DateTimeOffset Changed
 )
 {
+    /// <summary>The running versions that get the value only at their next start; null for none.</summary>
+    public IReadOnlyList<Version>? PendingIn { get; init; }
+
     internal static AppSetting Of(string node, SettingInfo setting) =>
-        new(node, setting.Application, setting.Name, setting.Value, setting.IsSecret, setting.Changed);
+        new(node, setting.Application, setting.Name, setting.Value, setting.IsSecret, setting.Changed)
+        {
+            PendingIn = setting.PendingIn,
+        };
 }

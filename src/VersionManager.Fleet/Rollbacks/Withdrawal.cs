@@ -16,6 +16,11 @@ internal sealed class Withdrawal(string application, RollBackRequest request, Re
         RollBackRequest signed = await signer.SignAsync(node, application, request, cancellation).ConfigureAwait(false);
         RollBackResult result = await node.Client.RollBackAsync(application, signed, cancellation).ConfigureAwait(false);
         output.Write(new AppRollback(node.Name, result.Application, result.From, result.To, request.Obsolete) { Pause = pause });
+        if (result.PendingSettings is { } names)
+            output.WriteWarning(
+                $"{node.Name}: {result.Application} {result.To} has not run with the current {string.Join(", ", names)}, and gets "
+                    + "that at its next start. Change it with Set-AppSetting if it caused the rollback."
+            );
         if (result.MissedSince is { } missed)
             output.WriteWarning(
                 $"{node.Name}: {result.Application} {result.To} was away, and lacks writes of clients since "

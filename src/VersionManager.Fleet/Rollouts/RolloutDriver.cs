@@ -57,6 +57,7 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
             reporter.Revised(session.Record);
         }
         await session.SettleAsync(cancellation).ConfigureAwait(false);
+        reporter.Ended(session.Links);
         return session.Describe();
     }
 
@@ -114,7 +115,10 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
                         .RunAsync(cancellation)
                         .ConfigureAwait(false)
                 )
+                {
+                    reporter.Ended(session.Links);
                     return session.Describe() with { LockHolder = null };
+                }
             }
         }
     }

@@ -33,6 +33,17 @@ internal sealed class RolloutReporter(RolloutFleet fleet, RolloutRecord known, I
         Waiting(line);
     }
 
+    /// <summary>Names the settings that members have restored.</summary>
+    public void Ended(IEnumerable<MemberLink> links)
+    {
+        foreach (
+            IGrouping<string, string> nodes in links
+                .Where(link => link.Status?.RestoredSettings is not null)
+                .GroupBy(link => SettingText.Restored(fleet.Application, link.Status?.RestoredSettings ?? []), link => link.Name)
+        )
+            output.WriteWarning($"{string.Join(", ", nodes)}: {nodes.Key}");
+    }
+
     public void Waiting(string reason) => output.Progress(fleet.Application, reason);
 
     public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison = null)

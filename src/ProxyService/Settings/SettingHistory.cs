@@ -1,0 +1,85 @@
+using System.Text.Json.Serialization;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.ProxyService.Settings;
+
+/// <summary>The earlier settings of one application that still matter. It exists once a setting has changed.</summary>
+/// <param name="Application">The application's name.</param>
+/// <param name="Guests">The guests that started before a change. All others have the current settings.</param>
+/// <param name="Undone">The changes that were rolled back, until the same name is changed again.</param>
+/// <param name="Working">What a rollback restores; null if that is the current settings, or no version has served.</param>
+/// <param name="Rollout">The latest failed rollout that needs no further rollback of settings.</param>
+internal sealed record SettingHistory(
+    string Application,
+    IReadOnlyList<GuestSettings> Guests,
+    IReadOnlyList<UndoneChange> Undone,
+    IReadOnlyList<Setting>? Working = null,
+    string? Rollout = null
+)
+{
+    /// <summary>Every value that it keeps.</summary>
+    [JsonIgnore]
+    public IEnumerable<Setting> Kept =>
+        Guests
+            .SelectMany(guest => guest.Actual.Concat(guest.Working))
+            .Concat(Working ?? [])
+            .Concat(Undone.Select(change => change.Setting).OfType<Setting>());
+
+    /// <summary>The names that only one list has, or whose values differ, in order.</summary>
+    public static string[] Differences(IReadOnlyList<Setting> first, IReadOnlyList<Setting> second) =>
+        [
+            .. first
+                .Concat(second)
+                .CountBy(setting => (setting.Name, setting.Value))
+                .Where(count => count.Value == 1)
+                .Select(count => count.Key.Name)
+                .Distinct()
+                .Order(StringComparer.Ordinal),
+        ];
+
+    /// <summary>The history after an operator has changed a setting.</summary>
+    /// <param name="name">The setting's name.</param>
+    /// <param name="setting">Its new value; null if it was removed.</param>
+    /// <param name="noRollback">Whether rollbacks keep the change.</param>
+    public SettingHistory After(string name, Setting? setting, bool noRollback)
+    {
+        return this with
+        {
+            Guests = [.. Guests.Select(guest => guest with { Working = Changed(guest.Working) })],
+            Undone = [.. Undone.Where(change => change.Name != name)],
+            Working = Working is null ? null : Changed(Working),
+        };
+
+        // A rollback must not reveal a value that has since been declared secret.
+        Setting[] Changed(IReadOnlyList<Setting> settings) =>
+            noRollback
+                ? [.. settings.Where(old => old.Name != name).Append(setting).OfType<Setting>()]
+                :
+                [
+                    .. settings.Select(old =>
+                        setting is { IsSecret: true } && (old.Name, old.Value) == (name, setting.Value) ? setting : old
+                    ),
+                ];
+    }
+}
+
+/// <summary>The settings of a guest that started before a change.</summary>
+/// <param name="Version">Its version.</param>
+/// <param name="Started">When it was booted, which tells it from later guests of the version.</param>
+/// <param name="Actual">What its application was started with.</param>
+/// <param name="Working">The same, plus the later changes that rollbacks keep.</param>
+internal sealed record GuestSettings(
+    Version Version,
+    DateTimeOffset Started,
+    IReadOnlyList<Setting> Actual,
+    IReadOnlyList<Setting> Working
+)
+{
+    public bool IsOf(GuestInfo guest) => guest.Version == Version && guest.Started == Started;
+}
+
+/// <summary>A change that was rolled back.</summary>
+/// <param name="Name">The setting's name.</param>
+/// <param name="Setting">The value that the operator had set; null for a removal.</param>
+/// <param name="Rollout">The rollout that failed; null for a restart.</param>
+internal sealed record UndoneChange(string Name, Setting? Setting = null, string? Rollout = null);

@@ -1,0 +1,36 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Changes one setting on a node, and warns if running versions need a restart for it.</summary>
+/// <param name="application">The application's name.</param>
+/// <param name="name">The setting's name.</param>
+/// <param name="send">Sends the request.</param>
+internal sealed class SettingChange(string application, string name, Func<NodeClient, CancellationToken, Task> send)
+{
+    /// <summary>Whether it repeats a change that was rolled back. -NoRollback needs no check: older daemons restore nothing.</summary>
+    public bool Reapplies { get; init; }
+
+    public async Task RunAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
+    {
+        NodeCapabilities daemon = await node.Client.GetCapabilitiesAsync(cancellation).ConfigureAwait(false);
+        daemon.Require(Capability.Settings, "application settings");
+        if (Reapplies)
+            daemon.Require(Capability.SettingRollback, "restoring settings (-Reapply)");
+        await send(node.Client, cancellation).ConfigureAwait(false);
+        if (!daemon.Has(Capability.SettingRollback))
+            return;
+        Version[] pending =
+        [
+            .. (await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false))
+                .Where(known => known.Application == application && known.PendingSettings?.Contains(name) == true)
+                .Select(known => known.Version),
+        ];
+        if (pending.Length > 0)
+            output.WriteWarning(
+                $"{node.Name}: the change to {name} is pending in {application} {string.Join(", ", pending.AsEnumerable())}. "
+                    + $"Apply it with Restart-AppVersion {application}."
+            );
+    }
+}
