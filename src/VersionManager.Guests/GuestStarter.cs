@@ -34,10 +34,16 @@ internal sealed class GuestStarter(
         foreach (string tool in driver.Tools)
             ToolRunner.Find(tool);
         // An operator may have chosen another isolation than the release's.
-        if (spec is { Isolation: Isolation.Uml, Manifest: { Root: not null } or { HostPorts.Count: > 0 } or { Cpus: not null } })
+        if (
+            spec is
+            {
+                Isolation: Isolation.Uml,
+                Manifest: { Root: not null } or { HostPorts.Count: > 0 } or { Cpus: not null } or { LoopbackClients: true }
+            }
+        )
             throw new GuestException(
                 ProblemCode.IsolationUnsupported,
-                $"{spec.Application} {spec.Version} has 'root', 'cpus' or 'hostPorts' in release.json, "
+                $"{spec.Application} {spec.Version} has 'root', 'cpus', 'hostPorts' or 'loopbackClients' in release.json, "
                     + "which need the isolation 'namespace'."
             );
         await ReleaseRoot.UnpackAsync(spec, tools, options.UnpackTimeout, cancellation);

@@ -182,8 +182,8 @@ internal static class Program
         string Read(string name) => File.ReadAllText($"{folder}/{name}.pem");
     }
 
-    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:after-ADDRESS] tcp/7000=App" in any order; "-" for none.
-    // "+App:..." holds its clients.
+    // "App:MAXIMAL:DEFAULT[:MARKS] App:VERSION@ADDRESS[:starting][:ip4][:loopback][:after-ADDRESS] tcp/7000=App" in any order.
+    // "-" for none. "+App:..." holds its clients.
     private static RouteTable Parse(string text)
     {
         List<RouteApplication> applications = [];
@@ -207,6 +207,7 @@ internal static class Program
                     )
                     {
                         HasIp6 = !parts.Contains("ip4"),
+                        LoopbackClients = parts.Contains("loopback"),
                     }
                 );
             else
@@ -220,6 +221,7 @@ internal static class Program
                     {
                         HoldsClients = word[0] is '+' or '!',
                         FencesPeers = word[0] == '!',
+                        LoopbackClients = text.Contains(":loopback", StringComparison.Ordinal),
                     }
                 );
         }

@@ -94,7 +94,12 @@ internal sealed class GuestHost : IGuestHost
     {
         Guest guest = Require(key);
         if (guest is { Spec.Isolation: Isolation.Namespace } && guest.ToInfo().Pid is > 0 and var process)
-            return ListeningPorts.Find(process, ports, onLoopback);
+            return ListeningPorts.Find(
+                process,
+                ports,
+                onLoopback,
+                onlyLocalhost: onLoopback && guest.Spec.Manifest.LoopbackClients
+            );
         var command = GuestCommand.Run(ListeningPorts.Command(ports), ListeningPatience);
         // Not redacted: a short secret could match a port number.
         CommandResult result = await ExplainAsync(() => _guests.RunAsync(guest, command, cancellation));

@@ -58,7 +58,8 @@ internal interface IGuestHost
     /// started.</exception>
     Task<CommandResult> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation);
 
-    /// <summary>Those of the ports on which the guest listens, either on a loopback address or on any other.</summary>
+    /// <summary>Those of the ports on which the guest listens, either on a loopback address or on any other. With
+    /// <c>loopbackClients</c>, 127.0.0.1 is the only loopback address that counts.</summary>
     /// <exception cref="RefusalException">There is no guest, or it ended meanwhile.</exception>
     Task<IReadOnlySet<ManagedPort>> ListeningAsync(
         ReleaseKey key,

@@ -13,6 +13,8 @@ internal static class ListeningPorts
     private const string Listens = "0A",
         IsUnconnected = "07";
 
+    private const string AnyAddress = "[0-9A-F]+";
+
     private static readonly string[] Lists = ["tcp", "tcp6", "udp", "udp6"];
 
     /// <summary>The command line that prints the sockets at these ports, in a guest with a kernel of its own. Its exit status
@@ -24,9 +26,15 @@ internal static class ListeningPorts
     /// <param name="process">The process's number.</param>
     /// <param name="ports">The ports.</param>
     /// <param name="onLoopback">Whether to find the sockets on loopback addresses in place of the others.</param>
-    public static IReadOnlySet<ManagedPort> Find(int process, IEnumerable<ManagedPort> ports, bool onLoopback = false)
+    /// <param name="onlyLocalhost">Whether to ignore every address but 127.0.0.1.</param>
+    public static IReadOnlySet<ManagedPort> Find(
+        int process,
+        IEnumerable<ManagedPort> ports,
+        bool onLoopback = false,
+        bool onlyLocalhost = false
+    )
     {
-        var wanted = new Regex(Pattern(ports), RegexOptions.CultureInvariant);
+        var wanted = new Regex(Pattern(ports, onlyLocalhost ? "[0F]*0100007F" : AnyAddress), RegexOptions.CultureInvariant);
         try
         {
             return Parse(
@@ -65,13 +73,13 @@ internal static class ListeningPorts
         return ports;
     }
 
-    private static string Pattern(IEnumerable<ManagedPort> ports)
+    private static string Pattern(IEnumerable<ManagedPort> ports, string address = AnyAddress)
     {
         string numbers = string.Join(
             '|',
             ports.Select(port => port.Port.ToString("X4", CultureInfo.InvariantCulture)).Distinct()
         );
-        return $"^ *[0-9]+: [0-9A-F]+:({numbers}) [0-9A-F]+:0000 ({Listens}|{IsUnconnected}) ";
+        return $"^ *[0-9]+: {address}:({numbers}) [0-9A-F]+:0000 ({Listens}|{IsUnconnected}) ";
     }
 
     // 127.0.0.0/8 (also mapped to IPv6) and ::1, whose 32-bit words the kernel prints in the order of this machine's bytes.

@@ -40,6 +40,7 @@ internal sealed class RouteTableBuilder(
             )
             {
                 HasIp6 = guest.Ip6Address is not null,
+                LoopbackClients = releases.Find(key)?.Manifest.LoopbackClients == true,
             },
         ];
         // Tombstones are announced even where no version of the application runs any more.
@@ -68,6 +69,9 @@ internal sealed class RouteTableBuilder(
             Canary = plan.Canary,
             HoldsClients = plan.HoldsClients,
             FencesPeers = plan.FencesPeers,
+            LoopbackClients = releases.All.Any(release =>
+                release.Key.Application == name && release.Value.Manifest.LoopbackClients
+            ),
             Release = view.Announced(name) is { } maximal ? releases.Find(new ReleaseKey(name, maximal))?.Digest : null,
         };
 

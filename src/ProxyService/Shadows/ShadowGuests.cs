@@ -56,8 +56,7 @@ internal sealed class ShadowGuests(
         ReleaseManifest manifest = release.Manifest;
         ManagedPort[] ports = [.. manifest.Ports.Select(ManagedPort.Parse)];
         TimeSpan? timeout = options.StartupTimeout(release, attempt: 1);
-        bool mustListen =
-            ports.Length > 0 && (await guests.ListeningAsync(shadow.Source, ports, onLoopback: false, cancellation)).Count > 0;
+        bool mustListen = ports.Length > 0 && (await listening.ListeningAsync(shadow.Source, ports, cancellation)).Count > 0;
         await guests.StartAsync(shadow.Guest, cancellation);
         long began = clock.GetTimestamp();
         await listening.WaitAsync(

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Shadows;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
@@ -7,7 +8,13 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Upgrades;
 
 /// <summary>Waits until a started application listens on its managed ports: clients that came before would be refused.</summary>
-internal sealed class ListenWait(IGuestHost guests, VersionTable versions, UpgradeOptions options, TimeProvider clock)
+internal sealed class ListenWait(
+    IGuestHost guests,
+    ReleaseStore store,
+    VersionTable versions,
+    UpgradeOptions options,
+    TimeProvider clock
+)
 {
     private readonly Backoff _polling = new(TimeSpan.FromMilliseconds(10), options.HealthInterval);
 
@@ -37,7 +44,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         long? first = null;
         for (int attempt = 1; ; attempt++)
         {
-            IReadOnlySet<ManagedPort> listening = await guests.ListeningAsync(key, ports, onLoopback: false, cancellation);
+            IReadOnlySet<ManagedPort> listening = await ListeningAsync(key, ports, cancellation);
             ManagedPort[] silent = [.. ports.Where(port => !listening.Contains(port))];
             if (silent.Length == 0)
                 return silent;
@@ -102,6 +109,22 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         }
     }
 
+    /// <summary>Those of the managed ports at which a version accepts clients, if only local ones.</summary>
+    /// <exception cref="RefusalException">There is no guest, or it ended meanwhile.</exception>
+    public async Task<IReadOnlySet<ManagedPort>> ListeningAsync(
+        ReleaseKey key,
+        IReadOnlyCollection<ManagedPort> ports,
+        CancellationToken cancellation
+    )
+    {
+        HashSet<ManagedPort> listening = [.. await guests.ListeningAsync(key, ports, onLoopback: false, cancellation)];
+        if (
+            store.Find(key with { Application = ShadowName.ApplicationOf(key.Application) }) is { Manifest.LoopbackClients: true }
+        )
+            listening.UnionWith(await guests.ListeningAsync(key, ports, onLoopback: true, cancellation));
+        return listening;
+    }
+
     private async Task RejectLoopbackAsync(
         ReleaseKey key,
         IReadOnlyCollection<ManagedPort> closed,
@@ -112,7 +135,8 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
             throw new RefusalException(
                 ProblemCode.GuestFailed,
                 $"{key} listens on {string.Join(", ", local)} only at a loopback address (127.0.0.1 or ::1).",
-                "Clients and the gateway connect from outside the guest. Make the application listen on 0.0.0.0."
+                "Clients and the gateway connect from outside the guest. Make the application listen on 0.0.0.0. "
+                    + "A managed port that is only for programs on the node needs New-AppRelease -LoopbackClients."
             )
             {
                 IsPermanent = true,
@@ -140,7 +164,7 @@ internal sealed class ListenWait(IGuestHost guests, VersionTable versions, Upgra
         try
         {
             return view.Running.Contains(current)
-                ? await guests.ListeningAsync(current, ports, onLoopback: false, cancellation)
+                ? await ListeningAsync(current, ports, cancellation)
                 : new HashSet<ManagedPort>();
         }
         catch (RefusalException)

@@ -29,6 +29,10 @@ public sealed partial class NewAppReleaseCommand
                 : Start is not { Length: > 0 } && defaults?.ReadOnlyRoot == true,
             Ports = Port?.Select(port => port.ToString()).ToArray() ?? defaults?.Ports,
             HostPorts = HostPort?.Select(port => port.ToString()).ToArray() ?? defaults?.HostPorts,
+            // A start script of the user's own may admit local clients by their other address.
+            LoopbackClients = IsBound(nameof(LoopbackClients))
+                ? LoopbackClients
+                : defaults is { LoopbackClients: true } && Start is not { Length: > 0 } && Isolation != Contracts.Isolation.Uml,
             State = State ?? defaults?.State,
             Isolation = Isolation,
             Memory = Memory ?? defaults?.Memory,

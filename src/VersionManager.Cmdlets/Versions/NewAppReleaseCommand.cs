@@ -183,6 +183,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public SwitchParameter ReadOnlyRoot { get; set; }
 
+    /// <summary>Clients that connect to 127.0.0.1 on the node reach 127.0.0.1 in the guest, and appear as 127.0.0.1. The
+    /// application may then listen on loopback only. A recipe's default does not apply with -Start or -Isolation Uml.</summary>
+    [Parameter(ValueFromPipelineByPropertyName = true)]
+    public SwitchParameter LoopbackClients { get; set; }
+
     /// <summary>The application becomes healthy only together with its peers, as with a quorum: nodes announce the version as
     /// soon as it listens on its ports.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]

@@ -58,6 +58,9 @@ public static class Capability
     /// <summary>Supports symbolic links and empty folders in releases.</summary>
     public const string ReleaseLinks = "release-links";
 
+    /// <summary>Supports <c>loopbackClients</c> in <c>release.json</c>.</summary>
+    public const string ReleaseLoopbackClients = "release-loopback-clients";
+
     /// <summary>Supports <c>cpus</c>, <c>stopSignal</c>, numeric users and any variable name in <c>release.json</c>.</summary>
     public const string ReleaseProcess = "release-process";
 
@@ -127,6 +130,7 @@ public static class Capability
         ReleaseHostPorts,
         ReleaseLabel,
         ReleaseLinks,
+        ReleaseLoopbackClients,
         ReleaseProcess,
         ReleaseReadOnlyRoot,
         ReleaseRoot,

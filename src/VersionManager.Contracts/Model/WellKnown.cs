@@ -34,6 +34,14 @@ public static class WellKnown
     /// </summary>
     public const string PredecessorAddress = "169.254.77.2";
 
+    /// <summary>The source, on the link of a guest with <c>loopbackClients</c>, of clients that connected to the node's loopback
+    /// address. The application sees 127.0.0.1.</summary>
+    public const string LoopbackSource = "169.254.77.3";
+
+    /// <summary>The source, on such a link, of the version that connected to <see cref="PredecessorAddress"/>. The application
+    /// sees <see cref="DaemonAddress"/>.</summary>
+    public const string CounterpartSource = "169.254.77.4";
+
     /// <summary>The range from which slots take their private addresses (shared address space, RFC 6598).</summary>
     public const string PrivateRange = "100.64.0.0/10";
 

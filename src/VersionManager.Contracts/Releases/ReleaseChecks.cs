@@ -43,6 +43,8 @@ public static class ReleaseChecks
                 "hostPorts",
                 "needs the isolation 'namespace': guests with 'uml' reach no other program of their node. Change 'isolation', or leave it out."
             );
+        if (manifest is { LoopbackClients: true, Isolation: Isolation.Uml })
+            Check("loopbackClients", "needs the isolation 'namespace'. Change 'isolation', or leave it out.");
         Each("state", manifest.State, ReleaseRules.Folder, Check);
         foreach (string state in manifest.State)
         {

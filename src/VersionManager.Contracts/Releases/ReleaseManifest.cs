@@ -75,6 +75,10 @@ public sealed record ReleaseManifest
         init => field = value ?? field;
     } = [];
 
+    /// <summary>Whether clients of the node's loopback address reach the guest's <c>127.0.0.1</c>, and appear as
+    /// <c>127.0.0.1</c>.</summary>
+    public bool LoopbackClients { get; init; }
+
     /// <summary>Absolute paths of state folders in the guest, which are outside the tree and outlast the guest.</summary>
     [AllowNull]
     public IReadOnlyList<string> State

@@ -46,6 +46,8 @@ public static class ReleaseManifestWriter
             Strings(json, "ports", manifest.Ports);
             if (manifest.HostPorts.Count > 0)
                 Strings(json, "hostPorts", manifest.HostPorts);
+            if (manifest.LoopbackClients)
+                json.WriteBoolean("loopbackClients", true);
             Strings(json, "state", manifest.State);
             json.WriteString("isolation", manifest.Isolation == Isolation.Uml ? "uml" : "namespace");
             if (manifest.Memory is { } memory)

@@ -157,6 +157,9 @@ public sealed record RouteApplication(string Name, Version? Maximal, Version? De
     /// <summary>Whether guests of other nodes are fenced like clients, because each node has its own data.</summary>
     public bool FencesPeers { get; init; }
 
+    /// <summary>Whether any of its releases has <c>loopbackClients</c>, so that the next default version may.</summary>
+    public bool LoopbackClients { get; init; }
+
     /// <summary><see cref="Maximal"/> as a code.</summary>
     public ulong MaximalCode { get; } = Maximal is null ? VersionCode.None : VersionCode.Encode(Maximal);
 
@@ -181,6 +184,9 @@ public sealed record RouteGuest(
 {
     /// <summary>Whether the guest has the host's IPv6 address too.</summary>
     public bool HasIp6 { get; init; }
+
+    /// <summary>Whether its release has <c>loopbackClients</c>.</summary>
+    public bool LoopbackClients { get; init; }
 
     /// <summary>Whether the guest is a shadow.</summary>
     public bool IsShadow { get; } = ShadowName.IsShadow(Application);

@@ -32,6 +32,9 @@ internal sealed record NodeElements(
     /// <summary>The guests of those applications, except the default versions.</summary>
     public IReadOnlySet<RuleAddress> Fenced { get; init; } = FrozenSet<RuleAddress>.Empty;
 
+    /// <summary>The guests with <c>loopbackClients</c>.</summary>
+    public IReadOnlySet<RuleAddress> Loopback { get; init; } = FrozenSet<RuleAddress>.Empty;
+
     /// <summary>The rules of <see cref="CanaryScript.Chain"/>.</summary>
     public string Canaries { get; init; } = "";
 
@@ -55,6 +58,7 @@ internal sealed record NodeElements(
             new RuleSet<DefaultGuest>("defaults", Defaults),
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),
             new RuleSet<RuleAddress>("fenced", Fenced),
+            new RuleSet<RuleAddress>("loopback", Loopback),
             new RuleSet<GuestPort>("serving", Serving),
             new RuleSet<RulePort>("holding", Holding),
             new RuleSet<GuestPort>("managed", Managed),

@@ -18,6 +18,9 @@ internal static class NodeRuleScript
     // Where the host's own programs look for a server of the host.
     private const string Loopback = "127.0.0.0/8";
 
+    // Guests trust these sources, so only the chain to_loopback may give them to a packet.
+    private const string TrustedSources = $"{WellKnown.LoopbackSource}, {WellKnown.CounterpartSource}";
+
     /// <summary>Forwarding is on for guests alone. What bridges of the host pass on between their ports may come by here,
     /// too.</summary>
     public const string OnlyGuests = """
@@ -59,6 +62,11 @@ internal static class NodeRuleScript
               set fenced {
                 type ipv4_addr
                 {{Initial(elements.Fenced)}}
+              }
+              # Guests whose releases have loopbackClients.
+              set loopback {
+                type ipv4_addr
+                {{Initial(elements.Loopback)}}
               }
               # What programs of the host hold at one of its addresses.
               set held {
@@ -107,6 +115,7 @@ internal static class NodeRuleScript
               # heed only 255 (RFC 5082).
               chain divert {
                 type filter hook prerouting priority raw
+                ip saddr { {{TrustedSources}} } drop
                 ip ttl 1 iifname "{{options.GuestLinkPrefix}}*" ip ttl set 2
                 ip ttl 1 fib daddr type local ip ttl set 2
                 iifname "{{options.GuestLinkPrefix}}*" jump from_guest
@@ -115,7 +124,7 @@ internal static class NodeRuleScript
                 {{OffloadRuleScript.Decided}}
                 # The rules of the guest's link have decided.
                 meta mark {{PacketMarks.ToHost}} accept
-                ip daddr { {{WellKnown.DaemonAddress}}, {{WellKnown.PredecessorAddress}} } accept
+                ip daddr { {{WellKnown.DaemonAddress}}, {{WellKnown.PredecessorAddress}}, {{TrustedSources}} } accept
                 tcp flags & (syn | ack) == syn goto from_guest_open
                 meta l4proto udp goto from_guest_udp
                 # By the mark, which a socket that has ended does not have any more: the kernel may carry a flow with its ports by
@@ -186,8 +195,8 @@ internal static class NodeRuleScript
                 meta mark {{PacketMarks.ToHost}} accept
                 iifname "{{options.GuestLinkPrefix}}*" ip daddr {{WellKnown.PredecessorAddress}} dnat to ip saddr map @predecessors
                 # Nobody is there. Said at once, also by a node that has no route it could be sent to.
-                iifname "{{options.GuestLinkPrefix}}*" ip daddr {{WellKnown.PredecessorAddress}} meta l4proto tcp reject with tcp reset
-                iifname "{{options.GuestLinkPrefix}}*" ip daddr {{WellKnown.PredecessorAddress}} reject
+                iifname "{{options.GuestLinkPrefix}}*" ip daddr { {{WellKnown.PredecessorAddress}}, {{TrustedSources}} } meta l4proto tcp reject with tcp reset
+                iifname "{{options.GuestLinkPrefix}}*" ip daddr { {{WellKnown.PredecessorAddress}}, {{TrustedSources}} } reject
                 iifname "{{options.GuestLinkPrefix}}*" goto to_peer
                 fib daddr type != local accept
                 # The node is one at each of the host's addresses, and so is the application.
@@ -228,9 +237,17 @@ internal static class NodeRuleScript
                 delete @clients { ip saddr : ip daddr }
                 update @clients { ip saddr : ip daddr }
               }
+              # The guest's own rules lead these sources to its loopback address.
+              chain to_loopback {
+                ct original ip daddr {{WellKnown.PredecessorAddress}} snat ip to {{WellKnown.CounterpartSource}}
+                ct original ip daddr != {{Loopback}} return
+                meta mark {{PacketMarks.ToHost}} snat ip to {{WellKnown.LoopbackSource}}
+                ip saddr { {{options.NodeAddress}}, {{Loopback}} } snat ip to {{WellKnown.LoopbackSource}}
+              }
               chain leave {
                 type nat hook postrouting priority {{GuardScript.SourceNatPriority}}
                 oifname "{{options.GuestLinkPrefix}}*" meta l4proto tcp ct status dnat jump remember
+                ip daddr @loopback jump to_loopback
                 # A guest takes its own address as a source for a forgery. What comes from other guests comes as from the host.
                 oifname "{{options.GuestLinkPrefix}}*" meta mark {{PacketMarks.ToHost}} snat ip to {{WellKnown.DaemonAddress}}
                 oifname "{{options.GuestLinkPrefix}}*" ip saddr { {{OwnAddresses(

@@ -37,6 +37,10 @@ internal static class RouteElements
         return new NodeElements(managed, registered, defaults, predecessors)
         {
             Canaries = CanaryScript.Rules(table),
+            Loopback = table
+                .Guests.Where(guest => guest.LoopbackClients)
+                .Select(guest => new RuleAddress(guest.PrivateAddress))
+                .ToHashSet(),
             Holding = table.HoldingPorts.Select(port => new RulePort(port)).ToHashSet(),
             Fenced = table
                 .Guests.Where(guest => guest.ApplicationEntry.HoldsClients && !guest.IsDefault)

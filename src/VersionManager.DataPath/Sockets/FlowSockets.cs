@@ -88,6 +88,14 @@ internal static unsafe class FlowSockets
     public static int StreamTo(uint address, int port, TimeSpan silence, out int error) =>
         Start(LibC.Socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), address, port, silence, out error);
 
+    /// <summary>Whether an accepted IPv6 connection was made to <c>::1</c>.</summary>
+    public static bool IsAtIp6Loopback(int descriptor)
+    {
+        SocketAddress6 local = default;
+        uint length = SocketAddress6.Size;
+        return LibC.GetSocketName(descriptor, (SocketAddress4*)&local, &length) == 0 && local.IsLoopback;
+    }
+
     /// <summary>
     /// A stream socket to a guest, from a foreign source. It takes another port when that one is in use: the guest then sees at
     /// least the right address.

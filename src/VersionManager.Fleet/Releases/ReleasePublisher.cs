@@ -110,6 +110,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.WriteJournal, "'hooks.repair' in release.json");
         if (release.Manifest.HostPorts.Count > 0)
             capabilities.Require(Capability.ReleaseHostPorts, "'hostPorts' in release.json");
+        if (release.Manifest.LoopbackClients)
+            capabilities.Require(Capability.ReleaseLoopbackClients, "'loopbackClients' in release.json");
         if (release.Manifest.Clustered)
             capabilities.Require(Capability.ReleaseClustered, "'clustered' in release.json");
     }

@@ -49,6 +49,9 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     /// <summary>Where the guest reaches other programs of its node.</summary>
     internal HostPorts HostPorts { get; init; } = HostPorts.None;
 
+    /// <summary>Whether the guest has <see cref="LoopbackRules"/>.</summary>
+    internal bool LoopbackClients { get; init; }
+
     /// <summary>What a shadow may reach; null for a real version.</summary>
     internal ShadowFilter? Shadow { get; init; }
 
@@ -107,7 +110,8 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
             """,
             cancellation: cancellation
         );
-        await Task.WhenAll(guestEnd, ConfigureAsync(tools, cancellation));
+        Task loopback = LoopbackClients ? LoopbackRules.ApplyAsync(this, tools, cancellation) : Task.CompletedTask;
+        await Task.WhenAll(guestEnd, loopback, ConfigureAsync(tools, cancellation));
     }
 
     /// <summary>Makes a tap that <paramref name="user"/> may open; the guest's kernel configures the other end.</summary>

@@ -46,6 +46,8 @@ internal sealed class GuestRoutes
         if (link.Network.PrefixLength < 32)
             hops[link.Network.Subnet.ToString()] = ToNode;
         hops[WellKnown.PredecessorAddress] = ToNode;
+        if (link.LoopbackClients)
+            hops[WellKnown.LoopbackSource] = hops[WellKnown.CounterpartSource] = ToNode;
         return new GuestRoutes(hops, link.SendingMtu);
     }
 

@@ -16,6 +16,9 @@ internal readonly struct SocketAddress6(int port)
     private readonly ulong _address = 0,
         _restOfAddress = 0;
     private readonly uint _scope = 0;
+
+    /// <summary>Whether the address is <c>::1</c>.</summary>
+    public bool IsLoopback => _address == 0 && BinaryPrimitives.ReverseEndianness(_restOfAddress) == 1;
 }
 
 /// <summary>struct sockaddr_in, with accessors in host byte order.</summary>

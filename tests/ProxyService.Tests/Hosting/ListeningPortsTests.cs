@@ -35,8 +35,10 @@ public sealed class ListeningPortsTests
             ListeningPorts.Find(process.Id, asked),
         ];
         IReadOnlySet<ManagedPort> loopback = ListeningPorts.Find(process.Id, asked, onLoopback: true);
+        IReadOnlySet<ManagedPort> localhost = ListeningPorts.Find(process.Id, asked, onLoopback: true, onlyLocalhost: true);
         process.Kill();
 
+        Assert.Equal([Tcp(7001)], localhost);
         Assert.Equal([Tcp(7001), Tcp(7003)], loopback.OrderBy(port => port.Port));
         foreach (IReadOnlySet<ManagedPort> found in answers)
             Assert.Equal([Tcp(7000), Udp(7000), Tcp(7002)], found.OrderBy(port => port.Port).ThenBy(port => port.Protocol));

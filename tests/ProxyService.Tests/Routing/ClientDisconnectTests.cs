@@ -18,6 +18,7 @@ public sealed class ClientDisconnectTests : IDisposable
     private NetworkNamespace _host = null!,
         _inSubnet = null!;
     private Socket _listener = null!;
+    private bool _loopbackClients;
 
     public void Dispose()
     {
@@ -29,8 +30,10 @@ public sealed class ClientDisconnectTests : IDisposable
     [InlineData("ip6=" + Ip6)]
     [InlineData("offload=false")]
     [InlineData(RoutedNode.OfOlderKernels)]
-    public async Task Disconnect_ResetsEveryClientAndNobodyElse(string option)
+    [InlineData("ip6=" + Ip6, true)]
+    public async Task Disconnect_ResetsEveryClientAndNobodyElse(string option, bool loopbackClients = false)
     {
+        _loopbackClients = loopbackClients;
         await StartAsync(option);
         (NetworkNamespace, string)[] paths =
         [
@@ -95,8 +98,8 @@ public sealed class ClientDisconnectTests : IDisposable
         _node.Namespace.Ip("addr", "replace", $"{Ip6}/64", "dev", "eth0", "nodad");
         foreach (RoutedNode node in new[] { _node, _peer })
         {
-            await node.AddGuestAsync("1.0", 1);
-            await node.AddGuestAsync("2.0", 2);
+            await node.AddGuestAsync("1.0", 1, shadow: null, [], _loopbackClients);
+            await node.AddGuestAsync("2.0", 2, shadow: null, [], _loopbackClients);
         }
         await _node.AddGuestAsync("3.0", 3, $"tcp/{Port}", $"udp/{Port}");
         await _node.Router.DoAsync("start " + Table("1.0"));

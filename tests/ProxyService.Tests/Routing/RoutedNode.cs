@@ -53,7 +53,13 @@ internal sealed class RoutedNode : IDisposable
         AddGuestAsync(version, slot, shadow: null, hostPorts);
 
     /// <summary>Adds a guest; <see cref="Table(string, string[])"/> leaves it out unless its name is a version.</summary>
-    public async Task AddGuestAsync(string version, int slot, ShadowFilter? shadow, string[] hostPorts)
+    public async Task AddGuestAsync(
+        string version,
+        int slot,
+        ShadowFilter? shadow,
+        string[] hostPorts,
+        bool loopbackClients = false
+    )
     {
         NodeNetwork place = new(Address, 24, null, "eth0", 1500)
         {
@@ -64,6 +70,7 @@ internal sealed class RoutedNode : IDisposable
         {
             TranslatesAfterRouting = _options.Contains(OfOlderKernels),
             HostPorts = new HostPorts([.. hostPorts.Select(ManagedPort.Parse)]),
+            LoopbackClients = loopbackClients,
             Shadow = shadow,
         };
         ToolRunner commands = NodeTools.In(Namespace);
@@ -105,6 +112,7 @@ internal sealed class RoutedNode : IDisposable
             .Where(g => Version.TryParse(g.Key, out _))
             .Select(g =>
                 $"App:{g.Key}@{g.Value.Private}{(ready.Contains(g.Key) ? "" : ":starting")}{after.GetValueOrDefault(g.Key)}"
+                + (_links.Any(link => link.LoopbackClients && link.PrivateAddress.Equals(g.Value.Private)) ? ":loopback" : "")
             );
         IEnumerable<string> ports = Enumerable.Range(7000, 20).SelectMany(p => new[] { $"tcp/{p}=App", $"udp/{p}=App" });
         string maximal = ready.OrderBy(Version.Parse).LastOrDefault() ?? "-";

@@ -39,6 +39,26 @@ public sealed class StartupTests
     }
 
     [Fact]
+    public async Task LoopbackClients_CountAManagedPortOnLoopback_ButNotTheUpstream()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        (node.Guests.Listens, node.Guests.ListensOnLoopback) = ((_, _) => false, true);
+        await node.RunAsync(TestRelease.Of("store", "1.0", manifest => OnLoopback(manifest) with { Ports = ["tcp/7001"] }));
+
+        TestRelease web = WebRelease.Of("1.0", OnLoopback);
+        await node.PublishAsync(web, start: true);
+        UpgradeInfo upgrade = await node.UpgradeAsync(web.Key, UpgradeState.Failed);
+        Assert.Contains("tcp/8000 only at a loopback address", upgrade.Reason, StringComparison.Ordinal);
+
+        static ReleaseManifest OnLoopback(ReleaseManifest manifest) =>
+            manifest with
+            {
+                LoopbackClients = true,
+                StartupTimeoutSeconds = 1,
+            };
+    }
+
+    [Fact]
     public async Task Timeouts_OfTheRelease_ReplaceTheDefaults()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();

@@ -8,6 +8,8 @@ namespace VersionManager.DataPath.Routing.Tcp;
 /// kernel brings it to the default version.</summary>
 internal sealed class Ip6ClientFlow : TcpFlow
 {
+    private const uint Ip4Loopback = 0x7f000001;
+
     private readonly ManagedPort _port;
 
     private Ip6ClientFlow(TcpLoop loop, int port)
@@ -25,7 +27,15 @@ internal sealed class Ip6ClientFlow : TcpFlow
             return;
         }
 
-        int guest = FlowSockets.StreamTo(loop.Context.NodeAddress, port, loop.Context.Options.PeerSilence, out _);
+        bool isLoopback =
+            loop.Context.Table.OwnerOf(TransportProtocol.Tcp, port) is { LoopbackClients: true }
+            && FlowSockets.IsAtIp6Loopback(descriptor);
+        int guest = FlowSockets.StreamTo(
+            isLoopback ? Ip4Loopback : loop.Context.NodeAddress,
+            port,
+            loop.Context.Options.PeerSilence,
+            out _
+        );
         if (guest < 0 || !flow.Guest.Open(loop.Events, guest))
             flow.Fail();
     }

@@ -14,8 +14,10 @@ public sealed class ClientDrainTests : IDisposable
     [Theory]
     [InlineData(WithIp6)]
     [InlineData(RoutedNode.OfOlderKernels)]
-    public async Task Drain_PooledAndYoungConnections_AnswersEveryDeliveredRequest(string option)
+    [InlineData(WithIp6, true)]
+    public async Task Drain_PooledAndYoungConnections_AnswersEveryDeliveredRequest(string option, bool loopbackClients = false)
     {
+        _network.HasLoopbackClients = loopbackClients;
         await _network.StartAsync(option);
         Socket listener = _network.Serve("1.0");
         (Socket Client, Socket Server)[] idle = await _network.ConnectAllAsync(listener),
@@ -158,8 +160,10 @@ public sealed class ClientDrainTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Drain_CancelledOrKilled_OpenConnectionsKeepWorking(bool kill)
+    [InlineData(false, true)]
+    public async Task Drain_CancelledOrKilled_OpenConnectionsKeepWorking(bool kill, bool loopbackClients = false)
     {
+        _network.HasLoopbackClients = loopbackClients;
         await _network.StartAsync(WithIp6);
         Socket listener = _network.Serve("1.0");
         // The last client uses the relay, whose connections end with the daemon.

@@ -16,8 +16,14 @@ public sealed class ClientHoldTests : IDisposable
     [Theory]
     [InlineData(WithIp6, 1)]
     [InlineData(RoutedNode.OfOlderKernels, 0)]
-    public async Task Hold_EveryKindOfClient_ReachesTheNextDefaultWithoutRetransmitting(string option, int events)
+    [InlineData(WithIp6, 1, true)]
+    public async Task Hold_EveryKindOfClient_ReachesTheNextDefaultWithoutRetransmitting(
+        string option,
+        int events,
+        bool loopbackClients = false
+    )
     {
+        _network.HasLoopbackClients = loopbackClients;
         await StartAsync(option);
         _network.Node.Namespace.Run("sysctl", "-qw", $"net.netfilter.nf_conntrack_events={events}");
         await _network.WatchAsync();

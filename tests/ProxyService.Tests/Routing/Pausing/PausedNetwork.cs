@@ -32,6 +32,11 @@ internal sealed class PausedNetwork : IDisposable
 
     public bool FencesPeers { get; set; }
 
+    /// <summary>Whether both versions have <c>loopbackClients</c>. Set it before the start.</summary>
+    public bool HasLoopbackClients { get; set; }
+
+    private string LoopbackSeen => HasLoopbackClients ? "127.0.0.1" : WellKnown.DaemonAddress;
+
     /// <summary>A client in what the node takes for its subnet, which <see cref="Host"/> is not in.</summary>
     public NetworkNamespace LocalHost { get; private set; } = null!;
 
@@ -43,16 +48,16 @@ internal sealed class PausedNetwork : IDisposable
             (Host, Ip4, "10.77.9.9"),
             (Host, SecondAddress, "10.77.9.9"),
             (Node.Namespace, Ip4, WellKnown.DaemonAddress),
-            (Node.Namespace, "127.0.0.1", WellKnown.DaemonAddress),
+            (Node.Namespace, "127.0.0.1", LoopbackSeen),
             (Node["other"], Ip4, WellKnown.DaemonAddress),
-            (Node["other"], "127.0.0.1", WellKnown.DaemonAddress),
+            (Node["other"], "127.0.0.1", LoopbackSeen),
             // Twice each: where the flow cache carries a host, only its first SYN passes the rules.
             (LocalHost, Ip4, LocalAddress),
             (LocalHost, Ip4, LocalAddress),
             (Peer.Namespace, Ip4, "10.77.9.2"),
             (Peer["other"], Ip4, "10.77.9.2"),
             (Host, Ip6, Node.Ip6 is null ? WellKnown.DaemonAddress : "fd77::9"),
-            (Node.Namespace, "::1", WellKnown.DaemonAddress),
+            (Node.Namespace, "::1", LoopbackSeen),
         ];
 
     /// <summary>The IPv6 relay carries no UDP.</summary>
@@ -135,17 +140,19 @@ internal sealed class PausedNetwork : IDisposable
 
     private async Task StartAsync(RoutedNode node)
     {
-        await node.AddGuestAsync("1.0", 1);
-        await node.AddGuestAsync("2.0", 2);
+        await node.AddGuestAsync("1.0", 1, shadow: null, [], HasLoopbackClients);
+        await node.AddGuestAsync("2.0", 2, shadow: null, [], HasLoopbackClients);
         await node.AddGuestAsync("other", 3, $"tcp/{Port}", $"udp/{Port}");
         await node.Router.DoAsync("start " + Table(node, "1.0"));
     }
 
     private string Table(RoutedNode node, string version)
     {
-        string flag = HoldsClients ? "+" : "";
+        string flag = HoldsClients ? "+" : "",
+            loopback = HasLoopbackClients ? ":loopback" : "";
         return (FencesPeers ? "!" : flag)
-            + $"App:2.0:{version} App:1.0@{Slot(1)} App:2.0@{Slot(2)}:after-{Slot(1)} Web:9.0:9.0 Web:9.0@{Slot(3)} {Ports}";
+            + $"App:2.0:{version} App:1.0@{Slot(1)}{loopback} App:2.0@{Slot(2)}{loopback}:after-{Slot(1)} "
+            + $"Web:9.0:9.0 Web:9.0@{Slot(3)} {Ports}";
 
         IPAddress Slot(int slot) => PrivateAddress.Of(node.Address, slot);
     }
