@@ -1,6 +1,7 @@
 using System.Text;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Comparisons;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Contracts.Shadows;
@@ -28,6 +29,7 @@ public static class Parsers
         new Dictionary<string, Action<byte[]>>
         {
             ["client-packet"] = ReadClientPacket,
+            ["command-frame"] = ReadCommandFrame,
             ["configuration"] = ReadConfiguration,
             ["datagram-header"] = ReadDatagramHeader,
             ["elf"] = ReadElf,
@@ -51,6 +53,19 @@ public static class Parsers
             ["tcp-segment"] = ReadTcpSegment,
             ["traffic-message"] = ReadTrafficMessage,
         };
+
+    private static void ReadCommandFrame(byte[] input)
+    {
+        try
+        {
+            using var stream = new MemoryStream(input);
+            Check(input.AsSpan().StartsWith(CommandFrame.Read(stream).ToBytes()), "A frame is written as it was read.");
+        }
+        catch (IOException)
+        {
+            // The connection is closed.
+        }
+    }
 
     private static void ReadHttpMessage(byte[] input) =>
         Check(

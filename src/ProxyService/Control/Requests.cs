@@ -13,15 +13,15 @@ internal static class Requests
 {
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(300);
 
-    /// <summary>The body as JSON.</summary>
+    /// <summary>The body as JSON, or what stands for it on an upgraded connection.</summary>
     /// <exception cref="RefusalException">The body is malformed.</exception>
-    public static async Task<T> ReadAsync<T>(HttpContext http, JsonTypeInfo<T> type)
+    public static async Task<T> ReadAsync<T>(HttpContext http, JsonTypeInfo<T> type, Stream? source = null)
         where T : class
     {
         try
         {
             T body =
-                await JsonSerializer.DeserializeAsync(http.Request.Body, type, http.RequestAborted)
+                await JsonSerializer.DeserializeAsync(source ?? http.Request.Body, type, http.RequestAborted)
                 ?? throw Invalid("The body is null.", "Write a JSON object; docs/control-api.md describes it.");
             http.Features.Get<AuditedRequest>()?.SetBody(body);
             return body;

@@ -258,6 +258,7 @@ internal static class FeatureServices
             ))
             .AddSingleton<TraceTable>()
             .AddSingleton<ProbeSender>()
+            .AddSingleton<Endpoints, CommandEndpoints>()
             .AddSingleton<Endpoints, CommitEndpoints>()
             .AddSingleton<Endpoints, ComparisonEndpoints>()
             .AddSingleton<Endpoints, CoordinatorEndpoints>()

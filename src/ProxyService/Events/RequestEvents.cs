@@ -101,7 +101,8 @@ internal static class RequestEvents
             "DELETE /v1/versions/{application}/{version}/clients" => $"Disconnect the clients of {target}",
             "POST /v1/guests" => $"Start a guest of {target}",
             "DELETE /v1/guests/{application}/{version}" => $"Remove the guest of {target}",
-            "POST /v1/guests/{application}/{version}/commands" => $"Run a command in {target}",
+            "POST /v1/guests/{application}/{version}/commands" or "POST /v1/guests/{application}/{version}/attach" =>
+                $"Run a command in {target}",
             "POST /v1/traces/{application}/{id}/probes" => $"Send a traced probe to {target}",
             "POST /v1/migrations" => $"Migrate state to {target}",
             "DELETE /v1/migrations/{application}" => $"Cancel the migration of {target}",

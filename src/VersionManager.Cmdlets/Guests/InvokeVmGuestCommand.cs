@@ -1,14 +1,13 @@
 using System.Management.Automation;
-using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
-using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
 /// <summary>Runs a command in the guests of a version, as the application's user and with its environment, and returns the lines
 /// of its output.</summary>
 /// <remarks>Standard error is shown and is no output. A command that fails is an error, with the exit status in
-/// <c>$Error[0].Exception.ExitStatus</c>. Ctrl-C ends the command and everything that it started.</remarks>
+/// <c>$Error[0].Exception.ExitStatus</c>. Ctrl-C ends the command and everything that it started. Secrets are
+/// redacted from lines and from standard error. -OutFile and -AsByteStream give the exact bytes, without redaction.</remarks>
 /// <example>
 /// <code>Invoke-VmGuest sourcerouter 2.0 -Node n1 cat /proc/loadavg</code>
 /// <para>Runs a program of the guest. Quote arguments that begin with a hyphen.</para>
@@ -18,9 +17,13 @@ namespace VersionManager.Cmdlets;
 /// <para>Runs a line of shell on every node. Each line of output has the name of its node.</para>
 /// </example>
 [Cmdlet(VerbsLifecycle.Invoke, "VmGuest", SupportsShouldProcess = true)]
-[OutputType(typeof(string))]
+[OutputType(typeof(string), typeof(byte[]))]
 public sealed class InvokeVmGuestCommand : VersionActionCmdlet
 {
+    private const int LongestTimeout = 86400;
+
+    private bool _hasNode;
+
     /// <summary>The program and its arguments. A relative program is one of the release.</summary>
     [Parameter(Mandatory = true, Position = 2, ValueFromRemainingArguments = true)]
     [ValidateNotNullOrEmpty]
@@ -32,10 +35,26 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
     [TextTransformation]
     public string[]? InputLine { get; set; }
 
-    /// <summary>How long the command may take before it is killed, in seconds, 1 to 86400.</summary>
+    /// <summary>A file on this computer that is streamed, unchanged, to the command's standard input.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? InFile { get; set; }
+
+    /// <summary>A file on this computer that gets the exact standard output of one guest. It is created or replaced only if the
+    /// command succeeds, and only its owner can read it.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string? OutFile { get; set; }
+
+    /// <summary>Returns the exact standard output of one guest as arrays of bytes, to pipe into a program.</summary>
+    [Parameter]
+    public SwitchParameter AsByteStream { get; set; }
+
+    /// <summary>How long the command may take before it is killed, in seconds, 1 to 86400. The default is 300, and 86400 with
+    /// -InFile, -OutFile or -AsByteStream.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
-    [ValidateRange(1, 86400)]
+    [ValidateRange(1, LongestTimeout)]
     [NumberTransformation]
     public int TimeoutSec { get; set; } = 300;
 
@@ -45,71 +64,35 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
 
     private protected override void ProcessNode(NodeReference node)
     {
-        string application = Application,
-            text = string.Join(' ', Command);
-        Version version = Version;
         WarnOfCommandLine(nameof(Command), Command);
-        if (!ShouldProcess(node.Name, $"Run '{text}' in the guest of {application} {version}"))
+        bool hasOneTarget = OutFile is not null || AsByteStream;
+        if (InFile is not null && InputLine is not null)
+            Refuse("Use either -InFile or -InputLine.");
+        if (OutFile is not null && AsByteStream)
+            Refuse("Use either -OutFile or -AsByteStream.");
+        if (hasOneTarget && _hasNode)
+            Refuse("-OutFile and -AsByteStream take the output of one guest. Name one node.");
+        _hasNode = true;
+        string saving = OutFile is null ? "" : $", and write its output to {FullPath(OutFile)}";
+        if (!ShouldProcess(node.Name, $"Run '{string.Join(' ', Command)}' in the guest of {Application} {Version}{saving}"))
             return;
-        GuestCommandLine command = new(
+        bool isUnlimited = (hasOneTarget || InFile is not null) && !MyInvocation.BoundParameters.ContainsKey(nameof(TimeoutSec));
+        var command = new GuestCommandLine(
             Command,
-            TimeoutSec,
+            isUnlimited ? LongestTimeout : TimeoutSec,
             InputLine is null ? null : string.Concat(InputLine.Select(line => line + "\n"))
         );
-        Enqueue(
-            node,
-            async (target, output, cancellation) =>
-            {
-                string lastError = "";
-                LineSplitter lines = new(line => output.Write(Named(line, target.Name)));
-                LineSplitter errors = new(line =>
-                {
-                    output.WriteHost($"{target.Name}: {line}");
-                    lastError = line;
-                });
-                GuestCommandOutput end = await target
-                    .Client.RunCommandAsync(
-                        application,
-                        version,
-                        command,
-                        part =>
-                        {
-                            lines.Add(part.Output ?? "");
-                            errors.Add(part.Error ?? "");
-                        },
-                        cancellation
-                    )
-                    .ConfigureAwait(false);
-                lines.Complete();
-                errors.Complete();
-                if (end.Warning is { } warning)
-                    output.WriteWarning($"{target.Name}: {warning}");
-                if (end.TimedOut)
-                    throw NodeErrorKind.TimedOut.At(
-                        target.Name,
-                        $"'{text}' was killed after {TimeoutSec} s. Give it more time with -TimeoutSec."
-                    );
-                if (end.ExitStatus != 0)
-                    throw new NodeException(
-                        NodeErrorKind.CommandFailed,
-                        target.Name,
-                        $"{target.Name}: '{text}' ended with status {end.ExitStatus}. {lastError}".TrimEnd()
-                    )
-                    {
-                        ExitStatus = end.ExitStatus,
-                    };
-            }
-        );
+        var run = new GuestCommandRun(Application, Version, command)
+        {
+            InFile = FullPath(InFile),
+            OutFile = FullPath(OutFile),
+            AsByteStream = AsByteStream,
+        };
+        Enqueue(node, run.RunAsync);
+
+        void Refuse(string why) =>
+            RefuseArgument(why, nameof(ProblemCode.InvalidRequest), ErrorCategory.InvalidArgument, node.Name);
     }
 
-    // As Invoke-Command does with PSComputerName.
-    private static PSObject Named(string line, string node)
-    {
-        PSObject named = new(line);
-        named.Properties.Add(new PSNoteProperty("Node", node));
-        // Selects a view that escapes control characters. The string itself stays unchanged for scripts.
-        if (TerminalText.HasControls(line))
-            named.TypeNames.Insert(0, "VersionManager.ControlText");
-        return named;
-    }
+    private string? FullPath(string? path) => path is null ? null : SessionState.Path.GetUnresolvedProviderPathFromPSPath(path);
 }

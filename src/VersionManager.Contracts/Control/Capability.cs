@@ -37,6 +37,9 @@ public static class Capability
     /// <summary>Supports <c>gateway.protocol</c> in <c>release.json</c>.</summary>
     public const string GatewayProtocol = "gateway-protocol";
 
+    /// <summary>Streams the bytes of a command in a guest in both directions.</summary>
+    public const string GuestAttach = "guest-attach";
+
     /// <summary>Runs an operator's command in a guest.</summary>
     public const string GuestCommands = "guest-commands";
 
@@ -123,6 +126,7 @@ public static class Capability
         FleetKey,
         GatewaySettings,
         GatewayProtocol,
+        GuestAttach,
         GuestCommands,
         GuestLogs,
         MetricsListener,

@@ -7,6 +7,15 @@ namespace VersionManager.Fleet;
 internal sealed class LineSplitter(Action<string> line)
 {
     private readonly StringBuilder _begun = new();
+    private readonly Decoder _decoder = Encoding.UTF8.GetDecoder();
+
+    /// <summary>Adds the next piece of UTF-8, which may end inside a character.</summary>
+    public Task AddAsync(ReadOnlyMemory<byte> bytes)
+    {
+        char[] text = new char[Encoding.UTF8.GetMaxCharCount(bytes.Length + 3)];
+        Add(new string(text, 0, _decoder.GetChars(bytes.Span, text, flush: false)));
+        return Task.CompletedTask;
+    }
 
     /// <summary>Adds the next piece.</summary>
     public void Add(string text)

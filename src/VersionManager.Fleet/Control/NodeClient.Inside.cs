@@ -1,3 +1,5 @@
+using System.Net;
+using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
@@ -66,6 +68,44 @@ internal sealed partial class NodeClient
             )
             .ConfigureAwait(false);
         return last?.ExitStatus is null ? throw _channel.Ended(new EndOfStreamException()) : last;
+    }
+
+    /// <summary>Runs a command in a version's guest, and streams its bytes in both directions.</summary>
+    /// <returns>The last part, with the exit status.</returns>
+    public async Task<GuestCommandOutput> AttachAsync(
+        string application,
+        Version version,
+        GuestCommandLine command,
+        CommandStreams streams,
+        CancellationToken cancellation
+    )
+    {
+        await RequireAsync(Capability.GuestAttach, "passing bytes to and from commands", cancellation).ConfigureAwait(false);
+        using var request = new HttpRequestMessage(
+            HttpMethod.Post,
+            $"/v1/guests/{Version(application, version)}/attach{Query(("raw", streams.IsRaw ? "true" : null))}"
+        );
+        request.Headers.Connection.Add("Upgrade");
+        request.Headers.Upgrade.ParseAdd(CommandFrame.Protocol);
+        using HttpResponseMessage response = await RawAsync(
+                request,
+                Deadline,
+                cancellation,
+                HttpCompletionOption.ResponseHeadersRead
+            )
+            .ConfigureAwait(false);
+        if (response.StatusCode != HttpStatusCode.SwitchingProtocols)
+            throw ToException(request, response, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
+        using var attached = new CommandConnection(
+            await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false),
+            _channel.Ended
+        );
+        CommandFrame last = await attached
+            .RunAsync(JsonSerializer.SerializeToUtf8Bytes(command, ContractsJson.Default.GuestCommandLine), streams, cancellation)
+            .ConfigureAwait(false);
+        return last.Kind == CommandFrameKind.Exit
+            ? Read(last.Payload.ToArray(), ContractsJson.Default.GuestCommandOutput)
+            : throw new ProblemException(connection.Name, Read(last.Payload.ToArray(), ContractsJson.Default.Problem));
     }
 
     /// <summary>Sends a request whose answer comes line by line, for as long as the daemon has more.</summary>

@@ -159,4 +159,7 @@ public enum NodeErrorKind
 
     /// <summary>With the given signers, a version that runs could not start again.</summary>
     VersionUntrusted,
+
+    /// <summary>The file for the input or output of a command cannot be read or written on this computer.</summary>
+    LocalFileFailed,
 }

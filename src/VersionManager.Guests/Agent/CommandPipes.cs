@@ -11,7 +11,15 @@ internal sealed class CommandPipes : IDisposable
     private readonly List<Thread> _readers = [];
 
     public CommandPipes(string? input, Action<TextReader> output, Action<TextReader> error) =>
-        ChildEnds = [Feed(input), Read(output), Read(error)];
+        ChildEnds = [Feed(input), Read(AsText(output)), Read(AsText(error))];
+
+    /// <summary>Pipes of bytes. Each is closed when its function returns.</summary>
+    public CommandPipes(Action<Stream> input, Action<Stream> output, Action<Stream> error)
+    {
+        var pipe = StandardPipe.Create();
+        Serve("input", pipe.Writer, FileAccess.Write, input);
+        ChildEnds = [pipe.Reader, Read(output), Read(error)];
+    }
 
     /// <summary>The command's standard input, output and error.</summary>
     public IReadOnlyList<SafeFileHandle> ChildEnds { get; }
@@ -54,16 +62,27 @@ internal sealed class CommandPipes : IDisposable
         }
     }
 
-    private SafeFileHandle Read(Action<TextReader> consume)
+    private static Action<Stream> AsText(Action<TextReader> consume) =>
+        stream =>
+        {
+            using var reader = new StreamReader(stream);
+            consume(reader);
+        };
+
+    private static Thread Serve(string name, SafeFileHandle end, FileAccess access, Action<Stream> work) =>
+        AgentThread.Start(
+            name,
+            () =>
+            {
+                using var stream = new FileStream(end, access, bufferSize: 0);
+                work(stream);
+            }
+        );
+
+    private SafeFileHandle Read(Action<Stream> consume)
     {
         var pipe = StandardPipe.Create();
-        _readers.Add(AgentThread.Start("output", Consume));
+        _readers.Add(Serve("output", pipe.Reader, FileAccess.Read, consume));
         return pipe.Writer;
-
-        void Consume()
-        {
-            using var reader = new StreamReader(new FileStream(pipe.Reader, FileAccess.Read, bufferSize: 0));
-            consume(reader);
-        }
     }
 }

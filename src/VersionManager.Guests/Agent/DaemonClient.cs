@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 
 namespace VersionManager.Guests.Agent;
 
@@ -43,6 +44,36 @@ internal static class DaemonClient
         for (int sent = 0; sent < request.Length; )
             sent += socket.Send(request.AsSpan(sent));
         return Parse(ReceiveAll(socket));
+    }
+
+    /// <summary>Opens a connection that carries <see cref="CommandFrame"/>s, without a time limit.</summary>
+    /// <exception cref="IOException">The daemon cannot be reached, or refuses.</exception>
+    public static NetworkStream Upgrade(string path)
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            socket.Connect(Daemon);
+            var connection = new NetworkStream(socket, ownsSocket: true);
+            connection.Write(
+                Encoding.ASCII.GetBytes(
+                    $"POST {path} HTTP/1.1\r\nHost: {WellKnown.DaemonAddress}\r\nContent-Length: 0\r\n"
+                        + $"Connection: Upgrade\r\nUpgrade: {CommandFrame.Protocol}\r\n\r\n"
+                )
+            );
+            // Byte by byte, because frames follow at once.
+            byte[] head = [];
+            while (!head.AsSpan().EndsWith("\r\n\r\n"u8) && connection.ReadByte() is >= 0 and var next)
+                head = [.. head, (byte)next];
+            return Parse(head).Status == (int)HttpStatusCode.SwitchingProtocols
+                ? connection
+                : throw new IOException("The daemon refused.");
+        }
+        catch (Exception error) when (error is SocketException or IOException)
+        {
+            socket.Dispose();
+            throw new IOException($"The guest cannot connect the command to the daemon: {error.Message}", error);
+        }
     }
 
     private static byte[] ReceiveAll(Socket socket)

@@ -146,6 +146,11 @@ internal sealed class GuestAgent : IDisposable
                 GuestCommandKind.Install => Install(),
                 GuestCommandKind.Start => Start(command),
                 GuestCommandKind.Run when command.Identity is not null => _named.Run(command, said => Report(command, said)),
+                GuestCommandKind.Run when command.Attached is not null => new AttachedCommand(
+                    _processes,
+                    _streamed,
+                    command
+                ).Execute(),
                 GuestCommandKind.Run when command.Streams => new StreamedCommand(_processes, _streamed, command).Execute(),
                 GuestCommandKind.Run => Execute(command),
                 GuestCommandKind.End => End(command),

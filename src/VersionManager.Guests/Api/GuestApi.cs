@@ -44,6 +44,7 @@ public static class GuestApi
         routes.MapPost("/v1/guest/command/{id:long}", For(guests, CompleteAsync));
         routes.MapPost("/v1/guest/command/{id:long}/progress", For(guests, AdvanceAsync));
         routes.MapPost("/v1/guest/command/{id:long}/output", For(guests, PassAsync));
+        routes.MapPost("/v1/guest/command/{id:long}/attach", For(guests, AttachAsync));
         routes.MapPost("/v1/guest/ended", For(guests, EndAsync));
         routes.MapPost("/v1/ports/{protocol}/{port}", For(guests, (http, guest) => PortAsync(http, guest, ports.RegisterAsync)));
         routes.MapDelete(
@@ -138,6 +139,16 @@ public static class GuestApi
     {
         if (await ReadAsync(http, AgentJson.Default.GuestCommandOutput) is { } output)
             http.Response.StatusCode = StatusOf(await guest.Channel.PassAsync(Number(http), output));
+    }
+
+    private static async Task AttachAsync(HttpContext http, Guest guest)
+    {
+        if (http.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade)
+            await RefuseAsync(http, Invalid("This path needs 'Connection: Upgrade'."));
+        else if (guest.Channel.FindConnection(Number(http)) is { } serve)
+            await serve(await upgrade.UpgradeAsync());
+        else
+            http.Response.StatusCode = StatusOf(isAwaited: false);
     }
 
     private static async Task EndAsync(HttpContext http, Guest guest)

@@ -27,6 +27,16 @@ public sealed record GuestCommand(
     /// <summary>The name under which all command lines that stream are ended together.</summary>
     public const string Streamed = "streamed";
 
+    /// <summary>The program of an attached command for agents that cannot attach. It cannot exist, so they run nothing.</summary>
+    internal const string NoProgram = "/dev/null/attach";
+
+    /// <summary>A command line whose streams the agent connects to the daemon, in place of <see cref="Arguments"/>.</summary>
+    public IReadOnlyList<string>? Attached { get; init; }
+
+    /// <summary>Serves the agent's connection for <see cref="Attached"/>, which carries <see cref="CommandFrame"/>s.</summary>
+    [JsonIgnore]
+    public Func<Stream, Task>? Connection { get; init; }
+
     /// <summary>Told what the command line says of its progress, in order; null for nobody.</summary>
     [JsonIgnore]
     public Action<CommandProgress>? Progress { get; init; }
@@ -66,6 +76,17 @@ public sealed record GuestCommand(
             Input = line.Input,
             Streams = true,
             Output = output,
+        };
+
+    /// <summary>Runs a command line with its streams on a connection of its own. It is killed when that closes.</summary>
+    /// <param name="line">The command line, without input.</param>
+    /// <param name="connection">Serves the connection.</param>
+    public static GuestCommand Attach(GuestCommandLine line, Func<Stream, Task> connection) =>
+        Run([NoProgram], TimeSpan.FromSeconds(line.TimeoutSeconds)) with
+        {
+            Attached = line.Command,
+            Streams = true,
+            Connection = connection,
         };
 
     /// <summary>Sees that the release is there and can be started.</summary>

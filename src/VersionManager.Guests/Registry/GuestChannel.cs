@@ -160,6 +160,13 @@ internal sealed class GuestChannel
         }
     }
 
+    /// <summary>What serves the connection of an attached command; null when nobody waits for it any more.</summary>
+    public Func<Stream, Task>? FindConnection(long number)
+    {
+        lock (_lock)
+            return Find(number)?.Command.Connection;
+    }
+
     private GuestCommand? FirstAfter(long after)
     {
         _lastNumber = Math.Max(_lastNumber, after);

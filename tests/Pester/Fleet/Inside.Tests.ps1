@@ -34,6 +34,63 @@ Describe 'Invoke-VmGuest on hosts' -Tag Integration {
     }
 }
 
+Describe 'Bytes of Invoke-VmGuest on hosts' -Tag Integration {
+    BeforeAll {
+        $guest = @{ Application = 'inside'; Version = '1.0'; Node = $nodes[0] }
+        $folder = (New-Item -ItemType Directory (Join-Path $TestDrive bytes)).FullName
+        $source = Join-Path $TestDrive source
+        # Larger than the windows of both directions, with a secret that redaction would replace.
+        $secret = [guid]::NewGuid().ToString('N')
+        $bytes = [Security.Cryptography.RandomNumberGenerator]::GetBytes(8MB)
+        [Text.Encoding]::ASCII.GetBytes($secret).CopyTo($bytes, 100)
+        [IO.File]::WriteAllBytes($source, $bytes)
+        $hash = (Get-FileHash $source).Hash
+        Set-AppSetting inside TOKEN -Secret ([Net.NetworkCredential]::new('', $secret).SecurePassword) -Node $nodes[0] 3>$null
+    }
+
+    AfterEach { Get-ChildItem $folder -Force | Remove-Item -Force }
+
+    It 'pass unchanged in both directions at once' {
+        Invoke-VmGuest @guest cat -InFile $source -OutFile "$folder/copy"
+        Invoke-VmGuest @guest cat -InFile $source -AsByteStream | Set-Content "$folder/piped" -AsByteStream
+
+        (Get-FileHash "$folder/copy", "$folder/piped").Hash | Should -Be $hash, $hash
+        (Get-Item "$folder/copy").UnixMode | Should -Be '-rw-------'
+    }
+
+    It 'are redacted as lines and on standard error' {
+        Invoke-VmGuest @guest -Command printenv, TOKEN -InFile $source | Should -Be '***'
+        $shown = Invoke-VmGuest @guest -Command sh, -c, 'printenv TOKEN >&2' -OutFile "$folder/empty" 6>&1
+
+        "$shown" | Should -Be "$($nodes[0]): ***"
+    }
+
+    It 'leave the earlier file after <Id>' -ForEach @(
+        @{ Id = 'CommandFailed'; With = @{ Command = 'sh', '-c', 'echo part; exit 1' } }
+        @{ Id = 'TimedOut'; With = @{ Command = 'sh', '-c', 'echo part; sleep 100'; TimeoutSec = 1 } }
+        @{ Id = 'InvalidRequest'; With = @{ Command = 'no-such-program' } }
+        @{ Id = 'LocalFileFailed'; With = @{ Command = 'cat'; InFile = '/no/such/file' } }
+    ) {
+        Set-Content "$folder/dump" earlier
+
+        Assert-OneError $Id Invoke-VmGuest { Invoke-VmGuest @guest @With -OutFile "$folder/dump" }
+
+        Get-ChildItem $folder -Force | Get-Content | Should -Be earlier
+    }
+
+    It 'kill a command whose reader has left, before it sees the end of its input' {
+        $script = 'echo begun; cat >/dev/null; touch /tmp/complete'
+        $null = Invoke-VmGuest @guest -Command sh, -c, $script -InFile /dev/zero -AsByteStream | Select-Object -First 1
+
+        Wait-Until { -not (Invoke-VmGuest @guest -Command sh, -c, 'grep -lx cat /proc/[0-9]*/comm; true') } -Because 'it is killed'
+        Invoke-VmGuest @guest ls /tmp | Should -Not -Contain complete
+    }
+
+    It 'come from one node only' {
+        { Invoke-VmGuest inside 1.0 -Node $nodes true -OutFile "$folder/dump" } | Should -Throw '*one node*'
+    }
+}
+
 Describe 'Name lookups in guests' -Tag Integration {
     BeforeAll {
         Set-TestResolver 2

@@ -1,0 +1,148 @@
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Features;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Control;
+
+/// <summary>Operators' commands in guests, with text or with bytes.</summary>
+internal sealed class CommandEndpoints(
+    IGuestHost guests,
+    HookRunner runner,
+    ShadowTable shadows,
+    SettingStore settings,
+    VersionTable versions
+) : Endpoints
+{
+    private const int LongestCommand = 86_400,
+        Killed = 137;
+
+    public override void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapPost("/v1/guests/{application}/{version}/commands", StreamAsync);
+        routes.MapPost("/v1/guests/{application}/{version}/attach", AttachAsync);
+    }
+
+    private async Task StreamAsync(HttpContext http)
+    {
+        ReleaseKey key = Requests.Key(http);
+        GuestCommandLine line = Checked(await Requests.ReadAsync(http, Json.GuestCommandLine));
+        using var answer = new GuestCommandAnswer(http);
+        await answer.WriteAsync(await RunAsync(key, GuestCommand.Stream(line, answer.WriteAsync), http.RequestAborted));
+    }
+
+    private async Task AttachAsync(HttpContext http)
+    {
+        ReleaseKey key = Requests.Key(http);
+        if (http.Features.Get<IHttpUpgradeFeature>() is not { IsUpgradableRequest: true } upgrade)
+            throw Requests.Invalid($"This path needs 'Connection: Upgrade', 'Upgrade: {CommandFrame.Protocol}' and no body.");
+        bool isRaw = Requests.Query(http, "raw") == "true";
+        http.Response.Headers.Upgrade = CommandFrame.Protocol;
+        Stream client = await upgrade.UpgradeAsync();
+        using var relay = new CommandRelay(client, isRaw ? null : NewRedactor(), NewRedactor());
+        using var left = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        Task? receiving = null;
+        try
+        {
+            GuestCommand command = GuestCommand.Attach(await ReadCommandAsync(http, client), relay.ServeAsync);
+            receiving = ReceiveAsync();
+            GuestCommandOutput end = await RunAsync(key, command, left.Token);
+            relay.Detach();
+            if (!relay.IsComplete && end.ExitStatus != Killed)
+                throw new RefusalException(ProblemCode.GuestFailed, $"The connection to the command in {key} was lost.");
+            await relay.TrySendAsync(
+                new(CommandFrameKind.Exit, JsonSerializer.SerializeToUtf8Bytes(end, Json.GuestCommandOutput))
+            );
+        }
+        catch (OperationCanceledException) when (left.IsCancellationRequested)
+        {
+            // The client has left.
+        }
+        catch (Exception error) when (RefusalException.Of(error) is { } refusal)
+        {
+            relay.Detach();
+            await relay.TrySendAsync(
+                new(CommandFrameKind.Problem, JsonSerializer.SerializeToUtf8Bytes(refusal.ToProblem(), Json.Problem))
+            );
+            // The client closes first: sshd ends the whole connection of a client that writes to a closed channel.
+            await (receiving ?? ReceiveAsync());
+            throw;
+        }
+        relay.Detach();
+        await (receiving ?? Task.CompletedTask);
+
+        StreamRedactor NewRedactor() => new(() => settings.RedactorOf(key.Application));
+
+        async Task ReceiveAsync()
+        {
+            await relay.ReceiveAsync(left.Token);
+            await left.CancelAsync();
+        }
+    }
+
+    private static async Task<GuestCommandLine> ReadCommandAsync(HttpContext http, Stream client)
+    {
+        CommandFrame first;
+        try
+        {
+            first = await CommandFrame.ReadAsync(client, http.RequestAborted);
+        }
+        catch (IOException error)
+        {
+            throw Requests.Invalid($"The command did not arrive: {error.Message}");
+        }
+        if (first.Kind != CommandFrameKind.Command)
+            throw Requests.Invalid("The first frame must be the command.");
+        using var json = new MemoryStream(first.Payload.ToArray());
+        GuestCommandLine line = Checked(await Requests.ReadAsync(http, Json.GuestCommandLine, json));
+        return line.Input is null ? line : throw Requests.Invalid("input: send it in frames.");
+    }
+
+    private static GuestCommandLine Checked(GuestCommandLine line)
+    {
+        if (line.Command is not [{ Length: > 0 }, ..])
+            throw Requests.Invalid("command: there is no program.", "Write a list of the program and its arguments.");
+        if (line.TimeoutSeconds is not (>= 1 and <= LongestCommand))
+            throw Requests.Invalid($"timeoutSeconds: write a number from 1 to {LongestCommand}.");
+        return line;
+    }
+
+    /// <summary>Runs a command, and returns the last part of the response.</summary>
+    private async Task<GuestCommandOutput> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation)
+    {
+        ReleaseKey inside = shadows.GuestOf(key);
+        if (guests.All.Concat(guests.Shadows).Of(inside) is not { State: GuestState.Running })
+            throw GuestEndpoints.NoGuest(key);
+        CommandResult? result = null;
+        // A command reaches the application past the network fence, so it ends where clients do.
+        await versions.RunWhileAsync(
+            view => inside != key || !view.TrafficOf(key.Application).IsFencing(key.Version),
+            async token => result = await runner.RunCommandAsync(inside, command, token),
+            cancellation
+        );
+        return result is null
+            ? new GuestCommandOutput
+            {
+                Error = $"A cutover is moving the clients of {key}, and has ended this command.\n",
+                ExitStatus = Killed,
+            }
+            : new GuestCommandOutput
+            {
+                // Of an agent of an earlier build, which does not stream.
+                Output = result.Output.Length == 0 ? null : result.Output,
+                ExitStatus = result.ExitCode,
+                TimedOut = result.TimedOut,
+                Warning = inside == key ? WarningIfStale(key) : null,
+            };
+    }
+
+    private string? WarningIfStale(ReleaseKey key) =>
+        versions.View.TrafficOf(key.Application) is { Active: { } active } traffic && traffic.Stale.Contains(key.Version)
+            ? $"{key} is stale. It lacks the writes of the active version, {active}, and nothing written to it reaches clients."
+            : null;
+}
