@@ -32,6 +32,7 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<PathInfo>))]
 [JsonSerializable(typeof(RegisterPortRequest))]
 [JsonSerializable(typeof(FolderGrant))]
+[JsonSerializable(typeof(IReadOnlyList<FolderInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<SettingInfo>))]
 [JsonSerializable(typeof(SetSettingRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GatewaySettingsInfo>))]

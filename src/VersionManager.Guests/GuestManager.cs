@@ -9,7 +9,6 @@ using VersionManager.Guests.Links;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Recovery;
 using VersionManager.Guests.Registry;
-using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.Storage;
@@ -107,6 +106,8 @@ public sealed class GuestManager : IAsyncDisposable
     {
         await GuestLink.PrepareNodeAsync(_tools, cancellation);
         GuestFolders.CloseState(_options);
+        foreach ((_, VersionStorage storage) in VersionStorage.FindAll(Path.Combine(_options.DataFolder, "guests")))
+            storage.FinishMoves();
         _table.Load();
         var recovery = new GuestRecovery(_options, _table, _access.Grant, _time, _log);
         foreach (GuestFolders unknown in await recovery.RebuildRecordsAsync(cancellation))
@@ -159,13 +160,13 @@ public sealed class GuestManager : IAsyncDisposable
     public Task StopAsync(Guest guest, TimeSpan grace, CancellationToken cancellation = default) =>
         _supervisor.StopAsync(guest, grace, cancellation);
 
-    /// <summary>Deletes what a version's guests have left on this node: state folders and log.</summary>
+    /// <summary>Deletes what a version's guests have left on this node, except the operator's folders.</summary>
     /// <exception cref="GuestException">The version has a guest.</exception>
     public void DeleteState(string application, Version version)
     {
         if (Find(application, version) is not null)
             throw new GuestException(ProblemCode.VersionInUse, $"{application} {version} has a guest. Stop it first.");
-        FolderTree.Delete(new GuestFolders(_options, application, version, 0).Lasting);
+        GuestFolders.StorageOf(_options, application, version).Delete();
     }
 
     /// <summary>Whether a version has state folders on this node.</summary>

@@ -57,9 +57,11 @@ internal sealed class GuestStarter(
         {
             await driver.CleanAsync(guest.Folders, both.Token);
             ReleaseRoot.DeleteLegacy(spec);
+            HostFolders.Check(guest, spec.Predecessor);
             guest.HiddenDataWarning = HiddenData.Check(guest);
             await StateSeeder.SeedAsync(guest, user, tools, both.Token);
             guest.Folders.Create(spec.Manifest, user);
+            HostFolders.CreateSocketFolders(guest, user);
             LogFile.Begin(guest.LogPath, options.LogLimit);
             NodeProcess process = await driver.BootAsync(guest, user, both.Token);
             table.Note(guest, record => record with { Process = process });
@@ -121,6 +123,12 @@ internal sealed class GuestStarter(
             return;
         try
         {
+            // A server's own lock file does not protect its data from a process in other namespaces.
+            if (stage == GuestStage.Started && HostFolders.FindHostUser(guest.Folders.Storage) is { } other)
+                throw new GuestException(
+                    ProblemCode.GuestFailed,
+                    $"{guest.Application} {guest.Version} was not started, because its state is in use: {other}. Stop that first."
+                );
             CommandResult result = await commands.SendAsync(guest, command, command.Timeout, what, cancellation);
             if (result.Error is not null)
                 throw new GuestException(

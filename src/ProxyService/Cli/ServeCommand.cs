@@ -13,6 +13,7 @@ using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.Daemon;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Logs;
 using VersionManager.ProxyService.Ports;
@@ -57,6 +58,7 @@ internal static class ServeCommand
         Directory.CreateDirectory(options.RunFolder);
         NodeIdentity identity = NodeIdentity.LoadOrCreate(folder, GuestManager.FindNodeId(options.RunFolder));
         var settings = new SettingStore(folder, TimeProvider.System);
+        var grants = new GrantStore(folder, TimeProvider.System);
         await using var guests = new GuestManager(
             new GuestOptions
             {
@@ -66,6 +68,7 @@ internal static class ServeCommand
                 Hidden = configuration.Hidden,
                 HostPorts = configuration.HostPorts,
                 Settings = settings,
+                Grants = grants,
             },
             network,
             tools,
@@ -96,7 +99,8 @@ internal static class ServeCommand
             Network = network,
             Kernel = obstacle is null ? kernel : kernel.WithoutIp6(obstacle),
             Isolations = guests.Isolations,
-            Guests = new GuestHost(guests, settings),
+            Guests = new GuestHost(guests, settings, grants),
+            Grants = grants,
             Settings = settings,
             Tools = tools,
             PeerConnect = (peer, purpose, application, token) =>

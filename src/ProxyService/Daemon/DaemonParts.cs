@@ -6,6 +6,7 @@ using VersionManager.DataPath.Routing;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Coordination;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
@@ -51,6 +52,9 @@ internal sealed record DaemonParts
 
     /// <summary>The settings that <see cref="Guests"/> uses; null to load them from <see cref="Data"/>.</summary>
     public SettingStore? Settings { get; init; }
+
+    /// <summary>The grants that <see cref="Guests"/> uses; null to load them from <see cref="Data"/>.</summary>
+    public GrantStore? Grants { get; init; }
 
     public required ToolRunner Tools { get; init; }
 

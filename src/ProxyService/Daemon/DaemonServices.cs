@@ -8,6 +8,7 @@ using VersionManager.ProxyService.Control;
 using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Events;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
@@ -98,6 +99,7 @@ internal static class DaemonServices
         services.AddSingleton(parts.Guests);
         services.AddSingleton(parts.Settings ?? new SettingStore(parts.Data, parts.Clock));
         services.AddSingleton<WorkingSettings>();
+        services.AddSingleton(parts.Grants ?? new GrantStore(parts.Data, parts.Clock));
         services.AddSingleton(parts.Tools);
         services.AddSingleton(parts.Kernel);
         services.AddSingleton(parts.SyncConnect);

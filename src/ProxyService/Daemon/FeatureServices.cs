@@ -9,6 +9,7 @@ using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Events;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
@@ -44,6 +45,7 @@ internal static class FeatureServices
         AddReleases(services, parts);
         AddVersions(services, parts);
         AddGateways(services, parts);
+        AddFolders(services, parts);
         AddTraffic(services, parts);
         AddOperations(services, parts);
         AddRollouts(services);
@@ -116,6 +118,13 @@ internal static class FeatureServices
         if (parts.Gateways is { } options)
             services.AddSingleton(options).AddWith<GatewayStarter>(parts.Network.Address.ToString());
     }
+
+    private static void AddFolders(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddWith<HostPaths>(parts.RunFolder)
+            .AddWith<SocketLinks>(parts.RunFolder)
+            .AddSingleton<FolderGrants>()
+            .AddSingleton<FolderReport>();
 
     private static void AddTraffic(IServiceCollection services, DaemonParts parts) =>
         services
@@ -264,6 +273,7 @@ internal static class FeatureServices
             .AddSingleton<Endpoints, CoordinatorEndpoints>()
             .AddSingleton<Endpoints, EventEndpoints>()
             .AddSingleton<Endpoints, FleetEndpoints>()
+            .AddSingleton<Endpoints, FolderEndpoints>()
             .AddSingleton<Endpoints, GatewayEndpoints>()
             .AddSingleton<Endpoints, GatewaySettingEndpoints>()
             .AddSingleton<Endpoints, GuestEndpoints>()

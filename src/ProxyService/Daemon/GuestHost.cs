@@ -6,6 +6,7 @@ using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
@@ -19,11 +20,12 @@ internal sealed class GuestHost : IGuestHost
 
     private readonly GuestManager _guests;
     private readonly SettingStore _settings;
+    private readonly GrantStore? _grants;
 
     /// <summary>A host of the guests of <paramref name="guests"/>.</summary>
-    public GuestHost(GuestManager guests, SettingStore settings)
+    public GuestHost(GuestManager guests, SettingStore settings, GrantStore? grants = null)
     {
-        (_guests, _settings) = (guests, settings);
+        (_guests, _settings, _grants) = (guests, settings, grants);
         guests.Failed += guest =>
         {
             if (guest.Spec.Shadow is null)
@@ -148,6 +150,7 @@ internal sealed class GuestHost : IGuestHost
         ExplainAsync(() =>
         {
             _settings.RequireIntact();
+            _grants?.RequireIntact();
             return _guests.BootAsync(spec, cancellation);
         });
 

@@ -11,6 +11,7 @@ using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
@@ -65,6 +66,7 @@ internal static class NodeCleaner
             TimeSpan grace = guest.Spec.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Grace;
             await guests.StopAsync(guest, grace, cancellation);
         }
+        new SocketLinks(new GrantStore(folder, TimeProvider.System), runFolder).Publish(_ => null, (_, _) => { });
         await EndGatewaysAsync(new GatewayStore(folder, TimeProvider.System), cancellation);
         await using var router = new Router(
             new RouterOptions

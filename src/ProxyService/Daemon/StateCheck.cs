@@ -5,6 +5,7 @@ using VersionManager.DataPath.Peers;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Membership;
@@ -43,6 +44,7 @@ internal static class StateCheck
             () => _ = new ShadowTable(folder, clock),
             () => _ = new RolloutTable(folder, clock),
             () => _ = new GatewayStore(folder, clock),
+            () => _ = new GrantStore(folder, clock),
             () => _ = new SettingStore(folder, clock),
             () => _ = new PortRegistry(folder, network.Address, clock, NullLogger<PortRegistry>.Instance),
             () => _ = new FleetMembership(folder, network.KnownAs, new PeerAuthentication(), clock),

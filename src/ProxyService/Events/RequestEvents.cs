@@ -56,6 +56,7 @@ internal static class RequestEvents
             StartMigrationRequest body => (body.Application, body.To),
             RegisterPortRequest body => (body.Application, null),
             Contracts.Tracing.ProbeRequest body => (named, body.Version),
+            FolderGrant body => (named, body.Version),
             RollBackRequest body => (named, body.Version),
             SwitchRequest body => (named, body.Version),
             _ => (named, ReleaseRules.Version(request.Parameter("version") ?? "", out Version? parsed) is null ? parsed : null),
@@ -115,6 +116,8 @@ internal static class RequestEvents
             "POST /v1/gateway-settings/{application}" => $"Change the gateway settings of {target}",
             "POST /v1/gateways/{application}/compensations" => $"Run the compensate hook of {target}",
             "POST /v1/writes/{application}/{version}/repairs" => $"Repair the writes of {target}",
+            "POST /v1/folders/{application}" => $"Grant a host path to {target}",
+            "POST /v1/folders/{application}/revoke" => $"Revoke a host path of {target}",
             "POST /v1/ports" => $"Register a port for {target}",
             "DELETE /v1/ports/{protocol}/{port}" =>
                 $"Unregister port {request.Parameter("port")}/{request.Parameter("protocol")}",
@@ -145,6 +148,7 @@ internal static class RequestEvents
             CommitReleaseRequest commit => [If(!commit.Start && commit.Shadow is null, "without starting it")],
             SetGatewayRequest gateway => [If(gateway.Journal == true, "journal on"), If(gateway.Journal == false, "journal off")],
             SetSettingRequest setting => [If(setting.NoRollback, "without rollback")],
+            FolderGrant grant => [$"{grant.Kind}".ToLowerInvariant(), grant.HostPath],
             RegisterPortRequest port => [$"{port.Port}/{port.Protocol}".ToLowerInvariant()],
             // Only the program, even if a whole command line was passed as one word.
             GuestCommandLine { Command: [{ } program, ..] } => [program.Split([' ', '\t', '\n', '='])[0]],

@@ -2,6 +2,7 @@ using System.Runtime.ExceptionServices;
 using VersionManager.Contracts;
 using VersionManager.DataPath.Routes;
 using VersionManager.Hosting;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
@@ -30,6 +31,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
     private readonly PublishedRoutes _gateways;
     private readonly ClientCloser _closer;
     private readonly TrafficHooks _hooks;
+    private readonly SocketLinks _sockets;
     private readonly ILogger _log;
     private readonly BackgroundTasks _tasks = new();
     private readonly VersionSteps<Closure> _closures;
@@ -53,6 +55,8 @@ internal sealed class TrafficReconciler : SupervisedLoop
         PublishedRoutes gateways,
         ClientCloser closer,
         TrafficHooks hooks,
+        GrantStore grants,
+        SocketLinks sockets,
         StatusBoard board,
         TimeProvider clock,
         ILogger<TrafficReconciler> log
@@ -62,6 +66,8 @@ internal sealed class TrafficReconciler : SupervisedLoop
         (_versions, _guests, _store, _generations, _tables) = (versions, guests, store, generations, tables);
         (_path, _gateways, _closer, _hooks, _log) = (path, gateways, closer, hooks, log);
         (_closures, _roles) = (new(_tasks, board, clock, log), new(_tasks, board, clock, log));
+        _sockets = sockets;
+        grants.Changed += () => generations.Request();
         versions.Changed += () => Reconcile();
         guests.Changed += () => Reconcile(force: true);
         ports.Changed += () => generations.Request();
@@ -170,7 +176,13 @@ internal sealed class TrafficReconciler : SupervisedLoop
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
         _applying = await _generations.NextAsync(stoppingToken);
-        RouteTable table = _tables.Build(Observe());
+        NodeTraffic traffic = Observe();
+        _sockets.Publish(
+            application =>
+                traffic.PlanOf(application).Default is { } version ? traffic.GuestOf(new(application, version))?.Slot : null,
+            (application, problem) => TrafficLog.Problem(_log, application, problem)
+        );
+        RouteTable table = _tables.Build(traffic);
         await _path.ApplyAsync(table, stoppingToken);
         _generations.ReportApplied(_applying, table);
         TrafficLog.RoutesApplied(_log, table.Guests.Count, table.Ports.Count);

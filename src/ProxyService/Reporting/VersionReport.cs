@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
@@ -17,7 +18,8 @@ internal sealed class VersionReport(
     UpgradeTable upgrades,
     HealthTable health,
     IGuestHost guests,
-    WorkingSettings settings
+    WorkingSettings settings,
+    DataFolder data
 )
 {
     /// <summary>Every version that the node knows: by a release, a saved state, or an upgrade.</summary>
@@ -63,6 +65,7 @@ internal sealed class VersionReport(
             Health = checks?.State,
             PendingSettings = guests.All.Of(key) is { } guest && settings.PendingIn(guest) is [_, ..] names ? names : null,
             HasServed = release?.HasServed == true,
+            StatePath = data.StorageOf(key).Folders is [_, ..] folders ? [.. folders.Select(folder => folder.Path)] : null,
             IsRollbackTarget = IsRollbackTarget(key, view),
             Warning = checks?.Warning,
         };

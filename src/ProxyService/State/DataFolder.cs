@@ -1,6 +1,7 @@
 using System.IO.Enumeration;
 using System.Text.Json.Serialization.Metadata;
 using VersionManager.Contracts;
+using VersionManager.Guests.Registry;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.State;
@@ -58,29 +59,31 @@ internal sealed record DataFolder(string Root, ILogger? Log = null)
 
     /// <summary>The bytes that a release may take of the folder's disk. A part of the disk is reserved for guests'
     /// state.</summary>
-    public long Room
+    public long Room => RoomAt(Root);
+
+    /// <summary>The same for the disk of any folder.</summary>
+    public static long RoomAt(string folder)
     {
-        get
-        {
-            var disk = new DriveInfo(Root);
-            return disk.AvailableFreeSpace - Math.Min(disk.TotalSize / 20, LargestReserve);
-        }
+        var disk = new DriveInfo(folder);
+        return disk.AvailableFreeSpace - Math.Min(disk.TotalSize / 20, LargestReserve);
     }
+
+    /// <summary>Where a version's state folders are.</summary>
+    public VersionStorage StorageOf(ReleaseKey key) => new(key.Below(Guests));
 
     /// <summary>The folder that holds a version's state folders.</summary>
     public string StateOf(ReleaseKey key) => Path.Combine(key.Below(Guests), "state");
 
     /// <summary>The total length of the files in a version's state folders, which may change meanwhile.</summary>
-    public long StateBytes(ReleaseKey key)
+    public long StateBytes(ReleaseKey key) => StorageOf(key).Folders.Sum(state => BytesIn(state.Path));
+
+    /// <summary>The total length of the files below a folder, without following links.</summary>
+    public static long BytesIn(string folder)
     {
         var options = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
         try
         {
-            return new FileSystemEnumerable<long>(
-                StateOf(key),
-                (ref entry) => entry.IsDirectory ? 0 : entry.Length,
-                options
-            ).Sum();
+            return new FileSystemEnumerable<long>(folder, (ref entry) => entry.IsDirectory ? 0 : entry.Length, options).Sum();
         }
         catch (DirectoryNotFoundException)
         {

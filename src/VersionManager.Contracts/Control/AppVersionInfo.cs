@@ -77,6 +77,9 @@ public record AppVersionInfo(
     /// <summary>Whether the release has run on the node, so that no other release of this version can replace it.</summary>
     public bool HasServed { get; init; }
 
+    /// <summary>The host paths of the version's state folders; null if it has none yet, and from older daemons.</summary>
+    public IReadOnlyList<string>? StatePath { get; init; }
+
     /// <summary>Whether a rollback by cutover goes here: of the older versions that run, it was active last. Null without the
     /// cutover strategy, and from older daemons.</summary>
     public bool? IsRollbackTarget { get; init; }

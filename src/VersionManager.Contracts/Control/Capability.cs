@@ -46,6 +46,9 @@ public static class Capability
     /// <summary>Serves the logs of applications.</summary>
     public const string GuestLogs = "guest-logs";
 
+    /// <summary>Grants host folders and sockets, and serves <c>/v1/folders</c>.</summary>
+    public const string HostFolders = "host-folders";
+
     /// <summary>Supports <c>metricsListen</c> in <c>vmproxy.json</c>.</summary>
     public const string MetricsListener = "metrics-listener";
 
@@ -129,6 +132,7 @@ public static class Capability
         GuestAttach,
         GuestCommands,
         GuestLogs,
+        HostFolders,
         MetricsListener,
         ReleaseClustered,
         ReleaseHostPorts,

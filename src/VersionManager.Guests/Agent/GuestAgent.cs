@@ -9,6 +9,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 
 namespace VersionManager.Guests.Agent;
@@ -36,6 +37,7 @@ internal sealed class GuestAgent : IDisposable
     private readonly ChildTable _children = new();
     private readonly GuestAccount _user;
     private readonly LogPipe _log;
+    private FolderHandle[]? _stateLocks;
     private ChildProcess? _application;
     private GuestStage _stage = GuestStage.Booted;
     private bool _stopping;
@@ -194,6 +196,8 @@ internal sealed class GuestAgent : IDisposable
                 return CommandResult.NotDone("The guest is stopping.");
             if (_application is not null && _stage == GuestStage.Started)
                 return CommandResult.Done;
+            // Never released: the agent's exit ends every process of the guest.
+            _stateLocks ??= [.. (_spec.Locks ?? []).Select(FolderHandle.Lock)];
             application = _application = _processes.Start(_spec.Start, command.Environment, pipes: null);
         }
         if (application.ExitsWithin(TimeSpan.FromMilliseconds(_spec.ObservedMilliseconds)))

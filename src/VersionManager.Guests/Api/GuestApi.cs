@@ -83,6 +83,7 @@ public static class GuestApi
             // Anywhere else on the host's root, a typing error would start the application in an empty folder in memory.
             CreatesWorkingFolder =
                 guest.Spec.Manifest is { WorkingFolder: { } folder } manifest
+                && !HostFolders.PlacedPaths(guest).Any(placed => ReleaseRules.Covers(placed, folder))
                 && (
                     manifest.Root is not null
                     || manifest.State.Any(state => folder.StartsWith(state + "/", StringComparison.Ordinal))
@@ -92,6 +93,7 @@ public static class GuestApi
             Environment = GuestLayout.Environment(guest),
             ObservedMilliseconds = (int)guest.Folders.Options.ObservedStart.TotalMilliseconds,
             OpenFiles = guest.Folders.Options.OpenFiles,
+            Locks = HostFolders.PlacedPaths(guest) is [_, ..] locks ? locks : null,
             StopSignal = guest.Spec.Manifest.StopSignal is { } signal ? LinuxSignal.Parse(signal) : null,
         };
 

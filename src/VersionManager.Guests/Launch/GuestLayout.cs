@@ -1,4 +1,3 @@
-using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
@@ -21,6 +20,10 @@ internal static class GuestLayout
     /// <summary>Folder <c>VERSION/state/i</c> in it is state folder number <c>i</c> of any version of the application,
     /// read-only.</summary>
     public const string Versions = Folder + "/versions";
+
+    /// <summary>Folder <c>VERSION/i</c> in it replaces that in <see cref="Versions"/> for a version with state outside the data
+    /// folder. The links there would lead to the guest's own files.</summary>
+    public const string Placed = Folder + "/placed";
 
     /// <summary>The folder of the file that says which servers resolve names, where that is in the node's <c>/run</c>.</summary>
     public const string Resolver = Folder + "/resolver";
@@ -45,23 +48,19 @@ internal static class GuestLayout
         ];
         // The folder of all versions: so a migration can also read a version that came to the node after this guest.
         if (guest.Spec.Shadow is null)
-            binds.Add(new LaunchBind(GuestFolders.Versions(options, manifest.Application), Versions, ReadOnly: true));
-        for (int i = 0; i < manifest.State.Count; i++)
-            binds.Add(
-                new LaunchBind(
-                    GuestFolders.State(options, guest.Application, guest.Version, i),
-                    manifest.State[i],
-                    ReadOnly: false
-                )
-            );
-        if (guest.Spec.Predecessor is not { } predecessor)
-            return binds;
-        for (int i = 0; i < predecessor.State.Count; i++)
         {
-            string state = GuestFolders.State(options, predecessor.Application, predecessor.Version, i);
-            if (Directory.Exists(state))
-                binds.Add(new LaunchBind(state, Predecessor + "/" + i.ToString(CultureInfo.InvariantCulture), ReadOnly: true));
+            binds.Add(new LaunchBind(GuestFolders.Versions(options, manifest.Application), Versions, ReadOnly: true));
+            binds.AddRange(
+                from other in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests"))
+                where other.Key.Application == guest.Application && other.Key.Version != guest.Version
+                where other.Storage.Folders.Any(state => state.IsLinked)
+                from bind in HostFolders.Views(options, other.Key, $"{Placed}/{other.Key.Version}")
+                select bind
+            );
         }
+        binds.AddRange(HostFolders.Binds(guest));
+        if (guest.Spec.Predecessor is { } predecessor)
+            binds.AddRange(HostFolders.Views(options, new(predecessor.Application, predecessor.Version), Predecessor));
         return binds;
     }
 
@@ -70,6 +69,7 @@ internal static class GuestLayout
         [
             .. new[] { guest.Folders.Options.DataFolder, WellKnown.DataFolder, "/etc/vmproxy", guest.Folders.Options.RunFolder }
                 .Concat(guest.Folders.Options.Hidden)
+                .Concat(HostFolders.Hidden(guest.Folders.Options))
                 .Concat(HostSecrets.KeyFoldersBeside(guest.Spec.Manifest.User))
                 .Select(Path.GetFullPath)
                 .Distinct(),
@@ -109,6 +109,12 @@ internal static class GuestLayout
         {
             ["VM_PREDECESSOR_VERSION"] = from.ToString(),
             ["VM_PREDECESSOR_ADDRESS"] = WellKnown.PredecessorAddress,
-            ["VM_PREDECESSOR_STATE"] = guest.Spec.Predecessor?.Version == from ? Predecessor : $"{Versions}/{from}/state",
+            ["VM_PREDECESSOR_STATE"] = StateOf(guest, from),
         };
+
+    private static string StateOf(Guest guest, Version other) =>
+        guest.Spec.Predecessor?.Version == other ? Predecessor
+        : GuestFolders.StorageOf(guest.Folders.Options, guest.Application, other).Folders.Any(state => state.IsLinked)
+            ? $"{Placed}/{other}"
+        : $"{Versions}/{other}/state";
 }

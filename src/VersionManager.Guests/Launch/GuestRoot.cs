@@ -20,6 +20,7 @@ internal sealed class GuestRoot
 
     // The visible mounts whose changes are lost with the guest, apart from its temporary folders.
     private readonly List<string> _volatile = [];
+    private readonly List<(string Target, LaunchBind Bind)> _binds = [];
     private int _overlays;
 
     private GuestRoot(string mountPoint)
@@ -221,6 +222,11 @@ internal sealed class GuestRoot
     private void Bind(LaunchBind bind)
     {
         string target = MountTarget(bind.Target);
+        if (!Path.Exists(target) && _binds.FindLast(outer => IsIn(target, outer.Target)).Bind is { IsOperators: true } granted)
+            throw new IOException(
+                $"{bind.Target} is inside the granted folder {granted.Source}, which has no such folder. Create an empty one."
+            );
+        _binds.Add((target, bind));
         if (Directory.Exists(bind.Source))
         {
             Directory.CreateDirectory(target);

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 
@@ -16,9 +17,12 @@ internal static class HiddenData
         GuestSpec spec = guest.Spec;
         if (spec is not { Manifest.Root: null, Predecessor: null, Shadow: null })
             return null;
+        IReadOnlyList<string> placed = HostFolders.PlacedPaths(guest);
         foreach ((int index, string folder) in spec.Manifest.State.Index())
         {
             if (HasEntries(GuestFolders.State(guest.Folders.Options, spec.Application, spec.Version, index)))
+                continue;
+            if (placed.Any(path => ReleaseRules.Covers(folder, path)))
                 continue;
             string? named = Values(guest)
                 .Where(Path.IsPathRooted)
@@ -31,9 +35,9 @@ internal static class HiddenData
                 ? throw new GuestException(
                     ProblemCode.InvalidRelease,
                     $"{hides} {spec.Application} {spec.Version} would run without that data. To start empty, name a folder "
-                        + "that the node does not have; to keep the data, restore a backup of it into the new server."
+                        + "that the node does not have; to keep the data, take the server over with Import-AppVersion."
                 )
-                : $"{hides} The application does not see them.";
+                : $"{hides} The application does not see them. Import-AppVersion takes over a server with its data.";
         }
         return null;
     }

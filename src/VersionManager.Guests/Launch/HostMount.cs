@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Guests.Launch;
 
@@ -63,6 +64,17 @@ internal sealed record HostMount(string Path, string Type)
                 .DistinctBy(m => m.Path)
                 .OrderBy(m => m.Path, StringComparer.Ordinal),
         ];
+
+    /// <summary>The mount points of all the node's file systems, outer ones first.</summary>
+    public static IEnumerable<string> Paths() =>
+        File.ReadAllLines("/proc/self/mountinfo")
+            .Select(line => Parse(line)?.Path)
+            .OfType<string>()
+            .Distinct()
+            .Order(StringComparer.Ordinal);
+
+    /// <summary>The mount point that is nearest above a path without links, or is that path.</summary>
+    public static string Containing(string path) => Paths().LastOrDefault(mount => ReleaseRules.Covers(mount, path), "/");
 
     // The kernel writes blanks and the like as \040.
     private static string Unescape(string text)

@@ -7,7 +7,12 @@ namespace VersionManager.Guests.Launch;
 /// <param name="Source">Where it is on the node.</param>
 /// <param name="Target">Where the guest finds it; absolute.</param>
 /// <param name="ReadOnly">Whether the guest may only read it.</param>
-internal sealed record LaunchBind(string Source, string Target, bool ReadOnly);
+internal sealed record LaunchBind(string Source, string Target, bool ReadOnly)
+{
+    /// <summary>Whether the folder is the operator's, so that no mount point may be created in it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOperators { get; init; }
+}
 
 /// <summary>How a guest's files are put together, and what then runs on them: the input of <c>vmproxy launch</c>.</summary>
 internal sealed record LaunchPlan

@@ -15,10 +15,10 @@ internal static class StateSeeder
     {
         if (ReleaseRoot.FolderOf(guest.Spec) is not { } root)
             return;
-        string staging = Path.Combine(guest.Folders.Lasting, "seed");
+        string staging = guest.Folders.Storage.Staging;
         foreach ((int index, string path) in guest.Spec.Manifest.State.Index())
         {
-            string state = GuestFolders.State(guest.Folders.Options, guest.Application, guest.Version, index),
+            string state = guest.Folders.Storage.Location(index),
                 source = RootedPath.Resolve(root, path);
             if (Directory.Exists(state) || !Directory.Exists(source))
                 continue;

@@ -62,6 +62,9 @@ public sealed record GuestOptions
     /// <summary>The settings and secrets of applications; null for none.</summary>
     public IGuestSettings? Settings { get; init; }
 
+    /// <summary>The granted disks, shared folders and sockets; null for none.</summary>
+    public IGuestGrants? Grants { get; init; }
+
     /// <summary>The name that <c>runc</c> and <c>ip netns</c> have for the guest in a slot, if it is in namespaces.</summary>
     public string NameOf(int slot) => string.Create(CultureInfo.InvariantCulture, $"{NamePrefix}{NodeId}-{slot}");
 }

@@ -41,6 +41,9 @@ internal sealed record AgentSpec
 
     /// <summary>The number of the signal that stops the application; null for SIGTERM.</summary>
     public int? StopSignal { get; init; }
+
+    /// <summary>The operator's state folders, which the agent locks before it starts the application; null for none.</summary>
+    public IReadOnlyList<string>? Locks { get; init; }
 }
 
 /// <summary>The application has ended, and the guest is about to: <c>POST /v1/guest/ended</c>.</summary>

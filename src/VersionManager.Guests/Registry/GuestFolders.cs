@@ -1,6 +1,7 @@
 using System.Globalization;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Users;
 
@@ -22,8 +23,25 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
     /// <summary>An empty folder on which the guest's root is mounted; only processes of the guest see the mount.</summary>
     public string MountPoint => Path.Combine(Bundle, "mnt");
 
+    /// <summary>The version's state folders.</summary>
+    public VersionStorage Storage => new(Lasting);
+
+    /// <summary>The folder of the guest's granted sockets, which the host's users can enter. It ends with the guest.</summary>
+    public string Sockets => SocketsOf(Options.RunFolder, Slot);
+
     /// <summary>The guest's standard output and error.</summary>
     public string Log => Path.Combine(Lasting, "log");
+
+    /// <summary>The folder that has the sockets of all guests.</summary>
+    public static string SocketsIn(string runFolder) => Path.GetFullPath(Path.Combine(runFolder, "sockets"));
+
+    /// <inheritdoc cref="Sockets"/>
+    public static string SocketsOf(string runFolder, int slot) =>
+        Path.Combine(SocketsIn(runFolder), slot.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>The state folders of any version.</summary>
+    public static VersionStorage StorageOf(GuestOptions options, string application, Version version) =>
+        new(Lasts(options, application, version));
 
     /// <summary>The folder behind the state path number <paramref name="index"/> of a release.</summary>
     public static string State(GuestOptions options, string application, Version version, int index) =>
@@ -63,17 +81,20 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
         CloseState(Options);
         for (int i = 0; i < manifest.State.Count; i++)
         {
-            string state = State(Options, Application, Version, i);
-            if (Directory.Exists(state))
+            if (Storage.Find(i) is not null)
                 continue;
-            Directory.CreateDirectory(state);
-            ProcessCalls.ChangeOwner(state, user.Id, user.Group);
+            string state = Storage.Location(i);
+            // On a granted disk, the folder may have been seeded.
+            if (!Directory.Exists(state) || !Directory.EnumerateFileSystemEntries(state).Any())
+                ProcessCalls.ChangeOwner(Directory.CreateDirectory(state).FullName, user.Id, user.Group);
+            Storage.Adopt(i);
         }
     }
 
     /// <summary>Deletes what ends with the guest.</summary>
     public void DeleteBundle()
     {
+        FolderTree.Delete(Sockets);
         if (!Directory.Exists(Bundle))
             return;
         // The mount point goes first, and not recursively: where a root is still mounted on it that fails, and the root is

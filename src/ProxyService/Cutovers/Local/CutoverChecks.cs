@@ -37,10 +37,18 @@ internal sealed class CutoverChecks(
         if (cutover is not { CopiesData: true, From: { } from })
             return CheckReport.None;
         long needed = folder.StateBytes(new(application, from)) - folder.StateBytes(new(application, cutover.To));
-        if (needed > 0 && folder.Room is var free && needed > free)
+        // Which of several disks gets the data is unknown, so the check takes the one with the most space.
+        string disk =
+            folder
+                .StorageOf(new(application, cutover.To))
+                .Folders.Select(state => state.IsLinked ? state.Path : folder.Root)
+                .Where(Directory.Exists)
+                .MaxBy(DataFolder.RoomAt)
+            ?? folder.Root;
+        if (needed > 0 && DataFolder.RoomAt(disk) is var free && needed > free)
             throw new RefusalException(
                 ProblemCode.DiskFull,
-                $"Copying the state of {application} {from} needs about {(needed >> 20) + 1} MB, and {folder.Root} has {Math.Max(0, free) >> 20} MB available.",
+                $"Copying the state of {application} {from} needs about {(needed >> 20) + 1} MB, and {disk} has {Math.Max(0, free) >> 20} MB available.",
                 "Free some space and switch again."
             );
         var newer = new ReleaseKey(application, cutover.Newer);

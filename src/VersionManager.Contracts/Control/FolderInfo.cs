@@ -1,0 +1,24 @@
+namespace VersionManager.Contracts.Control;
+
+/// <summary>A state folder or another grant of an application: <c>GET /v1/folders</c>.</summary>
+/// <param name="Application">The application's name.</param>
+/// <param name="Kind">What the path is for.</param>
+/// <param name="HostPath">The real path on the node.</param>
+/// <param name="IsGranted">False for a state folder that the daemon created, and deletes with the version's state.</param>
+public record FolderInfo(string Application, FolderKind Kind, string HostPath, bool IsGranted)
+{
+    /// <summary>The version of a state folder; null for the other kinds.</summary>
+    public Version? Version { get; init; }
+
+    /// <summary>The path in guests; null for a disk, and if the version's release is no longer on the node.</summary>
+    public string? GuestPath { get; init; }
+
+    /// <summary>Whether guests can only read a shared folder.</summary>
+    public bool ReadOnly { get; init; }
+
+    /// <summary>The total length of a state folder's files; null for the other kinds, and if it is missing.</summary>
+    public long? Bytes { get; init; }
+
+    /// <summary>Why the path cannot be used now; null if it can.</summary>
+    public string? Problem { get; init; }
+}

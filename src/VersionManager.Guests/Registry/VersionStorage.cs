@@ -1,0 +1,196 @@
+using System.Globalization;
+using VersionManager.Contracts;
+using VersionManager.Kernel.Files;
+using VersionManager.Storage;
+
+namespace VersionManager.Guests.Registry;
+
+/// <summary>Where a state folder is.</summary>
+/// <param name="Index">Its position in the release's <c>state</c>.</param>
+/// <param name="Path">Its real path on the node. It is missing while its disk is not mounted.</param>
+/// <param name="IsLinked">Whether it is outside the daemon's data folder.</param>
+/// <param name="IsOperators">Whether it is the operator's, and so never deleted.</param>
+internal sealed record StateFolder(int Index, string Path, bool IsLinked, bool IsOperators);
+
+/// <summary>The state folders of one version.</summary>
+/// <remarks>
+/// <c>state/N</c> is a folder, an absolute link to the operator's folder, or the link <c>../disk/N</c>. <c>disk</c> links to the
+/// version's folder on a granted disk. The links are the only record: no damaged file can lose them, deletion does not follow
+/// them, and earlier daemons find the data through them.
+/// </remarks>
+/// <param name="Root">The version's folder, <c>guests/APPLICATION/VERSION</c>.</param>
+internal sealed record VersionStorage(string Root)
+{
+    private const UnixFileMode Private = (UnixFileMode)0b111_000_000;
+    private const string MovePrefix = "move.";
+
+    // A boot must not take a move in progress for an interrupted one.
+    private static readonly Lock Moving = new();
+
+    /// <summary>The version's folder on a granted disk; null for none.</summary>
+    public string? Disk => new FileInfo(DiskLink).LinkTarget;
+
+    /// <summary>The state folders that the version has, in order.</summary>
+    public IReadOnlyList<StateFolder> Folders =>
+        [.. Numbers(Path.Combine(Root, "state"), "").Order().Select(Find).OfType<StateFolder>()];
+
+    /// <summary>A place for a new folder, from which it can be renamed to <see cref="Location"/>.</summary>
+    public string Staging => Path.Combine(Disk ?? Root, "seed");
+
+    private string DiskLink => Path.Combine(Root, "disk");
+
+    /// <summary>The folder on a granted disk that has an application's versions.</summary>
+    public static string FolderOn(string disk, string application) => Path.Combine(disk, "vmproxy-state", application);
+
+    /// <summary>Every version that has a folder in the data folder's <c>guests</c>, shadows included.</summary>
+    public static IEnumerable<(ReleaseKey Key, VersionStorage Storage)> FindAll(string guests) =>
+        from application in Entries(guests)
+        from folder in Entries(application)
+        let version = Version.TryParse(Path.GetFileName(folder), out Version? parsed) ? parsed : null
+        where version is not null
+        select (new ReleaseKey(Path.GetFileName(application), version), new VersionStorage(folder));
+
+    /// <summary>A state folder; null if the version does not have it yet.</summary>
+    public StateFolder? Find(int index) =>
+        new FileInfo(Entry(index)).LinkTarget switch
+        {
+            null => Directory.Exists(Entry(index)) ? new(index, Entry(index), IsLinked: false, IsOperators: false) : null,
+            ['/', ..] target => new(index, target, IsLinked: true, IsOperators: true),
+            _ => new(index, Path.Combine(Disk ?? DiskLink, Name(index)), IsLinked: true, IsOperators: false),
+        };
+
+    /// <summary>Where a state folder is, or is to be created.</summary>
+    public string Location(int index) => Find(index)?.Path ?? (Disk is { } disk ? Path.Combine(disk, Name(index)) : Entry(index));
+
+    /// <summary>Whether an operator's folder was a mount point when it was granted.</summary>
+    public bool IsMount(int index) => File.Exists(MountMarker(index));
+
+    /// <summary>Has missing state folders created in <paramref name="folder"/>, which is deleted with the version.</summary>
+    /// <exception cref="IOException">The folder has files.</exception>
+    public void UseDisk(string folder)
+    {
+        if (Entries(folder).Length > 0)
+            throw new IOException($"{folder} has files of an earlier installation. Move them, or grant them with Set-AppFolder.");
+        Directory.CreateDirectory(folder, Private);
+        FolderSync.Flush(Path.GetDirectoryName(folder)!);
+        Link(DiskLink, folder);
+    }
+
+    /// <summary>Records a state folder that was created at its <see cref="Location"/>.</summary>
+    public void Adopt(int index)
+    {
+        if (Find(index) is not null || Disk is not { } disk)
+            return;
+        FolderSync.Flush(Location(index));
+        FolderSync.Flush(disk);
+        Link(Entry(index), "../disk/" + Name(index));
+    }
+
+    /// <summary>Makes the operator's folder a state folder, in place of a missing or empty one.</summary>
+    public void Place(int index, string folder, bool isMount)
+    {
+        if (Find(index) is { IsOperators: false } empty && Directory.Exists(empty.Path))
+            Directory.Delete(empty.Path);
+        Directory.CreateDirectory(Root);
+        if (isMount)
+            AtomicFile.Write(MountMarker(index), []);
+        else
+            File.Delete(MountMarker(index));
+        Link(Entry(index), folder);
+    }
+
+    /// <summary>Forgets the operator's folder, which stays as it is.</summary>
+    public void Unplace(int index)
+    {
+        File.Delete(Entry(index));
+        FolderSync.Flush(Path.GetDirectoryName(Entry(index))!);
+        File.Delete(MountMarker(index));
+    }
+
+    /// <summary>Renames a state folder to <paramref name="target"/>, and makes it the operator's.</summary>
+    /// <exception cref="IOException">The target has files, or is on another file system.</exception>
+    public void Move(StateFolder state, string target)
+    {
+        lock (Moving)
+        {
+            string source = Path.GetDirectoryName(state.Path)!;
+            using FolderHandle? from = state.IsLinked ? FolderHandle.Create(source) : null;
+            using FolderHandle to = FolderHandle.Create(Path.GetDirectoryName(target)!);
+            // The link is durable before the rename, so that FinishMoves finds the folder after a crash.
+            Link(MoveLink(state.Index), target);
+            FileSystemCalls.Rename(from?.PathOf(Path.GetFileName(state.Path)) ?? state.Path, to.PathOf(Path.GetFileName(target)));
+            FolderSync.Flush(to.PathOf(""));
+            FolderSync.Flush(source);
+            FinishMove(state.Index);
+        }
+    }
+
+    /// <summary>Completes the interrupted moves whose folder was renamed, and forgets the others.</summary>
+    public void FinishMoves()
+    {
+        lock (Moving)
+        {
+            foreach (int index in Numbers(Root, MovePrefix))
+            {
+                if (Directory.Exists(Entry(index)))
+                    File.Delete(MoveLink(index));
+                else if (Directory.Exists(MoveLink(index)) || Find(index) is null)
+                    FinishMove(index);
+            }
+        }
+    }
+
+    /// <summary>Deletes all that the version has, except the operator's folders.</summary>
+    public void Delete()
+    {
+        if (Disk is { } disk)
+            FolderTree.Delete(disk);
+        FolderTree.Delete(Root);
+    }
+
+    private void FinishMove(int index)
+    {
+        FileSystemCalls.Rename(MoveLink(index), Entry(index));
+        FolderSync.Flush(Path.GetDirectoryName(Entry(index))!);
+    }
+
+    private void Link(string path, string target)
+    {
+        string staged = Path.Combine(Root, "link.new"),
+            application = Path.GetDirectoryName(Root)!,
+            state = Directory.CreateDirectory(Path.Combine(Root, "state")).FullName;
+        File.Delete(staged);
+        File.CreateSymbolicLink(staged, target);
+        FileSystemCalls.Rename(staged, path);
+        foreach (string folder in new[] { state, Root, application, Path.GetDirectoryName(application)! })
+            FolderSync.Flush(folder);
+    }
+
+    private string Entry(int index) => Path.Combine(Root, "state", Name(index));
+
+    private string MoveLink(int index) => Path.Combine(Root, MovePrefix + Name(index));
+
+    private string MountMarker(int index) => Path.Combine(Root, "mount." + Name(index));
+
+    private static string Name(int index) => index.ToString(CultureInfo.InvariantCulture);
+
+    private static IEnumerable<int> Numbers(string folder, string prefix)
+    {
+        foreach (string entry in Entries(folder, prefix + "*"))
+            if (int.TryParse(Path.GetFileName(entry)[prefix.Length..], NumberStyles.None, null, out int number))
+                yield return number;
+    }
+
+    private static string[] Entries(string folder, string pattern = "*")
+    {
+        try
+        {
+            return Directory.Exists(folder) ? Directory.GetFileSystemEntries(folder, pattern) : [];
+        }
+        catch (DirectoryNotFoundException)
+        {
+            // The version was removed meanwhile.
+            return [];
+        }
+    }
+}
