@@ -93,6 +93,7 @@ public sealed class CannedApi : IAsyncDisposable
             """
         );
         On("POST /v1/fleet/request", CertificateRequest);
+        On("GET /v1/folders", "[]");
         On("GET /v1/gateway-settings", "[]");
         On("GET /v1/gateways", "[]");
         On("GET /v1/guests", "[]");

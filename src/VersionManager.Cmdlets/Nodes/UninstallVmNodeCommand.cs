@@ -4,7 +4,10 @@ using VersionManager.Fleet.Install;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Stops a node's guests and removes the daemon with all its files.</summary>
-/// <remarks>On a node with the Debian package vmproxy, the package stays installed, with its service disabled.</remarks>
+/// <remarks>
+/// Data in granted folders and on granted disks is never deleted. A warning names each state folder that is kept. On a node with
+/// the Debian package vmproxy, the package stays installed, with its service disabled.
+/// </remarks>
 /// <example>
 /// <code>Uninstall-VmNode n3</code>
 /// <para>Stops the guests of a node and removes the daemon with all its files, after asking.</para>
@@ -40,7 +43,7 @@ public sealed class UninstallVmNodeCommand : NodeActionCmdlet
     {
         string what = KeepState
             ? "Stop every guest and remove the daemon; keep releases and state"
-            : "Stop every guest and remove the daemon, every release and all state";
+            : "Stop every guest and remove the daemon, every release and all state outside granted folders";
         if (Confirmed(node.Name, what, Force))
             Enqueue(
                 node,

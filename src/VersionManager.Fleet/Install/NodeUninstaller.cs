@@ -47,6 +47,9 @@ internal sealed class NodeUninstaller(VmNode node)
         // A folder may be a mount point, which is emptied and stays. Files on mounts inside a folder are not the daemon's, so
         // find does not enter them (-xdev).
         string commands = $"""
+            for f in {ShellText.Quote(layout.StateFolder)}/guests/*/*/state/*; do
+                if [ {(keepState ? "-d" : "-L")} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; fi
+            done
             for d in {ShellText.Join(folders)}; do
                 [ -d "$d" ] || continue
                 find "$d" -xdev -mindepth 1 -delete
@@ -59,7 +62,12 @@ internal sealed class NodeUninstaller(VmNode node)
             if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || true; fi
             if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || true; fi
             """;
-        await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
+        string kept = await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
+        foreach (string line in kept.Split('\n'))
+        {
+            if (line.Split('\t') is [var link, var path] && link.Split('/') is [.., var application, var version, _, _])
+                Warn($"{node.Name}: the data of {application} {version} is kept in {path}.");
+        }
         node.Forget();
         if (facts.UsesPackage)
             Warn($"{node.Name}: the Debian package vmproxy is still installed, with its service disabled. apt-get removes it.");

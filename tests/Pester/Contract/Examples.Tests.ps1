@@ -56,7 +56,7 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
 
     BeforeEach {
         Set-World $nodes
-        if ($Code -match '-AppSetting|-AppGateway') { Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo) }
+        if ($Code -match '-AppFolder|-AppSetting|-AppGateway') { Set-FakeAnswer $nodes 'GET /v1/node' (New-FakeNodeInfo) }
         if ($Code -match 'Switch-AppVersion|Get-AppTraffic|-AcceptDataLoss') {
             $direction = $Code -match 'shop 1.0|Undo-' ? @{ From = '2.0'; To = '1.0' } : @{}
             Set-FakeCutover $nodes -Application shop -Clustered:($Code -match '-Exclude') @direction

@@ -58,7 +58,7 @@ function New-FakeNodeInfo {
     ConvertTo-Json @{
         id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = '0.2.0'; started = $script:started
         residentBytes = 20MB; isolations = @('Namespace')
-        capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'release-clustered',
+        capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
             'settings', 'signatures', 'single-strategy', 'withdraw', 'write-journal'
     }
 }
