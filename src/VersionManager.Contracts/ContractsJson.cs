@@ -26,6 +26,8 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(JoinFleetRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GuestInfo>))]
 [JsonSerializable(typeof(NewGuestRequest))]
+[JsonSerializable(typeof(HandoverRequest))]
+[JsonSerializable(typeof(IReadOnlyList<HandoverInfo>))]
 [JsonSerializable(typeof(GuestCommandLine))]
 [JsonSerializable(typeof(GuestCommandOutput))]
 [JsonSerializable(typeof(IReadOnlyList<PortInfo>))]

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.DataPath;
@@ -12,6 +13,7 @@ using VersionManager.ProxyService.Events;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Metrics;
@@ -48,6 +50,7 @@ internal static class FeatureServices
         AddFolders(services, parts);
         AddTraffic(services, parts);
         AddOperations(services, parts);
+        AddHandovers(services, parts);
         AddRollouts(services);
         AddReports(services, parts);
         AddControl(services, parts);
@@ -206,6 +209,26 @@ internal static class FeatureServices
             .AddSingleton<ReleaseUploads>()
             .AddFactory<ReleaseKey, StopOperation>();
 
+    private static void AddHandovers(IServiceCollection services, DaemonParts parts) =>
+        services
+            .AddSingleton<HandoverTable>()
+            .AddWith<HostShell>(parts.RunFolder)
+            .AddSingleton<HostScript>()
+            .AddSingleton<SystemdUnits>()
+            .AddWith<HostService>(parts.Network.Address)
+            .AddSingleton<HandoverGuest>()
+            .AddSingleton<HandoverPlanner>()
+            .AddSingleton<HandoverRunner>()
+            .AddSingleton<Func<HandoverKind, IHandoverSteps>>(provider =>
+                kind =>
+                    kind switch
+                    {
+                        HandoverKind.Import => ActivatorUtilities.CreateInstance<ImportSteps>(provider),
+                        HandoverKind.Export => ActivatorUtilities.CreateInstance<ExportSteps>(provider),
+                        _ => ActivatorUtilities.CreateInstance<RestartSteps>(provider),
+                    }
+            );
+
     private static void AddRollouts(IServiceCollection services) =>
         services
             .AddSingleton<RolloutTable>()
@@ -277,6 +300,7 @@ internal static class FeatureServices
             .AddSingleton<Endpoints, GatewayEndpoints>()
             .AddSingleton<Endpoints, GatewaySettingEndpoints>()
             .AddSingleton<Endpoints, GuestEndpoints>()
+            .AddSingleton<Endpoints, HandoverEndpoints>()
             .AddSingleton<Endpoints, HealthEndpoints>()
             .AddSingleton<Endpoints, InsideEndpoints>()
             .AddSingleton<Endpoints, MigrationEndpoints>()

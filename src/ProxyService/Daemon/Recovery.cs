@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -11,6 +12,7 @@ internal sealed class Recovery(
     Func<CancellationToken, Task> recoverGuests,
     IGuestHost guests,
     VersionTable versions,
+    HandoverRunner handovers,
     LostState lost
 ) : IHostedService
 {
@@ -30,6 +32,7 @@ internal sealed class Recovery(
             if ((state is { ShallRun: true } or VersionState.Stopping) && running.Contains(key))
                 versions.Apply(key, new VersionEvent.Found());
         }
+        handovers.Recover();
     }
 
     /// <inheritdoc/>

@@ -1,3 +1,4 @@
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Routes;
@@ -15,6 +16,7 @@ internal sealed class Resumption(
     VersionPresence presence,
     StopRunner stops,
     UpgradeRunner upgrades,
+    HandoverRunner handovers,
     MigrationRunner migrations
 ) : IHostedService
 {
@@ -25,6 +27,7 @@ internal sealed class Resumption(
         await round.RunAsync([.. peers.Load().Select(node => node.Address)], presence.Applications, cancellationToken);
         stops.Resume();
         upgrades.Resume();
+        handovers.Resume();
         migrations.Resume();
     }
 
@@ -33,6 +36,7 @@ internal sealed class Resumption(
     {
         await round.DisposeAsync();
         await marks.DisposeAsync();
+        await handovers.DisposeAsync();
         await stops.DisposeAsync();
         await upgrades.DisposeAsync();
         await migrations.DisposeAsync();

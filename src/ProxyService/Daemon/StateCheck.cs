@@ -7,6 +7,7 @@ using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Migrations;
@@ -41,6 +42,7 @@ internal static class StateCheck
             () => _ = new CrashCounts(folder, clock),
             () => _ = new UpgradeTable(folder, clock),
             () => _ = new MigrationTable(folder, clock),
+            () => _ = new HandoverTable(folder, clock),
             () => _ = new ShadowTable(folder, clock),
             () => _ = new RolloutTable(folder, clock),
             () => _ = new GatewayStore(folder, clock),

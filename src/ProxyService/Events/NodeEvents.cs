@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Metrics;
@@ -21,6 +22,7 @@ internal sealed class NodeEvents(
     HealthTable health,
     UpgradeTable upgrades,
     MigrationTable migrations,
+    HandoverTable handovers,
     ShadowTable shadows,
     WorkingSettings settings
 ) : IHostedService
@@ -39,6 +41,7 @@ internal sealed class NodeEvents(
         health.Changed += OnHealthChanged;
         upgrades.StateChanged += record => OnUpgradeChanged(record.Key, record.Info);
         migrations.StateChanged += record => OnMigrationChanged(record.Key, record.Info);
+        handovers.Ended += OnHandoverEnded;
         shadows.Changed += (before, after) =>
         {
             if (ShadowEvents.Of(before, after) is { } entry)
@@ -83,6 +86,16 @@ internal sealed class NodeEvents(
             Record(EventKind.Failed, key, $"could not be deployed: {upgrade.Reason}", EventSeverity.Error);
         else if (upgrade is { State: UpgradeState.Waiting, NextAttempt: not null, IsRestart: false })
             Record(EventKind.Failed, key, $"will be retried: {upgrade.Reason}", EventSeverity.Warning);
+    }
+
+    private void OnHandoverEnded(HandoverInfo handover)
+    {
+        var key = new ReleaseKey(handover.Application, handover.Version);
+        string done = $"{handover.Kind}ed".ToLowerInvariant();
+        if (handover.State == HandoverStatus.Succeeded)
+            Record(EventKind.Handover, key, $"was {done}.");
+        else
+            Record(EventKind.Handover, key, $"was not {done}: {handover.Reason}", EventSeverity.Error);
     }
 
     private void OnMigrationChanged(ReleaseKey key, MigrationInfo migration)

@@ -59,6 +59,7 @@ internal static class RequestEvents
             FolderGrant body => (named, body.Version),
             RollBackRequest body => (named, body.Version),
             SwitchRequest body => (named, body.Version),
+            HandoverRequest body => (named, body.Version),
             _ => (named, ReleaseRules.Version(request.Parameter("version") ?? "", out Version? parsed) is null ? parsed : null),
         };
         return (application is not null && ReleaseRules.Application(application) is null ? application : null, version);
@@ -73,6 +74,7 @@ internal static class RequestEvents
         {
             // Checks and file transfers.
             "POST /v1/traffic/{application}/plan"
+            or "POST /v1/handovers/{application}/plan"
             or "POST /v1/rollouts/{application}/verify"
             or "POST /v1/versions/{application}/verify-key"
             or "POST /v1/writes/{application}/{version}/plan"
@@ -105,6 +107,7 @@ internal static class RequestEvents
             "POST /v1/guests/{application}/{version}/commands" or "POST /v1/guests/{application}/{version}/attach" =>
                 $"Run a command in {target}",
             "POST /v1/traces/{application}/{id}/probes" => $"Send a traced probe to {target}",
+            "POST /v1/handovers/{application}" => $"{(request.Body as HandoverRequest)?.Kind.ToString() ?? "Hand over"} {target}",
             "POST /v1/migrations" => $"Migrate state to {target}",
             "DELETE /v1/migrations/{application}" => $"Cancel the migration of {target}",
             "POST /v1/traffic/{application}/switch" => $"Switch to {target}",

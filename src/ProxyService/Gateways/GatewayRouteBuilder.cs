@@ -40,7 +40,7 @@ internal static class GatewayRouteBuilder
                 _ => plan.Canary,
             },
             Provisional = plan.Provisional,
-            IsExclusive = plan.HoldsClients,
+            IsExclusive = plan.IsExclusive,
             IsSingle = plan.FinishesRequests,
             IsPaused = plan.IsPaused,
             FenceMilliseconds = (long?)plan.Grace?.TotalMilliseconds,

@@ -52,15 +52,22 @@ internal sealed class PortRegistry
     public void Register(string application, Version? version, ManagedPort port, PortSource source) =>
         Register(application, version, [port], source);
 
-    /// <summary>Registers several ports at once, or none.</summary>
+    /// <summary>Registers several ports at once, or none. An import takes them from a program of the host.</summary>
     /// <inheritdoc cref="Register(string, Version?, ManagedPort, PortSource)"/>
-    public void Register(string application, Version? version, IReadOnlyCollection<ManagedPort> ports, PortSource source)
+    public void Register(
+        string application,
+        Version? version,
+        IReadOnlyCollection<ManagedPort> ports,
+        PortSource source,
+        bool takesFromHost = false
+    )
     {
         if (ReleaseRules.Application(application) is { } wrong)
             throw new RefusalException(ProblemCode.InvalidRequest, wrong);
         foreach (ManagedPort port in ports)
             CheckRules(port);
-        CheckHost(ports);
+        if (!takesFromHost)
+            CheckHost(ports);
         List<ManagedPort> registered = [];
         lock (_lock)
         {

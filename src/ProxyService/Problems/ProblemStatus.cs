@@ -38,6 +38,7 @@ internal static class ProblemStatus
             or ProblemCode.ShadowInterrupted
             or ProblemCode.JournalIncomplete
             or ProblemCode.RepairInProgress
+            or ProblemCode.HandoverBlocked
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>
                 StatusCodes.Status410Gone,

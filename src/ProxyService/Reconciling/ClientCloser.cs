@@ -13,11 +13,11 @@ namespace VersionManager.ProxyService.Reconciling;
 /// <summary>What must happen to the open connections of a version.</summary>
 internal abstract record Closure
 {
-    /// <summary>They are watched, so that the drain of a cutover can start at once.</summary>
-    internal sealed record Watch(Cutover Cutover) : Closure;
+    /// <summary>They are watched, so that the drain can start at once.</summary>
+    internal sealed record Watch(Closing Closing) : Closure;
 
-    /// <summary>They are closed between requests, within the cutover's grace period.</summary>
-    internal sealed record Drain(Cutover Cutover) : Closure;
+    /// <summary>They are closed between requests, within the grace period.</summary>
+    internal sealed record Drain(Closing Closing) : Closure;
 
     /// <summary>They are reset. A guest that restarts is fenced again.</summary>
     internal sealed record Fence(bool IsRunning, bool CutsOffGateway) : Closure;
@@ -43,14 +43,14 @@ internal sealed class ClientCloser(
 {
     private readonly ConcurrentDictionary<ReleaseKey, Drain> _drains = new();
 
-    /// <summary>Starts to watch the sources of cutovers, and ends the watches of those that are decided.</summary>
+    /// <summary>Starts to watch the versions that are about to drain, and ends the watches that are no longer needed.</summary>
     /// <param name="traffic">The plans.</param>
     /// <param name="afterPause">Runs an action once an application's clients have resumed.</param>
     public void Watch(NodeTraffic traffic, Action<string, Action> afterPause)
     {
         foreach ((ReleaseKey key, Drain drain) in _drains)
         {
-            if (traffic.PlanOf(key.Application).Closing?.Id == drain.Cutover)
+            if (traffic.PlanOf(key.Application).Closing?.Id == drain.Id)
                 continue;
             _drains.TryRemove(key, out _);
             // Closing the watch blocks nft for a moment, which would delay the rules that admit clients to the target.
@@ -61,15 +61,15 @@ internal sealed class ClientCloser(
         }
         foreach ((string application, TrafficPlan plan) in traffic.Plans)
         {
-            if (plan.Closing is { From: { } from } cutover && traffic.View.TrafficOf(application).Owner == from)
-                _drains.GetOrAdd(new ReleaseKey(application, from), key => new Drain(cutover.Id, path.BeginDrain(key)));
+            if (plan.Closing is { From: { } from } closing && traffic.View.TrafficOf(application).Owner == from)
+                _drains.GetOrAdd(new ReleaseKey(application, from), key => new Drain(closing.Id, path.BeginDrain(key)));
         }
     }
 
     public Task ApplyAsync(VersionStep<Closure> step, CancellationToken cancellation) =>
         step.Target switch
         {
-            Closure.Drain drain => DrainAsync(step.Key, drain.Cutover, cancellation),
+            Closure.Drain drain => DrainAsync(step.Key, drain.Closing, cancellation),
             Closure.Fence fence => FenceAsync(step.Key, fence, step.Before, cancellation),
             _ => _drains.GetValueOrDefault(step.Key)?.Connections.WaitUntilReadyAsync(cancellation) ?? Task.CompletedTask,
         };
@@ -81,7 +81,7 @@ internal sealed class ClientCloser(
             drain.Connections.Dispose();
     }
 
-    private async Task DrainAsync(ReleaseKey key, Cutover cutover, CancellationToken cancellation)
+    private async Task DrainAsync(ReleaseKey key, Closing closing, CancellationToken cancellation)
     {
         // Operators' commands reach the application past the network fence, and can hand a job to a blocked reader.
         await Task.WhenAll(
@@ -91,10 +91,12 @@ internal sealed class ClientCloser(
         long start = clock.GetTimestamp();
         await Task.WhenAll(
             gateway.WaitAsync(key.Application, cancellation),
-            _drains.GetValueOrDefault(key) is { } drain && drain.Cutover == cutover.Id && drain.TryUse()
-                ? drain.Connections.CloseAsync(cutover.Grace, cancellation)
+            _drains.GetValueOrDefault(key) is { } drain && drain.Id == closing.Id && drain.TryUse()
+                ? drain.Connections.CloseAsync(closing.Grace, cancellation)
                 : DisconnectAsync(key, cancellation)
         );
+        if (closing.Cutover is not { } cutover)
+            return;
         board.Report(key.Application, cutover.Id, progress => progress with { DrainTime = clock.GetElapsedTime(start) });
         // Without a copy, a source that restarts does not abort the cutover, and the drain knows only its earlier guest.
         if (!cutover.CopiesData)
@@ -120,7 +122,7 @@ internal sealed class ClientCloser(
             TrafficLog.ClientsDisconnected(log, key.ToString(), connections);
     }
 
-    private sealed record Drain(string Cutover, IClientDrain Connections)
+    private sealed record Drain(string Id, IClientDrain Connections)
     {
         private int _uses;
 

@@ -68,6 +68,7 @@ internal sealed class RouteTableBuilder(
         {
             Canary = plan.Canary,
             HoldsClients = plan.HoldsClients,
+            SharesPorts = plan.SharesPorts,
             FencesPeers = plan.FencesPeers,
             LoopbackClients = releases.All.Any(release =>
                 release.Key.Application == name && release.Value.Manifest.LoopbackClients

@@ -38,16 +38,14 @@ internal static class AdmissionRules
         {
             Default = open,
             Canary = canary,
-            HoldsClients = record.IsExclusive,
-            IsPaused = record is { IsExclusive: true, Open: null },
+            HoldsClients = record.IsExclusive || record.IsHandingOver,
+            IsExclusive = record.IsExclusive,
+            SharesPorts = record is { IsHandingOver: true, Handover.InvolvesHost: true },
+            IsPaused = record is { IsExclusive: true, Open: null } or { IsHandingOver: true },
             FencesPeers = FencesPeers(record, placed),
             FinishesRequests = record.FinishesRequests,
             Grace = GraceOf(record),
-            Closing = record.Pending
-                is { Cutover.MovesClients: true }
-                    and ({ IsCopied: true } or { Stage: > CutoverStage.Copying })
-                ? record.Pending.Cutover
-                : null,
+            Closing = ClosingOf(record),
             Provisional = ProvisionalOf(record, expected),
             Returning = record.ReplicatesWrites
                 ?
@@ -77,8 +75,23 @@ internal static class AdmissionRules
         : record.IsFencing(version) ? Admission.Draining
         : Admission.Held;
 
+    private static Closing? ClosingOf(TrafficRecord record) =>
+        record switch
+        {
+            {
+                Pending: { Cutover: { MovesClients: true } cutover } and ({ IsCopied: true } or { Stage: > CutoverStage.Copying })
+            } => new Closing(cutover.Id, cutover.From, cutover.Grace, cutover),
+            { Handover: { Stage: > HandoverStage.Open } handover } when handover.Version == record.Active => new Closing(
+                handover.Id,
+                handover.Version,
+                handover.Grace
+            ),
+            _ => null,
+        };
+
     private static bool IsWithheld(TrafficRecord record, Version version, VersionFacts versions) =>
-        (record.IsExclusive ? version != record.Open : record.Stale.Contains(version))
+        record.IsHandingOver
+        || (record.IsExclusive ? version != record.Open : record.Stale.Contains(version))
         || RolloutRules.Closes(record, version, versions);
 
     // A peer's tombstone does not close an exclusive version: no other has its data.
@@ -116,6 +129,7 @@ internal static class AdmissionRules
     private static TimeSpan? GraceOf(TrafficRecord record) =>
         record.NeedsOperator || record.Standing == Standing.Suspended ? TimeSpan.Zero
         : record.Pending is { Cutover: { MovesClients: true } cutover, Stage: >= CutoverStage.Paused } ? cutover.Grace
+        : record.IsHandingOver ? record.Handover!.Grace
         : null;
 
     // An operator who stops the old version gives up the rollback, and writes no longer wait for it.

@@ -113,7 +113,7 @@ internal static class CutoverRules
         record.Standing == Standing.Unconfirmed ? record with { Standing = Standing.Confirmed } : record;
 
     private static bool CanJoin(TrafficRecord record, Cutover cutover, VersionFacts versions) =>
-        record.Pending is null
+        record is { Pending: null, Handover: null }
         && record.Last?.Cutover.Id != cutover.Id
         && record.Active == cutover.From
         && (!cutover.IsAutomatic || record.AttemptsLeft.GetValueOrDefault(cutover.To, AutomaticAttempts) > 0)

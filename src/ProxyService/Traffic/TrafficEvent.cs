@@ -39,6 +39,12 @@ internal abstract record TrafficEvent
     /// <summary>A fenced version may be a canary again.</summary>
     internal sealed record FenceLifted(Version Version) : TrafficEvent;
 
+    /// <summary>A handover starts or reaches its next stage; with null, it ends. It does not start during a cutover.</summary>
+    internal sealed record HandoverChanged(Handover? Handover) : TrafficEvent;
+
+    /// <summary>A version has taken over the data of a service of the host, so every other one is stale.</summary>
+    internal sealed record Imported(Version Version) : TrafficEvent;
+
     /// <summary>A version has been migrated, or needs no migration.</summary>
     internal sealed record CaughtUp(Version Version) : TrafficEvent;
 

@@ -15,6 +15,12 @@ internal sealed record TrafficPlan(IReadOnlyList<VersionPlan> Versions)
     /// <summary>Whether new clients wait, instead of being refused, while there is no <see cref="Default"/>.</summary>
     public bool HoldsClients { get; init; }
 
+    /// <inheritdoc cref="TrafficRecord.IsExclusive"/>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Whether new clients of a host service at the same ports wait too.</summary>
+    public bool SharesPorts { get; init; }
+
     /// <summary>Whether the traffic record admits no new clients, whichever versions run.</summary>
     public bool IsPaused { get; init; }
 
@@ -27,8 +33,8 @@ internal sealed record TrafficPlan(IReadOnlyList<VersionPlan> Versions)
     /// <summary>How long the gateway's requests in flight may take before it cuts them off; null for no limit.</summary>
     public TimeSpan? Grace { get; init; }
 
-    /// <summary>The undecided cutover that drains its source, or is about to; null for none.</summary>
-    public Cutover? Closing { get; init; }
+    /// <summary>The drain of an undecided cutover or a handover, also just before it starts; null for none.</summary>
+    public Closing? Closing { get; init; }
 
     /// <summary>The active version, if an open rollout may still withdraw it; otherwise null.</summary>
     public Version? Provisional { get; init; }
@@ -39,6 +45,13 @@ internal sealed record TrafficPlan(IReadOnlyList<VersionPlan> Versions)
     /// <summary>The plan for one version; null if it is not listed.</summary>
     public VersionPlan? Of(Version version) => Versions.FirstOrDefault(plan => plan.Version == version);
 }
+
+/// <summary>The drain of a version's connections.</summary>
+/// <param name="Id">The id of the cutover or handover.</param>
+/// <param name="From">The version; null if it is unknown.</param>
+/// <param name="Grace">How long requests in flight may take.</param>
+/// <param name="Cutover">The cutover; null for a handover.</param>
+internal sealed record Closing(string Id, Version? From, TimeSpan Grace, Cutover? Cutover = null);
 
 /// <summary>What one version may have.</summary>
 /// <param name="Version">The version.</param>

@@ -43,6 +43,9 @@ internal sealed record TrafficRecord
     /// <summary>The versions whose clients a stop has disconnected, until they get clients again. Not stored.</summary>
     public ImmutableHashSet<Version> Fenced { get; init; } = [];
 
+    /// <summary>The import, restart or export that is under way; null for none. It is stored in a file of its own.</summary>
+    public Handover? Handover { get; init; }
+
     /// <summary>The version that lost its clients because it is unhealthy, and gets them back when it recovers.</summary>
     public Version? Demoted { get; init; }
 
@@ -102,10 +105,16 @@ internal sealed record TrafficRecord
 
     /// <summary>The version that accepts new clients if it runs; null while they must wait.</summary>
     public Version? Open =>
-        !IsExclusive || (Standing == Standing.Confirmed && IsActivated && !HasReached(CutoverStage.Paused)) ? Active : null;
+        !IsHandingOver && (!IsExclusive || (Standing == Standing.Confirmed && IsActivated && !HasReached(CutoverStage.Paused)))
+            ? Active
+            : null;
 
-    /// <summary>Whether a cutover is taking the clients from a version.</summary>
-    public bool IsFencing(Version version) => version == Active && HasReached(CutoverStage.Paused);
+    /// <summary>Whether clients wait for a handover. They need not while a version restarts that gets none of their requests.</summary>
+    public bool IsHandingOver =>
+        Handover is { Stage: HandoverStage.Held } && (Handover.InvolvesHost || Handover.Version == Active || ReplicatesWrites);
+
+    /// <summary>Whether a cutover or a handover is taking the clients from a version.</summary>
+    public bool IsFencing(Version version) => version == Active && (HasReached(CutoverStage.Paused) || IsHandingOver);
 
     /// <summary>Whether only a cutover may copy data into or out of a version.</summary>
     public bool NeedsCutover(Version version) => IsExclusive || Stale.Contains(version);
@@ -148,6 +157,7 @@ internal sealed record TrafficRecord
             Unhealthy = [],
             Draining = [],
             Fenced = [],
+            Handover = null,
             IsActivated = false,
             Standing = NeedsOperator ? Standing : Standing.Confirmed,
             Pending = Pending switch

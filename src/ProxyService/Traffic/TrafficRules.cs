@@ -9,8 +9,16 @@ internal static class TrafficRules
     /// <param name="versions">The application's versions after it.</param>
     public static TrafficRecord Next(TrafficRecord record, TrafficEvent happened, VersionFacts versions)
     {
+        // A version that is being restarted keeps its place: clients wait for it, instead of falling back.
+        if (record.Handover is { Version: var restarting } && versions.Wanted.Contains(restarting))
+            versions = versions with { Serving = [.. versions.Serving.Union([restarting])] };
         TrafficRecord next = happened switch
         {
+            TrafficEvent.HandoverChanged e when record.Pending is null || e.Handover is null => record with
+            {
+                Handover = e.Handover,
+            },
+            TrafficEvent.Imported e => ExclusiveRules.Activate(record, e.Version, versions) with { Previous = [] },
             TrafficEvent.DataDiscarded e => record with { InSync = record.InSync.Remove(e.Version) },
             TrafficEvent.RecordLost => record with { Active = null, InSync = [], Standing = Standing.Lost },
             TrafficEvent.MembersNamed e => record with { Cluster = record.Cluster.With(e.Members) },

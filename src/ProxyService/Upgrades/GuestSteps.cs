@@ -36,7 +36,7 @@ internal sealed class GuestSteps(
         ports.Register(
             context.Key.Application,
             context.Key.Version,
-            [.. release.Manifest.Ports.Select(ManagedPort.Parse)],
+            context.IsImport ? [] : [.. release.Manifest.Ports.Select(ManagedPort.Parse)],
             PortSource.Manifest
         );
         Version? from = await sources.FindAsync(context.Key, cancellation);

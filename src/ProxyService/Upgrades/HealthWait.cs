@@ -16,7 +16,9 @@ internal sealed class HealthWait(HookRunner runner, UpgradeOptions options, Time
             Command = command,
             Wording = new($"The health hook of {key} still fails, with exit status"),
         };
-        while (await runner.TryRunAsync(hook, cancellation) is { } failure)
+        // Clients may be waiting.
+        var polling = new Backoff(TimeSpan.FromMilliseconds(10), options.HealthInterval);
+        for (int attempt = 1; await runner.TryRunAsync(hook, cancellation) is { } failure; attempt++)
         {
             if (clock.GetElapsedTime(began) >= timeout)
                 throw new RefusalException(
@@ -24,7 +26,7 @@ internal sealed class HealthWait(HookRunner runner, UpgradeOptions options, Time
                     failure,
                     "See Get-VmLog. If the application starts slowly, use New-AppRelease -StartupTimeoutSec."
                 );
-            await Task.Delay(options.HealthInterval, clock, cancellation);
+            await Task.Delay(polling.After(attempt), clock, cancellation);
         }
     }
 }

@@ -24,7 +24,7 @@ internal sealed class RegisterStep(
     public async Task<string?> RunAsync(UpgradeContext context, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();
-        TimeSpan? timeout = options.StartupTimeout(context.Release!, context.Attempt);
+        TimeSpan? timeout = context.StartupTimeout ?? options.StartupTimeout(context.Release!, context.Attempt);
         IReadOnlyCollection<ManagedPort> silent = await listening.WaitAsync(
             context.Key,
             [.. context.Release!.Manifest.Ports.Select(ManagedPort.Parse)],

@@ -30,6 +30,12 @@ internal sealed class UpgradeContext(UpgradeRecord record, SourceCandidates sour
 
     public Isolation? Isolation { get; } = record.Isolation;
 
+    /// <summary>How long the application may take to become healthy; null for the release's limit.</summary>
+    public TimeSpan? StartupTimeout { get; init; }
+
+    /// <summary>Whether a service of the host has the release's ports until the application starts.</summary>
+    public bool IsImport { get; init; }
+
     /// <summary>What is to be fetched. Set by the copy step and used by the sync step; null where nothing is.</summary>
     public SyncPlan? Plan { get; set; }
 

@@ -46,6 +46,8 @@ internal sealed class UpgradeOperation(
     /// <inheritdoc/>
     public override async Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation)
     {
+        // A handover starts and stops guests itself, and a service of the host may have their data meanwhile.
+        await versions.WaitAsync(view => view.TrafficOf(Key.Application).Handover is null, cancellation);
         if (store.Find(Key) is null)
             _turn = await sources.TakeTurnAsync(Key, Sources, cancellation);
         // A busy source is no failure: the sources are asked on in turn.

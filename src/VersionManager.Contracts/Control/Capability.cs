@@ -49,6 +49,9 @@ public static class Capability
     /// <summary>Grants host folders and sockets, and serves <c>/v1/folders</c>.</summary>
     public const string HostFolders = "host-folders";
 
+    /// <summary>Imports, restarts and exports versions, and serves <c>/v1/handovers</c>.</summary>
+    public const string Handovers = "handovers";
+
     /// <summary>Supports <c>metricsListen</c> in <c>vmproxy.json</c>.</summary>
     public const string MetricsListener = "metrics-listener";
 
@@ -133,6 +136,7 @@ public static class Capability
         GuestCommands,
         GuestLogs,
         HostFolders,
+        Handovers,
         MetricsListener,
         ReleaseClustered,
         ReleaseHostPorts,

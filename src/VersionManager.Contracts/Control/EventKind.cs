@@ -48,6 +48,9 @@ public static class EventKind
     /// <summary>A cutover was committed or aborted.</summary>
     public const string Cutover = nameof(Cutover);
 
+    /// <summary>An import, restart or export ended.</summary>
+    public const string Handover = nameof(Handover);
+
     /// <summary>A shadow became ready, failed or was removed.</summary>
     public const string Shadow = nameof(Shadow);
 

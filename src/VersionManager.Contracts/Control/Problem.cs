@@ -151,6 +151,9 @@ public enum ProblemCode
 
     /// <summary>Another repair of the application is running on the node.</summary>
     RepairInProgress,
+
+    /// <summary>A version cannot be imported, restarted or exported now, or the host's service failed.</summary>
+    HandoverBlocked,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

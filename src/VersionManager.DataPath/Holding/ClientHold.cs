@@ -22,13 +22,13 @@ internal sealed class ClientHold(RouterContext context, HoldRules rules, Func<Fl
         if (table.HoldingPorts.Count > 0)
             _waiting ??= new WaitingClients(context, cache);
         _waiting?.SetPaused(_paused);
-        return rules.ApplyAsync(table.HoldingPorts.Union(_paused), _paused, cancellation);
+        return rules.ApplyAsync(table.HoldingPorts.Union(_paused), _paused, table.SharedPorts, cancellation);
     }
 
     /// <summary>Releases the clients of all other ports. Call this after the other rules follow the table.</summary>
     public async Task ResumeAsync(RouteTable table, CancellationToken cancellation)
     {
-        await rules.ApplyAsync(table.HoldingPorts, table.PausedPorts, cancellation);
+        await rules.ApplyAsync(table.HoldingPorts, table.PausedPorts, table.SharedPorts, cancellation);
         _paused = table.PausedPorts;
         _waiting?.SetPaused(_paused);
     }

@@ -52,6 +52,7 @@ public sealed class RouteTable
             .Where(port => !guests.Any(guest => guest.Application == port.Application && guest.IsDefault))
             .Select(port => port.Port)
             .ToHashSet();
+        SharedPorts = holding.Where(port => Named(port.Application).SharesPorts).Select(port => port.Port).ToHashSet();
     }
 
     /// <summary>The applications of which this node runs, or is about to run, a version, or knows a mark.</summary>
@@ -74,6 +75,9 @@ public sealed class RouteTable
 
     /// <summary>Those of them whose clients wait now, because no default version is ready.</summary>
     internal IReadOnlySet<ManagedPort> PausedPorts { get; }
+
+    /// <summary>Those of them whose applications have <see cref="RouteApplication.SharesPorts"/>.</summary>
+    internal IReadOnlySet<ManagedPort> SharedPorts { get; }
 
     /// <summary>Whether another table has the same ports, and the same guests in the same state.</summary>
     internal bool HasSameGuestsAndPorts(RouteTable other)
@@ -153,6 +157,9 @@ public sealed record RouteApplication(string Name, Version? Maximal, Version? De
 
     /// <summary>Whether new clients wait, instead of being refused, while there is no <see cref="Default"/>.</summary>
     public bool HoldsClients { get; init; }
+
+    /// <summary>Whether a service of the host is giving up or taking over the ports. Its new clients wait too.</summary>
+    public bool SharesPorts { get; init; }
 
     /// <summary>Whether guests of other nodes are fenced like clients, because each node has its own data.</summary>
     public bool FencesPeers { get; init; }

@@ -18,11 +18,12 @@ internal sealed class HoldRules(NodeRuleOptions options, ToolRunner tools)
     public async Task ApplyAsync(
         IEnumerable<ManagedPort> holding,
         IEnumerable<ManagedPort> paused,
+        IEnumerable<ManagedPort> shared,
         CancellationToken cancellation
     )
     {
-        RuleSet[] sets = SetsOf(holding, paused);
-        string change = RuleSet.Change(Table, _sets ?? SetsOf([], []), sets);
+        RuleSet[] sets = SetsOf(holding, paused, shared);
+        string change = RuleSet.Change(Table, _sets ?? SetsOf([], [], []), sets);
         if (change.Length > 0)
         {
             // The change fails if another program has just removed the table.
@@ -52,15 +53,20 @@ internal sealed class HoldRules(NodeRuleOptions options, ToolRunner tools)
         (_sets, _listing) = (null, null);
     }
 
-    private static RuleSet[] SetsOf(IEnumerable<ManagedPort> holding, IEnumerable<ManagedPort> paused) =>
+    private static RuleSet[] SetsOf(
+        IEnumerable<ManagedPort> holding,
+        IEnumerable<ManagedPort> paused,
+        IEnumerable<ManagedPort> shared
+    ) =>
         [
             new RuleSet<RulePort>(HoldScript.Holding, holding.Select(port => new RulePort(port)).ToHashSet()),
             new RuleSet<RulePort>(HoldScript.Paused, paused.Select(port => new RulePort(port)).ToHashSet()),
+            new RuleSet<RulePort>(HoldScript.Shared, shared.Select(port => new RulePort(port)).ToHashSet()),
         ];
 
     private async Task InstallAsync(RuleSet[] sets, CancellationToken cancellation)
     {
-        await tools.Nft.CheckAsync(Full(options) + RuleSet.Change(Table, SetsOf([], []), sets), cancellation: cancellation);
+        await tools.Nft.CheckAsync(Full(options) + RuleSet.Change(Table, SetsOf([], [], []), sets), cancellation: cancellation);
         _sets = sets;
         _listing = await tools.Nft.CheckAsync(Listing, NftFormat.WithoutElements, cancellation);
     }

@@ -17,6 +17,9 @@ internal static class HoldScript
     public const string Holding = "holding",
         Paused = "paused";
 
+    /// <summary>The set of paused ports at which a service of the host is stopping or starting.</summary>
+    public const string Shared = "shared";
+
     /// <summary>The group to which held packets are logged.</summary>
     public const ushort LogGroup = Ip6RuleScript.LogGroup + 1;
 
@@ -35,6 +38,9 @@ internal static class HoldScript
                 type inet_proto . inet_service
               }
               set {{Paused}} {
+                type inet_proto . inet_service
+              }
+              set {{Shared}} {
                 type inet_proto . inet_service
               }
               # Connections as the guest sees them. They expire in case the daemon dies.
@@ -70,6 +76,7 @@ internal static class HoldScript
                 ct direction reply accept
                 ip daddr {{WellKnown.DaemonAddress}} accept
                 iifname "{{options.GuestLinkPrefix}}*" meta mark != {{PacketMarks.ToHost}} accept
+                {{Port}} @{{Shared}} {{Syn}} log group {{LogGroup}} drop
                 # A program of the host has the port at this address.
                 socket wildcard 0 accept
                 {{Syn}} log group {{LogGroup}} drop

@@ -89,6 +89,7 @@ internal sealed class RunningDaemon
             _ => Task.CompletedTask,
             Get<ProxyService.Hosting.IGuestHost>(),
             Versions,
+            Get<ProxyService.Handovers.HandoverRunner>(),
             Get<LostState>()
         ).StartAsync(default);
         await StartAsync<Carrying>();

@@ -24,7 +24,10 @@ internal sealed class Ip6Listeners(IReadOnlyList<TcpLoop> loops, RouterLog log)
         [
             .. from port in table.Ports
             where port.Port.Protocol == TransportProtocol.Tcp
-            where table.OwnerOf(TransportProtocol.Tcp, port.Port.Port) is { Default: not null } or { HoldsClients: true }
+            where
+                table.OwnerOf(TransportProtocol.Tcp, port.Port.Port)
+                    is { Default: not null }
+                        or { HoldsClients: true, SharesPorts: false }
             select port.Port.Port,
         ];
         foreach (int port in _open.Keys.Except(served).ToArray())

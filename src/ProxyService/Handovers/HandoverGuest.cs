@@ -1,0 +1,115 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Holds and releases a handover's clients, and stops and starts its guest with the steps of an upgrade.</summary>
+internal sealed class HandoverGuest(
+    VersionTable versions,
+    TrafficReconciler reconciler,
+    IGuestHost guests,
+    GuestSteps steps,
+    RegisterStep register,
+    UpgradeSources sources,
+    UpgradeTable upgrades,
+    ReleaseStore store,
+    UpgradeOptions options,
+    TimeProvider clock
+)
+{
+    private static readonly TimeSpan ConnectionGrace = TimeSpan.FromSeconds(1),
+        RequestGrace = TimeSpan.FromSeconds(10);
+
+    /// <summary>How long a process may take to accept clients.</summary>
+    public static TimeSpan TimeoutOf(HandoverRecord record, Release release) =>
+        TimeSpan.FromSeconds(record.Request.TimeoutSeconds ?? release.Manifest.StartupTimeoutSeconds ?? 120);
+
+    /// <summary>How long requests in flight may take. A gateway knows when they end, so a longer limit delays no pause.</summary>
+    public TimeSpan GraceOf(ReleaseKey key) => store.Find(key)?.Manifest.Gateway is null ? ConnectionGrace : RequestGrace;
+
+    /// <summary>Submits the handover's stage, and returns false if a cutover is in the way.</summary>
+    public bool TryEnter(HandoverInfo info, HandoverStage stage)
+    {
+        TimeSpan grace = GraceOf(new ReleaseKey(info.Application, info.Version));
+        var handover = new Handover(info.Id, info.Version, grace, InvolvesHost: info.Kind != HandoverKind.Restart, stage);
+        return versions.Apply(info.Application, new TrafficEvent.HandoverChanged(handover)).Handover == handover;
+    }
+
+    /// <summary>Submits a stage, and waits until the kernel and the version's connections are as it says.</summary>
+    public async Task EnterAsync(HandoverRecord record, HandoverStage stage, CancellationToken cancellation)
+    {
+        _ = TryEnter(record.Info, stage);
+        await reconciler.WaitForAdmissionAsync(record.Key, cancellation);
+        await reconciler.WaitForRoutesAsync(cancellation);
+    }
+
+    /// <summary>Lets upgrades, cutovers and fallbacks go on.</summary>
+    public void Leave(string application)
+    {
+        versions.Apply(application, new TrafficEvent.HandoverChanged(null));
+        versions.Apply(application, new TrafficEvent.VersionsChanged());
+    }
+
+    /// <summary>Stops the guest, if there is one. The version keeps its ports.</summary>
+    public async Task StopAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        versions.SetNotJoining(key);
+        if (versions.View.Running.Contains(key))
+            versions.SetNotRunning(key, "it is being restarted or handed over.");
+        await guests.StopAsync(key, options.StopTimeout(store.Find(key)), cancellation);
+    }
+
+    /// <summary>Boots a guest that does not run the application yet.</summary>
+    public async Task BootAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await steps.BootAsync(ContextOf(record), cancellation);
+        await steps.InstallAsync(ContextOf(record), cancellation);
+    }
+
+    /// <summary>Starts the application in the booted guest, and waits until it is healthy.</summary>
+    public async Task StartAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await steps.StartAsync(ContextOf(record), cancellation);
+        await register.RunAsync(ContextOf(record), cancellation);
+    }
+
+    /// <summary>Waits for the version's activate or deactivate hook.</summary>
+    public async Task WaitForRoleAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        if (await reconciler.WaitForRoleAsync(key, cancellation) is { } failure)
+            throw new RefusalException(ProblemCode.HookFailed, failure);
+    }
+
+    /// <summary>Replaces whatever guest the version has by one that is ready for clients.</summary>
+    public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await StopAsync(record.Key, cancellation);
+        await BootAsync(record, cancellation);
+        await StartAsync(record, cancellation);
+        await WaitForRoleAsync(record.Key, cancellation);
+    }
+
+    private UpgradeContext ContextOf(HandoverRecord record)
+    {
+        Release release = store.Require(record.Key);
+        var upgrade = UpgradeRecord.New(
+            record.Key,
+            source: null,
+            attempt: 1,
+            upgrades.Find(record.Key)?.Isolation,
+            clock.GetUtcNow()
+        );
+        return new UpgradeContext(upgrade, sources.Of(record.Key), TimeSpan.Zero)
+        {
+            Release = release,
+            StartupTimeout = TimeoutOf(record, release),
+            IsImport = record.Info.Kind == HandoverKind.Import,
+        };
+    }
+}

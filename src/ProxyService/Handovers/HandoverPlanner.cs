@@ -1,0 +1,238 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Completes the request for a handover with its plan, or says why there can be none. It changes nothing.</summary>
+internal sealed class HandoverPlanner(
+    HandoverTable table,
+    HostScript script,
+    HostService service,
+    SystemdUnits units,
+    FolderGrants folders,
+    PortRegistry ports,
+    ReleaseStore store,
+    ReleaseAdmission admission,
+    VersionTable versions,
+    UpgradeTable upgrades
+)
+{
+    /// <summary>The plan to show to the operator. The release to import need not be on the node yet.</summary>
+    /// <exception cref="RefusalException">The handover could not start.</exception>
+    public async Task<HostPlan> PlanAsync(string application, HandoverRequest request, CancellationToken cancellation)
+    {
+        request = WithVersion(application, request);
+        CheckIdle(application, request);
+        if (request.Plan?.Unit is { } unit)
+            SystemdUnits.CheckName(unit);
+        HostPlan plan =
+            request.Script is null || request.Kind == HandoverKind.Restart
+                ? WithService(application, request)
+                : await script.PlanAsync(application, request, cancellation);
+        return await CheckAsync(application, request.Kind, plan with { Version = request.Version ?? plan.Version }, cancellation);
+    }
+
+    /// <summary>Checks a request that has its plan, just before the handover starts.</summary>
+    /// <exception cref="RefusalException">It cannot start.</exception>
+    public async Task<HandoverRequest> AdmitAsync(string application, HandoverRequest request, CancellationToken cancellation)
+    {
+        request = WithVersion(application, request);
+        CheckIdle(application, request);
+        Release release = store.Require(new(application, request.Version ?? throw Invalid("'version' is missing.")));
+        // A release that the node would not start again must not lose its running process.
+        if (request.Kind != HandoverKind.Export && await admission.FindFaultAsync(release, cancellation) is { } fault)
+            throw fault;
+        HostPlan plan = WithService(application, request) with { Version = request.Version, Ports = release.Manifest.Ports };
+        plan = await CheckAsync(application, request.Kind, plan, cancellation);
+        if (request.Kind != HandoverKind.Import)
+            return request with { Plan = plan with { Folders = null, Settings = null, Secrets = null } };
+        admission.CheckObsolete(release.Key);
+        CheckSupported(release.Manifest);
+        FolderGrant[] grants =
+        [
+            .. (plan.Folders ?? []).Select(grant =>
+                grant.Kind == FolderKind.State ? grant with { Version = request.Version } : grant
+            ),
+        ];
+        foreach (FolderGrant grant in grants)
+            folders.Check(application, grant);
+        return request with { Plan = plan with { Folders = grants } };
+    }
+
+    /// <exception cref="RefusalException">Another operation is using the application.</exception>
+    public void CheckIdle(string application, HandoverRequest request)
+    {
+        TrafficRecord traffic = versions.View.TrafficOf(application);
+        if (table.Find(application) is { IsOpen: true, Info: var other })
+            throw Blocked($"Another handover of '{application}' is running ({other.Kind}, step {other.Step}).", other.Obstacle);
+        if (traffic is { Pending: not null } or { Last.NeedsCleanup: true })
+            throw new RefusalException(
+                ProblemCode.CutoverInProgress,
+                $"A cutover of '{application}' is not finished.",
+                "See Get-AppTraffic."
+            );
+        if (traffic.Rollout is { IsOpen: true })
+            throw new RefusalException(
+                ProblemCode.RolloutInProgress,
+                $"A rollout of '{application}' is open.",
+                "See Get-AppRollout."
+            );
+        if (
+            upgrades.All.FirstOrDefault(upgrade =>
+                upgrade.IsOpen
+                && upgrade.Key.Application == application
+                && (request.Kind != HandoverKind.Restart || upgrade.Key.Version == request.Version)
+            ) is
+            { } open
+        )
+            throw new RefusalException(
+                ProblemCode.UpgradeInProgress,
+                $"{open.Key} is being started or migrated.",
+                "Wait for it with Wait-AppUpgrade, or cancel it with Stop-AppUpgrade."
+            );
+    }
+
+    private static void CheckSupported(ReleaseManifest release)
+    {
+        if (release.Gateway is not null)
+            throw Blocked(
+                $"{release.Application} {release.Version} has a gateway, and only managed ports (-Port) can be taken over or handed back."
+            );
+        if (release.Clustered)
+            throw Blocked(
+                $"{release.Application} {release.Version} is clustered, and a cluster cannot be imported or exported.",
+                "Move its members by hand, one at a time (docs/importing.md)."
+            );
+    }
+
+    private static RefusalException Blocked(string title, string? detail = null) =>
+        new(ProblemCode.HandoverBlocked, title, detail);
+
+    private static RefusalException Invalid(string title, string? detail = null) =>
+        new(ProblemCode.InvalidRequest, title, detail);
+
+    private HandoverRequest WithVersion(string application, HandoverRequest request)
+    {
+        if (!Enum.IsDefined(request.Kind) || request is { TimeoutSeconds: < 1 or > 3600 } or { ObserveSeconds: < 0 or > 3600 })
+            throw Invalid("'kind' must be Import, Restart or Export, and times must be at most 3600 seconds.");
+        VersionView view = versions.View;
+        if (request.Kind == HandoverKind.Import)
+            return view.States.Any(version =>
+                version.Key.Application == application && (version.Value.ShallRun || version.Value.IsBeingStopped)
+            )
+                ? throw Blocked($"This node runs '{application}' already.", "Stop its versions, or import under another name.")
+                : request;
+        TrafficRecord traffic = view.TrafficOf(application);
+        var key = new ReleaseKey(
+            application,
+            request.Version
+                ?? traffic.Active
+                ?? throw new RefusalException(ProblemCode.VersionNotFound, $"'{application}' has no active version on this node.")
+        );
+        if (!view.Serves(key))
+            throw new RefusalException(
+                ProblemCode.GuestNotFound,
+                $"{key} is not running on this node.",
+                "Get-AppVersion says why. New-VmGuest starts it, with the current settings."
+            );
+        if (request.Kind == HandoverKind.Export && (key.Version != traffic.Active || traffic.NeedsOperator))
+            throw Blocked($"{key} is not the active version, so it may lack writes.");
+        if (request.Kind == HandoverKind.Export)
+        {
+            foreach (Version version in view.FactsOf(application).Wanted)
+                CheckSupported(store.Require(key with { Version = version }).Manifest);
+        }
+        return request with { Version = key.Version };
+    }
+
+    // An export goes back to the service that the same version came from.
+    private HostPlan WithService(string application, HandoverRequest request)
+    {
+        HostPlan plan = request.Plan ?? new HostPlan();
+        if (request.Kind == HandoverKind.Restart)
+            return new HostPlan();
+        return
+            plan is { Unit: null, Stop: null, Start: null }
+            && request.Kind == HandoverKind.Export
+            && table.OriginOf(application) is { Plan: var origin } imported
+            && imported.Version == request.Version
+            ? plan with
+            {
+                Unit = origin.Unit,
+                Stop = origin.Stop,
+                Start = origin.Start,
+                Ready = origin.Ready,
+            }
+            : plan;
+    }
+
+    private async Task<HostPlan> CheckAsync(string application, HandoverKind kind, HostPlan plan, CancellationToken cancellation)
+    {
+        if (kind == HandoverKind.Restart)
+            return plan;
+        if (plan is not ({ Unit: not null, Stop: null, Start: null } or { Unit: null, Stop: [_, ..], Start: [_, ..] }))
+            throw Invalid(
+                $"The node does not know which service of the host is meant for {application} {plan.Version}.",
+                "Give either -Unit, or -StopCommand and -StartCommand."
+            );
+        if (plan.Unit is not null)
+            plan = await CheckUnitAsync(application, kind, plan, cancellation);
+        if (kind == HandoverKind.Export)
+            return CheckState(new ReleaseKey(application, plan.Version!), plan);
+        IReadOnlyList<string> wanted = plan.Ports ?? [];
+        if (wanted.FirstOrDefault(port => !ManagedPort.TryParse(port, out _)) is { } wrong)
+            throw Invalid($"'{TerminalText.EscapeLine(wrong)}' is not a port such as tcp/5432.");
+        ports.CheckOwners(application, wanted.Select(ManagedPort.Parse));
+        return wanted.Count > 0 && service.FindListener(wanted) is null
+            ? throw Blocked(
+                $"No program of the host listens on {string.Join(", ", wanted)} at the node's address or at 127.0.0.1.",
+                "Start the service first, or correct the release's ports."
+            )
+            : plan;
+    }
+
+    private async Task<HostPlan> CheckUnitAsync(
+        string application,
+        HandoverKind kind,
+        HostPlan plan,
+        CancellationToken cancellation
+    )
+    {
+        SystemdUnits.CheckName(plan.Unit!);
+        UnitStatus unit = await units.ReadAsync(application, plan.Unit!, cancellation);
+        if (!unit.Id.EndsWith(".service", StringComparison.Ordinal))
+            throw Invalid($"{plan.Unit} is not a service unit.");
+        if (kind == HandoverKind.Import && unit.State != "active")
+            throw Blocked(unit.IsLoaded ? $"{unit.Id} is {unit.State}. Start it first." : $"The host has no unit {unit.Id}.");
+        if (kind == HandoverKind.Export && !unit.IsStopped)
+            throw Blocked($"{unit.Id} is {unit.State}, so it serves other data. Stop it first.");
+        if (unit.TriggeredBy.Contains(".socket", StringComparison.Ordinal))
+            throw Blocked($"{unit.Id} gets its sockets from {unit.TriggeredBy}, and a guest cannot.");
+        string[] bound =
+            unit.BoundBy.Length > 0 && kind == HandoverKind.Import ? [$"{unit.BoundBy} will stop with {unit.Id}."] : [];
+        return plan with { Unit = unit.Id, Warnings = [.. (plan.Warnings ?? []).Union(bound)] };
+    }
+
+    private HostPlan CheckState(ReleaseKey key, HostPlan plan)
+    {
+        IReadOnlyList<string> present = folders.StateOf(key);
+        if (plan.State is { } given && given.Count != present.Count)
+            throw Invalid($"{key} has {present.Count} state folders, but {given.Count} host paths were given.");
+        // A folder that stays becomes the operator's too, which fails inside the daemon's own data folder.
+        IReadOnlyList<string?> paths = plan.State ?? [.. present];
+        List<string> changes = [.. plan.Changes ?? []];
+        foreach ((int index, string? path) in paths.Index().Where(folder => folder.Item is not null))
+        {
+            folders.CheckMove(key, index, path!);
+            changes.Add(path == present[index] ? $"The data stays in {path}." : $"{present[index]} is renamed to {path}.");
+        }
+        return plan with { State = paths, Changes = [.. changes.Distinct()] };
+    }
+}

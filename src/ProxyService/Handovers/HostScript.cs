@@ -1,0 +1,98 @@
+using System.Text.Json;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Runs the phases of a recipe's <c>host.sh</c> with their variables (docs/importing.md, "Recipes").</summary>
+internal sealed class HostScript(
+    HostShell shell,
+    HandoverTable table,
+    ReleaseStore store,
+    FolderGrants folders,
+    SettingStore settings
+)
+{
+    /// <summary>Runs a phase, if the handover has a script.</summary>
+    /// <exception cref="RefusalException">It failed.</exception>
+    public Task RunAsync(HandoverRecord record, string phase, CancellationToken cancellation) =>
+        record.Request.Script is null
+            ? Task.CompletedTask
+            : RunAsync(record.Info.Application, record.Request, phase, cancellation);
+
+    /// <summary>Runs a phase whose failure must not keep the service down, and becomes a warning.</summary>
+    public async Task TryRunAsync(HandoverRecord record, string phase, CancellationToken cancellation)
+    {
+        try
+        {
+            await RunAsync(record, phase, cancellation);
+        }
+        catch (RefusalException error)
+        {
+            table.Warn(record.Info.Application, error.Message);
+        }
+    }
+
+    /// <summary>Asks the script for the plan of an import or export.</summary>
+    /// <exception cref="RefusalException">It refuses, or prints no plan.</exception>
+    public async Task<HostPlan> PlanAsync(string application, HandoverRequest request, CancellationToken cancellation)
+    {
+        string phase = request.Kind == HandoverKind.Import ? "discover" : "plan-export";
+        string output = await RunAsync(application, request, phase, cancellation);
+        try
+        {
+            return JsonSerializer.Deserialize(output, ContractsJson.Default.HostPlan) ?? throw new JsonException();
+        }
+        catch (JsonException error)
+        {
+            throw new RefusalException(
+                ProblemCode.HandoverBlocked,
+                $"The recipe's step '{phase}' printed no valid plan (at {error.Path ?? "$"}).",
+                inner: error
+            );
+        }
+    }
+
+    private Task<string> RunAsync(string application, HandoverRequest request, string phase, CancellationToken cancellation)
+    {
+        Release? release = request.Kind == HandoverKind.Export ? store.Require(new(application, request.Version!)) : null;
+        ImportOrigin? origin = release is null ? null : table.OriginOf(application);
+        Dictionary<string, string?> own = new()
+        {
+            ["VM_APPLICATION"] = application,
+            ["VM_VERSION"] = request.Version?.ToString(),
+            ["VM_UNIT"] = request.Plan?.Unit,
+            ["VM_PORT"] = $"{request.Port}",
+            ["VM_ORIGIN_UNIT"] = origin?.Plan.Unit,
+            ["VM_ORIGIN_VERSION"] = origin?.Version.ToString(),
+        };
+        if (release is not null)
+        {
+            own["VM_USER"] = release.Manifest.User;
+            own["VM_PORTS"] = string.Join(' ', release.Manifest.Ports);
+            own["VM_PATH"] = release.Tree;
+            own["VM_STATE"] = string.Join(':', release.Manifest.State);
+            own["VM_HOST_STATE"] = string.Join(':', folders.StateOf(release.Key));
+            own["VM_SOCKETS"] = string.Join(':', folders.SocketsOf(application));
+        }
+        // Later ones override earlier ones.
+        IReadOnlyDictionary<string, string>?[] variables =
+        [
+            release?.Manifest.Environment,
+            settings.EnvironmentOf(application),
+            origin?.Plan.Variables,
+            request.Plan?.Variables,
+            own.Where(variable => !string.IsNullOrEmpty(variable.Value)).ToDictionary(named => named.Key, named => named.Value!),
+        ];
+        return shell.RunScriptAsync(
+            application,
+            request.Script!,
+            phase,
+            variables.OfType<IReadOnlyDictionary<string, string>>().SelectMany(source => source),
+            cancellation
+        );
+    }
+}

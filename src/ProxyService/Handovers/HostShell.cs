@@ -1,0 +1,87 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.Settings;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Runs an operator's commands and scripts on the host, as root.</summary>
+internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore settings)
+{
+    private const int LongestError = 1500;
+    private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
+
+    // A release's variables must not decide which programs or libraries root runs.
+    private static readonly string[] Withheld = ["BASH", "ENV", "GCONV", "LD_", "PATH", "PERL", "PS4", "PYTHON", "SHELL"],
+        Reserved = ["EUID", "HOME", "IFS", "LANG", "LC_ALL", "PPID", "TMPDIR", "UID"];
+
+    /// <summary>Whether systemd manages this host.</summary>
+    public static bool HasSystemd => Directory.Exists("/run/systemd/system");
+
+    /// <summary>Runs a phase of a recipe's script, and returns its output.</summary>
+    /// <exception cref="RefusalException">It failed.</exception>
+    public async Task<string> RunScriptAsync(
+        string application,
+        string script,
+        string phase,
+        IEnumerable<KeyValuePair<string, string>> variables,
+        CancellationToken cancellation
+    )
+    {
+        IEnumerable<string> exports =
+            from variable in variables
+            where ReleaseRules.IsShellName(variable.Key) && !Reserved.Contains(variable.Key)
+            where !Withheld.Any(prefix => variable.Key.StartsWith(prefix, StringComparison.Ordinal))
+            select $"export {variable.Key}={Quote(variable.Value)}\n";
+        // On standard input, secrets do not show in the list of processes.
+        ToolResult result = await RunAsync(
+            application,
+            ["bash", "-c", "eval \"$(cat)\"", "host.sh", phase],
+            string.Concat(exports) + script,
+            cancellation
+        );
+        return result.Succeeded ? result.Output : throw Failed(application, $"The recipe's step '{phase}'", result);
+    }
+
+    /// <summary>Runs a command, which may leave a server running, and returns its output.</summary>
+    /// <exception cref="RefusalException">It failed.</exception>
+    public async Task<string> RunAsync(string application, IReadOnlyList<string> command, CancellationToken cancellation)
+    {
+        // A server would keep a pipe open. It also gets no session and no language from the daemon.
+        const string Detach = """
+            unset LC_ALL; log=$(mktemp) || exit
+            setsid --wait "$@" >>"$log" 2>&1; status=$?
+            tail -c 65536 "$log"; rm "$log"; exit $status
+            """;
+        ToolResult result = await RunAsync(application, ["sh", "-c", Detach, "sh", .. command], input: null, cancellation);
+        return result.Succeeded ? result.Output : throw Failed(application, $"'{string.Join(' ', command)}'", result);
+    }
+
+    private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
+    // The lock outlives a daemon that is killed, so the next one waits for a command that is still running.
+    private Task<ToolResult> RunAsync(string application, string[] command, string? input, CancellationToken cancellation) =>
+        tools
+            .RunAsync(
+                "flock",
+                ["--close", Path.Combine(runFolder, $"handover-{application}.lock"), "env", "--chdir=/", .. command],
+                input,
+                Timeout,
+                // Killing a start command would kill its server too.
+                CancellationToken.None
+            )
+            .WaitAsync(cancellation);
+
+    private RefusalException Failed(string application, string what, ToolResult result)
+    {
+        string said = (result.Error.Trim() is { Length: > 0 } error ? error : result.Output.Trim()).ReplaceLineEndings(" ");
+        said = settings.RedactTail(application, said);
+        return new RefusalException(
+            ProblemCode.HandoverBlocked,
+            TerminalText.EscapeLine(
+                $"{what} failed with status {result.ExitCode}: {said[Math.Max(0, said.Length - LongestError)..]}"
+            )
+        );
+    }
+}

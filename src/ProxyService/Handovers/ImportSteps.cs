@@ -1,0 +1,94 @@
+using System.Net;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Moves data and clients from a service of the host to a guest.</summary>
+internal sealed class ImportSteps(
+    HandoverGuest guest,
+    HostService service,
+    HostScript script,
+    FolderGrants folders,
+    PortRegistry ports,
+    ReleaseStore store,
+    VersionTable versions,
+    UpgradeRunner upgrades,
+    TrafficReconciler reconciler,
+    TimeProvider clock
+) : IHandoverSteps
+{
+    private IReadOnlySet<IPEndPoint> _pooled = new HashSet<IPEndPoint>();
+
+    /// <inheritdoc/>
+    public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await service.BlockAsync(record, cancellation);
+        await script.RunAsync(record, "prepare", cancellation);
+        foreach (FolderGrant grant in record.Granted ?? [])
+            folders.Grant(record.Key.Application, grant);
+        await guest.BootAsync(record, cancellation);
+        // A connection that outlasts the grace period belongs to a pool, and the pause does not wait for it.
+        _pooled = service.Connections(record.Key);
+        if (_pooled.Count > 0)
+            await Task.Delay(guest.GraceOf(record.Key), clock, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        ReleaseKey key = record.Key;
+        await guest.EnterAsync(record, HandoverStage.Held, cancellation);
+        ManagedPort[] taken = [.. store.Require(key).Manifest.Ports.Select(ManagedPort.Parse)];
+        ports.Register(key.Application, key.Version, taken, PortSource.Manifest, takesFromHost: true);
+        await reconciler.WaitForRoutesAsync(cancellation);
+        await service.TryWaitAsync(
+            () => Task.FromResult(service.Connections(key).IsSubsetOf(_pooled)),
+            guest.GraceOf(key),
+            cancellation
+        );
+        await service.StopAsync(record, mayBeStopped: false, cancellation);
+        await guest.StartAsync(record, cancellation);
+        versions.Apply(key.Application, new TrafficEvent.Imported(key.Version));
+        await guest.WaitForRoleAsync(key, cancellation);
+    }
+
+    /// <inheritdoc/>
+    public Task ReleaseAsync(HandoverRecord record, CancellationToken cancellation) =>
+        guest.EnterAsync(record, HandoverStage.Open, cancellation);
+
+    /// <inheritdoc/>
+    public Task FinishAsync(HandoverRecord record, CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        ReleaseKey key = record.Key;
+        await guest.StopAsync(key, cancellation);
+        if (versions.View.StateOf(key).ShallRun)
+            versions.SetStopped(key);
+        // A service that still runs may be reachable only at its ports, which are held.
+        bool runs = await service.RunsAsync(record, cancellation);
+        if (!runs)
+            await script.TryRunAsync(record, "revert", cancellation);
+        // A reboot may have found the unit blocked.
+        if (record.HasPaused || !runs)
+            await service.StartAsync(record, cancellation);
+        // After a reboot, the version's restart is waiting.
+        await upgrades.TryCancelAsync(key, "its import has failed.");
+        ports.ReleaseAll(key);
+        await reconciler.WaitForRoutesAsync(cancellation);
+        if (runs)
+            await script.TryRunAsync(record, "revert", cancellation);
+        await service.UnblockAsync(record, cancellation);
+        foreach (FolderGrant grant in record.Granted ?? [])
+            folders.Revoke(key.Application, grant);
+    }
+}

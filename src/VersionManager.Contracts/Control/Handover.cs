@@ -1,0 +1,74 @@
+namespace VersionManager.Contracts.Control;
+
+/// <summary>Between which processes a handover moves a version's data and clients.</summary>
+public enum HandoverKind
+{
+    /// <summary>From a service of the host to a guest.</summary>
+    Import,
+
+    /// <summary>From a guest to a new one.</summary>
+    Restart,
+
+    /// <summary>From a guest to a service of the host.</summary>
+    Export,
+}
+
+/// <summary>How far a handover has come.</summary>
+public enum HandoverStatus
+{
+    /// <summary>It is under way.</summary>
+    Running,
+
+    /// <summary>It has failed, and the previous process is being started again.</summary>
+    Reverting,
+
+    /// <summary>The next process serves the clients.</summary>
+    Succeeded,
+
+    /// <summary>It has failed, and has been reverted.</summary>
+    Failed,
+}
+
+/// <summary>Asks for a handover, or for its plan.</summary>
+/// <param name="Kind">The direction.</param>
+/// <param name="Version">The version. Null for the active one, or while a script has yet to discover it.</param>
+/// <param name="Script">The text of a recipe's <c>host.sh</c>, which runs as root on the host; null for none.</param>
+/// <param name="Plan">The host's service. To start a handover that has a script, the plan that the node returned.</param>
+/// <param name="Port">The TCP port by which a script finds the service to import, if the plan names no unit.</param>
+/// <param name="TimeoutSeconds">How long the next process may take to become healthy; null for the release's limit.</param>
+/// <param name="ObserveSeconds">How long a restarted version must stay healthy.</param>
+public sealed record HandoverRequest(
+    HandoverKind Kind,
+    Version? Version = null,
+    string? Script = null,
+    HostPlan? Plan = null,
+    int? Port = null,
+    int? TimeoutSeconds = null,
+    int ObserveSeconds = 0
+);
+
+/// <summary>The last handover of an application on a node.</summary>
+/// <param name="Id">Tells it from earlier and later ones.</param>
+/// <param name="Application">The application's name.</param>
+/// <param name="Version">The version.</param>
+/// <param name="Kind">The direction.</param>
+/// <param name="State">How far it has come.</param>
+/// <param name="Step">The step that runs, or that ran last.</param>
+/// <param name="Attempt">How often that step has been tried. Only reverting and finishing are repeated.</param>
+/// <param name="PauseMilliseconds">How long clients waited; null if they did not, or the daemon restarted meanwhile.</param>
+/// <param name="Reason">Why it failed; null if it did not.</param>
+/// <param name="Obstacle">Why the last attempt to revert or finish failed; null if it did not.</param>
+/// <param name="Warnings">What the operator should know besides; null for nothing.</param>
+public sealed record HandoverInfo(
+    string Id,
+    string Application,
+    Version Version,
+    HandoverKind Kind,
+    HandoverStatus State,
+    string? Step = null,
+    int Attempt = 1,
+    double? PauseMilliseconds = null,
+    string? Reason = null,
+    string? Obstacle = null,
+    IReadOnlyList<string>? Warnings = null
+);

@@ -1,0 +1,43 @@
+namespace VersionManager.Contracts.Control;
+
+/// <summary>A service of the host, and what importing or exporting it involves (docs/importing.md). Any field may be null.</summary>
+/// <param name="Unit">Its systemd unit.</param>
+/// <param name="Stop">Without a unit, the command that stops it.</param>
+/// <param name="Start">Without a unit, the command that starts it.</param>
+/// <param name="Ready">A command that succeeds when it accepts clients.</param>
+/// <param name="Variables">The variables of the script's later phases.</param>
+/// <param name="Changes">What the handover will change, in sentences.</param>
+/// <param name="Warnings">What the operator should consider first.</param>
+/// <param name="Version">The version.</param>
+/// <param name="User">The user of the release to import.</param>
+/// <param name="Ports">Its managed ports.</param>
+/// <param name="Environment">Its environment.</param>
+/// <param name="StopTimeoutSeconds">Its stop timeout.</param>
+/// <param name="Files">Its files' text, by name.</param>
+/// <param name="State">Of an import, the release's state folders. Of an export, the host path to which each is moved.</param>
+/// <param name="Folders">The host folders that an import grants.</param>
+/// <param name="Settings">The settings that an import stores.</param>
+/// <param name="Secrets">The secrets that an import stores.</param>
+public sealed record HostPlan(
+    string? Unit = null,
+    IReadOnlyList<string>? Stop = null,
+    IReadOnlyList<string>? Start = null,
+    IReadOnlyList<string>? Ready = null,
+    IReadOnlyDictionary<string, string>? Variables = null,
+    IReadOnlyList<string>? Changes = null,
+    IReadOnlyList<string>? Warnings = null,
+    Version? Version = null,
+    string? User = null,
+    IReadOnlyList<string>? Ports = null,
+    IReadOnlyDictionary<string, string>? Environment = null,
+    int? StopTimeoutSeconds = null,
+    IReadOnlyDictionary<string, string>? Files = null,
+    IReadOnlyList<string?>? State = null,
+    IReadOnlyList<FolderGrant>? Folders = null,
+    IReadOnlyDictionary<string, string>? Settings = null,
+    IReadOnlyDictionary<string, string>? Secrets = null
+)
+{
+    /// <summary>The service, for messages.</summary>
+    public string DescribeService() => Unit ?? "the host's service";
+}

@@ -1,0 +1,132 @@
+using System.Collections.Concurrent;
+using System.Net;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.DataPath.Routes;
+using VersionManager.ProxyService.Handovers;
+using VersionManager.ProxyService.Tests.Cutovers;
+using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Versions;
+using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
+
+namespace VersionManager.ProxyService.Tests.Handovers;
+
+/// <summary>Restarts and refusals. tests/Pester/DataSafety/Handovers.Tests.ps1 imports and exports a real server.</summary>
+public sealed class HeldRestartTests
+{
+    private const string Route = "/v1/handovers/db",
+        Restart = """{"kind":"Restart"}""";
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Restart_HoldsClients_AndNeverFallsBack(bool usesCutover)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One, usesCutover ? null : WithoutStrategy));
+        await node.RunAsync(Release(Two, usesCutover ? null : WithoutStrategy));
+        ReleaseKey active = usesCutover ? One : Two;
+        await node.UntilOpenAsync(active);
+        ConcurrentQueue<RouteApplication> routes = [];
+        node.DataPath.Before = _ => routes.Enqueue(node.DataPath.Table.Applications.Single());
+
+        HandoverInfo ended = await RunAsync(node, Restart);
+
+        Assert.Equal((HandoverStatus.Succeeded, active.Version), (ended.State, ended.Version));
+        Assert.Equal(active.Version, node.Open());
+        Assert.Contains(routes, route => route is { Default: null, HoldsClients: true });
+        Assert.All(
+            routes,
+            route => Assert.True(route.Default == active.Version || route is { Default: null, HoldsClients: true })
+        );
+    }
+
+    [Fact]
+    public async Task Restart_OfAStandby_LeavesClientsAlone()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        ConcurrentQueue<Version?> open = [];
+        node.DataPath.Before = _ => open.Enqueue(node.Open());
+
+        Assert.Equal(HandoverStatus.Succeeded, (await RunAsync(node, """{"kind":"Restart","version":"2.0"}""")).State);
+        Assert.Equal([One.Version], open.Distinct());
+    }
+
+    [Fact]
+    public async Task Restart_WhoseGuestExitsWhileObserved_FailsAndStartsItAgain()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await StartObservedAsync(node);
+        node.Guests.End(One, "It crashed.");
+
+        HandoverInfo ended = await EndOfAsync(node);
+        Assert.Equal(HandoverStatus.Failed, ended.State);
+        Assert.Contains("exited after its restart", ended.Reason, StringComparison.Ordinal);
+        await node.UntilOpenAsync(One);
+    }
+
+    [Fact]
+    public async Task Restart_ExcludesCutoversAndOtherHandovers_UntilTheDaemonRestarts()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        await StartObservedAsync(node);
+        Assert.Equal(ProblemCode.HandoverBlocked, (await node.RefusalAsync("POST", Route, Restart)).Code);
+        Assert.Equal(ProblemCode.CutoverBlocked, (await node.RefusalAsync("POST", SwitchPath, To(Two))).Code);
+
+        await using NodeHarness next = await node.KilledAndStartedAgainAsync();
+        Assert.Equal(HandoverStatus.Failed, (await EndOfAsync(next)).State);
+        await next.UntilOpenAsync(One);
+        Assert.Equal(CutoverState.Committed, (await next.SwitchAsync(Two)).State);
+    }
+
+    [Fact]
+    public async Task Restart_DuringACutover_IsRefused()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        node.Get<VersionTable>().Apply("db", new TrafficEvent.Joined(Proposal(), IsCoordinator: true));
+
+        Assert.Equal(ProblemCode.CutoverInProgress, (await node.RefusalAsync("POST", Route, Restart)).Code);
+    }
+
+    [Theory]
+    [InlineData("""{"kind":"Import","version":"1.0"}""", "runs 'db' already")]
+    [InlineData("""{"kind":"Export","version":"2.0"}""", "is not the active version")]
+    [InlineData("""{"kind":"Export"}""", "does not know which service")]
+    [InlineData("""{"kind":"Export","plan":{"start":["true"]}}""", "does not know which service")]
+    [InlineData("""{"kind":"Export","plan":{"unit":"../a"}}""", "may contain only")]
+    [InlineData("""{"kind":"Restart","version":"3.0"}""", "is not running")]
+    [InlineData("""{"kind":"Restart","timeoutSeconds":0}""", "at most 3600")]
+    public async Task Handover_ThatIsImpossible_IsRefused(string request, string reason)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+
+        foreach (string route in new[] { Route + "/plan", Route })
+            Assert.Contains(reason, (await node.RefusalAsync("POST", route, request)).Title, StringComparison.Ordinal);
+        Assert.Equal(One.Version, node.Open());
+    }
+
+    private static async Task StartObservedAsync(NodeHarness node)
+    {
+        await node.SendAsync("POST", Route, """{"kind":"Restart","observeSeconds":3600}""");
+        await node.UntilAsync(() => node.Get<HandoverTable>().Find("db")!.Info.Step == "Finish");
+    }
+
+    private static async Task<HandoverInfo> RunAsync(NodeHarness node, string request)
+    {
+        (HttpStatusCode status, byte[] body) = await node.SendAsync("POST", Route, request);
+        Assert.True(status == HttpStatusCode.Accepted, System.Text.Encoding.UTF8.GetString(body));
+        return await EndOfAsync(node);
+    }
+
+    private static async Task<HandoverInfo> EndOfAsync(NodeHarness node)
+    {
+        await node.UntilAsync(() => !node.Get<HandoverTable>().Find("db")!.IsOpen);
+        return (await node.GetAsync("/v1/handovers", ContractsJson.Default.IReadOnlyListHandoverInfo)).Single();
+    }
+}
