@@ -69,6 +69,7 @@ internal static class ErrorRecords
             NodeErrorKind.KeyFileInvalid or NodeErrorKind.SshConfigInvalid => ErrorCategory.InvalidArgument,
             NodeErrorKind.DaemonNotInstalled or NodeErrorKind.ToolMissing => ErrorCategory.NotInstalled,
             NodeErrorKind.CutoverAborted
+            or NodeErrorKind.HandoverFailed
             or NodeErrorKind.RolloutFailed
             or NodeErrorKind.RolloutPaused
             or NodeErrorKind.RolloutSuspended
@@ -112,7 +113,8 @@ internal static class ErrorRecords
             or ProblemCode.RepairInProgress
             or ProblemCode.SourceBusy => ErrorCategory.ResourceBusy,
             ProblemCode.CutoverAborted => ErrorCategory.OperationStopped,
-            ProblemCode.CutoverBlocked or ProblemCode.CoordinatorUnavailable => ErrorCategory.ResourceUnavailable,
+            ProblemCode.CutoverBlocked or ProblemCode.HandoverBlocked or ProblemCode.CoordinatorUnavailable =>
+                ErrorCategory.ResourceUnavailable,
             ProblemCode.PeerUnreachable => ErrorCategory.ConnectionError,
             ProblemCode.ToolMissing => ErrorCategory.NotInstalled,
             ProblemCode.IsolationUnsupported => ErrorCategory.NotImplemented,

@@ -162,4 +162,7 @@ public enum NodeErrorKind
 
     /// <summary>The file for the input or output of a command cannot be read or written on this computer.</summary>
     LocalFileFailed,
+
+    /// <summary>An import, restart or export failed.</summary>
+    HandoverFailed,
 }

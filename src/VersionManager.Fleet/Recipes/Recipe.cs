@@ -1,3 +1,4 @@
+using System.Text;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Recipes;
@@ -10,4 +11,8 @@ internal sealed record Recipe(ReleaseManifest Defaults, string? User, IReadOnlyL
 {
     /// <summary>The folder of a release that holds the recipe's files.</summary>
     public const string FolderName = "recipe";
+
+    /// <summary>The text of the script that imports and exports the program; null if the recipe cannot.</summary>
+    public string? HostScript =>
+        Files.FirstOrDefault(file => file.Name == "host.sh") is { } script ? Encoding.UTF8.GetString(script.Content) : null;
 }

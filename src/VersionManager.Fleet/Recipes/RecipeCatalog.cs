@@ -46,6 +46,15 @@ internal sealed class RecipeCatalog(string folder)
         }
     }
 
+    /// <summary>The recipe of which a release has a copy, also one made by an earlier module; null if it has none.</summary>
+    public Recipe? Identify(ReleaseManifest release)
+    {
+        HashSet<string> paths = [.. release.Files.Select(file => file.Path)];
+        return RecipeCopy.IsIn(release)
+            ? Names.Select(Load).MaxBy(recipe => recipe.Files.Count(file => paths.Contains($"{Recipe.FolderName}/{file.Name}")))
+            : null;
+    }
+
     private string Find(string name) =>
         Names.FirstOrDefault(known => known.Equals(name, StringComparison.OrdinalIgnoreCase))
         ?? throw new ReleaseException(

@@ -62,6 +62,7 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
             Set-FakeCutover $nodes -Application shop -Clustered:($Code -match '-Exclude') @direction
         }
         $null = Connect-VmNode $names -ErrorAction Stop
+        if ($Name -match '^(Import|Restart|Export)-AppVersion') { Set-FakeHandover $nodes db, shop, sourcerouter }
         if ($Name -like '*-AppWrite') { Set-FakeJournal $nodes shop }
         if ($Code -match '-AppShadow') { Set-FakeShadow $nodes shop }
         if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }

@@ -21,13 +21,14 @@ BeforeAll {
         Node = $nodes.name; Application = 'sourcerouter'; Version = '2.0'; To = '2.0'; Port = 'tcp/7000'; Path = $folder
         Start = 'run'; Command = 'true'; DaemonPath = New-FakeDaemonFile "$TestDrive/daemon"; Name = 'LEVEL'; Value = 'debug'
         Kind = 'Shared'; HostPath = '/srv/uploads'
+        Recipe = 'redis'; Unit = 'redis-server'
     }
 }
 
 AfterAll { Stop-FakeNode $nodes }
 
 Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
-    AfterEach { if ($Name -match 'Invoke-AppUpgrade|AppRollout') { Set-World $nodes } }
+    AfterEach { if ($Name -match 'Invoke-AppUpgrade|AppRollout|(Import|Restart|Export)-App') { Set-World $nodes } }
 
     It 'says the plan for every node and does nothing' {
         if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease') {
@@ -35,6 +36,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused sourcerouter }
+        if ($Name -match '^(Import|Restart|Export)-AppVersion') { Set-FakeHandover $nodes sourcerouter }
         if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $nodes sourcerouter }
         $asked = @(Get-FakeRequest $nodes -Changing).Count
         if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $nodes -Application sourcerouter }

@@ -40,6 +40,7 @@
         'Set-FakeAnswer'
         'Set-FakeComparison', 'Set-FakeShadow'
         'Set-FakeCutover'
+        'Set-FakeHandover'
         'Set-FakeHistory', 'Set-FakeJournal'
         'Set-FakeRollout'
         'Set-TestResolver'

@@ -1,0 +1,26 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet;
+
+internal sealed partial class NodeClient
+{
+    /// <summary>Checks an import, restart or export, and changes nothing.</summary>
+    public async Task<HostPlan> PlanHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation)
+    {
+        await RequireAsync(Capability.Handovers, "imports, restarts and exports", cancellation).ConfigureAwait(false);
+        return await ReadAsync(
+                PostAsync($"/v1/handovers/{Escape(application)}/plan", request, cancellation, CheckHookTimeout),
+                ContractsJson.Default.HostPlan
+            )
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Starts one, which the node then finishes or reverts by itself.</summary>
+    public Task<HandoverInfo> StartHandoverAsync(string application, HandoverRequest request, CancellationToken cancellation) =>
+        ReadAsync(PostAsync($"/v1/handovers/{Escape(application)}", request, cancellation), ContractsJson.Default.HandoverInfo);
+
+    /// <summary>The last handover of each application.</summary>
+    public Task<IReadOnlyList<HandoverInfo>> GetHandoversAsync(CancellationToken cancellation) =>
+        GetAsync("/v1/handovers", ContractsJson.Default.IReadOnlyListHandoverInfo, cancellation);
+}

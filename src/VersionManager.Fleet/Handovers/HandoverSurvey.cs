@@ -1,0 +1,92 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Recipes;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Fleet.Handovers;
+
+/// <summary>Asks one node what an import or export would do.</summary>
+internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, CancellationToken cancellation)
+{
+    /// <summary>Lets a recipe discover the service.</summary>
+    /// <param name="application">The application's name.</param>
+    /// <param name="name">The recipe's name.</param>
+    /// <param name="folderOf">The folder for the release of the version that is found.</param>
+    /// <param name="signer">Signs the release; null for none.</param>
+    public async Task<PlannedHandover> ImportAsync(
+        string application,
+        string name,
+        Func<Version, string> folderOf,
+        ReleaseSigner? signer
+    )
+    {
+        Recipe recipe = RecipeCatalog.BuiltIn.Load(name);
+        string script =
+            recipe.HostScript
+            ?? throw NodeErrorKind.HandoverFailed.At(node.Name, $"the recipe '{name}' cannot import a running service.");
+        PlannedHandover planned = await PlanAsync(application, request with { Script = script }).ConfigureAwait(false);
+        Version version =
+            planned.Request.Version
+            ?? throw NodeErrorKind.HandoverFailed.At(node.Name, "the recipe found no version number. Give one with -Version.");
+        var import = new RecipeImport(recipe, planned, folderOf(version));
+        import.Check();
+        return planned with { Release = work => import.Build(signer, work) };
+    }
+
+    /// <summary>Checks that a release can replace the service.</summary>
+    /// <param name="release">The release.</param>
+    /// <param name="statePaths">The host folder of each of its state folders; null for the same paths.</param>
+    public async Task<PlannedHandover> ImportAsync(ReleaseFolder release, IReadOnlyList<string>? statePaths)
+    {
+        ReleaseManifest manifest = release.Manifest;
+        if (statePaths is not null && statePaths.Count != manifest.State.Count)
+            throw new ReleaseException(
+                ReleaseErrorKind.InvalidRelease,
+                release.Path,
+                $"The release has {manifest.State.Count} state folders, but -StatePath has {statePaths.Count}."
+            );
+        HostPlan plan = request.Plan! with
+        {
+            Ports = manifest.Ports,
+            User = manifest.User,
+            Folders =
+            [
+                .. manifest.State.Select((path, index) => new FolderGrant(FolderKind.State, statePaths?[index] ?? path, path)),
+            ],
+            Warnings =
+            [
+                .. Warning(manifest.State.Count == 0, "The release has no state folder, so it keeps no file that it writes."),
+                .. Warning(
+                    request.Plan!.Unit is null,
+                    "Nothing keeps the service from being started again beside the guest. Disable its start at boot."
+                ),
+            ],
+        };
+        PlannedHandover planned = await PlanAsync(manifest.Application, request with { Version = manifest.Version, Plan = plan })
+            .ConfigureAwait(false);
+        return planned with { Release = _ => release };
+
+        static string[] Warning(bool applies, string text) => applies ? [text] : [];
+    }
+
+    /// <summary>Plans the export of the active version, with its recipe unless the operator names the service.</summary>
+    public async Task<PlannedHandover> ExportAsync(string application)
+    {
+        await node.Client.RequireAsync(Capability.Handovers, "exports", cancellation).ConfigureAwait(false);
+        if (
+            request.Plan is not { Unit: null, Start: null }
+            || await node.Client.FindTrafficAsync(application, cancellation).ConfigureAwait(false) is not { Active: { } active }
+        )
+            return await PlanAsync(application, request).ConfigureAwait(false);
+        ReleaseManifest release = ReleaseManifestReader.Read(
+            await node.Client.GetManifestAsync(application, active, cancellation).ConfigureAwait(false)
+        );
+        string? script = RecipeCatalog.BuiltIn.Identify(release)?.HostScript;
+        if (script is not null && request.Plan.State is not null)
+            throw NodeErrorKind.HandoverFailed.At(node.Name, "the recipe chooses where the data goes. Omit -StatePath.");
+        return await PlanAsync(application, request with { Version = active, Script = script }).ConfigureAwait(false);
+    }
+
+    private Task<PlannedHandover> PlanAsync(string application, HandoverRequest asked) =>
+        PlannedHandover.OfAsync(node, application, asked, cancellation);
+}
