@@ -32,6 +32,8 @@ internal sealed class CommandEndpoints(
     {
         ReleaseKey key = Requests.Key(http);
         GuestCommandLine line = Checked(await Requests.ReadAsync(http, Json.GuestCommandLine));
+        if (line.Terminal is not null)
+            throw Requests.Invalid("terminal: only an attached command can have one.");
         using var answer = new GuestCommandAnswer(http);
         await answer.WriteAsync(await RunAsync(key, GuestCommand.Stream(line, answer.WriteAsync), http.RequestAborted));
     }
@@ -109,6 +111,11 @@ internal sealed class CommandEndpoints(
             throw Requests.Invalid("command: there is no program.", "Write a list of the program and its arguments.");
         if (line.TimeoutSeconds is not (>= 1 and <= LongestCommand))
             throw Requests.Invalid($"timeoutSeconds: write a number from 1 to {LongestCommand}.");
+        if (
+            line.Terminal is { } terminal
+            && (terminal.Type is not { Length: > 0 and <= 64 } || terminal.Type.Any(char.IsControl))
+        )
+            throw Requests.Invalid("terminal.type: write the value of TERM, such as xterm.");
         return line;
     }
 

@@ -21,6 +21,8 @@ internal sealed class GuestCommandRun(string application, Version version, Guest
 
     private bool IsRaw => OutFile is not null || AsByteStream;
 
+    private bool IsAttached => IsRaw || InFile is not null || command.Terminal is not null;
+
     public async Task RunAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
     {
         string lastError = "";
@@ -38,10 +40,12 @@ internal sealed class GuestCommandRun(string application, Version version, Guest
                 : AsByteStream ? bytes => WriteBytesAsync(bytes.ToArray(), output, cancellation)
                 : lines.AddAsync;
             GuestCommandOutput end = await (
-                IsRaw || InFile is not null
-                    ? AttachAsync(node, sink, errors, cancellation)
-                    : node.Client.RunCommandAsync(application, version, command, Add, cancellation)
+                command.Terminal is { } terminal ? InteractAsync(node, terminal, output, cancellation)
+                : IsAttached ? AttachAsync(node, sink, errors, cancellation)
+                : node.Client.RunCommandAsync(application, version, command, Add, cancellation)
             ).ConfigureAwait(false);
+            if (IsAttached)
+                errors.Add(end.Error ?? "");
             lines.Complete();
             errors.Complete();
             if (end.Warning is { } warning)
@@ -76,11 +80,27 @@ internal sealed class GuestCommandRun(string application, Version version, Guest
             ? new MemoryStream(Encoding.UTF8.GetBytes(command.Input ?? ""))
             : File.OpenRead(InFile);
         var streams = new CommandStreams(ReadAsync(input, cancellation), sink, errors.AddAsync) { IsRaw = IsRaw };
-        GuestCommandOutput end = await node
+        return await node
             .Client.AttachAsync(application, version, command with { Input = null }, streams, cancellation)
             .ConfigureAwait(false);
-        errors.Add(end.Error ?? "");
-        return end;
+    }
+
+    private async Task<GuestCommandOutput> InteractAsync(
+        VmNode node,
+        GuestTerminal size,
+        PipelineOutput output,
+        CancellationToken cancellation
+    )
+    {
+        output.EndProgress();
+        await output.InvokeAsync(_ => true).WaitAsync(cancellation).ConfigureAwait(false);
+        using var terminal = new LocalTerminal();
+        // Redaction would hold back the echo of each key that could begin a secret.
+        var streams = new CommandStreams(LocalTerminal.ReadAsync(size, cancellation), terminal.WriteAsync, terminal.WriteAsync)
+        {
+            IsRaw = true,
+        };
+        return await node.Client.AttachAsync(application, version, command, streams, cancellation).ConfigureAwait(false);
     }
 
     private void RequireSuccess(string node, GuestCommandOutput end, string lastError)

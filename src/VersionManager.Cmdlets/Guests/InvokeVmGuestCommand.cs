@@ -50,8 +50,13 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter AsByteStream { get; set; }
 
+    /// <summary>Connects this console to a pseudo-terminal in one guest, for a shell or psql. Ctrl-C goes to the command. Its
+    /// output is neither redacted nor escaped.</summary>
+    [Parameter]
+    public SwitchParameter Interactive { get; set; }
+
     /// <summary>How long the command may take before it is killed, in seconds, 1 to 86400. The default is 300, and 86400 with
-    /// -InFile, -OutFile or -AsByteStream.</summary>
+    /// -InFile, -OutFile, -AsByteStream or -Interactive.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(1, LongestTimeout)]
@@ -65,13 +70,17 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
     private protected override void ProcessNode(NodeReference node)
     {
         WarnOfCommandLine(nameof(Command), Command);
-        bool hasOneTarget = OutFile is not null || AsByteStream;
+        bool hasOneTarget = OutFile is not null || AsByteStream || Interactive;
         if (InFile is not null && InputLine is not null)
             Refuse("Use either -InFile or -InputLine.");
         if (OutFile is not null && AsByteStream)
             Refuse("Use either -OutFile or -AsByteStream.");
+        if (Interactive && (AsByteStream || (InFile ?? OutFile) is not null || InputLine is not null))
+            Refuse("-Interactive uses the console for input and output. Omit the other parameters for those.");
+        if (Interactive && !LocalTerminal.IsPresent)
+            Refuse("-Interactive needs a console. In a script, use -InputLine or -InFile.");
         if (hasOneTarget && _hasNode)
-            Refuse("-OutFile and -AsByteStream take the output of one guest. Name one node.");
+            Refuse("-OutFile, -AsByteStream and -Interactive work with one guest. Name one node.");
         _hasNode = true;
         string saving = OutFile is null ? "" : $", and write its output to {FullPath(OutFile)}";
         if (!ShouldProcess(node.Name, $"Run '{string.Join(' ', Command)}' in the guest of {Application} {Version}{saving}"))
@@ -81,7 +90,10 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
             Command,
             isUnlimited ? LongestTimeout : TimeoutSec,
             InputLine is null ? null : string.Concat(InputLine.Select(line => line + "\n"))
-        );
+        )
+        {
+            Terminal = Interactive ? LocalTerminal.Describe() : null,
+        };
         var run = new GuestCommandRun(Application, Version, command)
         {
             InFile = FullPath(InFile),

@@ -28,6 +28,9 @@ public enum CommandFrameKind
 
     /// <summary>The last frame after a failure: a <see cref="Control.Problem"/> as JSON.</summary>
     Problem = 7,
+
+    /// <summary>The new size of the terminal: columns and rows, two bytes each in big-endian order.</summary>
+    Resize = 8,
 }
 
 /// <summary>A message on the connection to an attached command: one byte for the kind, four for the payload's length in

@@ -7,7 +7,17 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Command">The program and its arguments; a relative program is one of the release tree.</param>
 /// <param name="TimeoutSeconds">How long the command may take, 1 to 86400; it is then killed.</param>
 /// <param name="Input">The command's standard input; null for none.</param>
-public sealed record GuestCommandLine(IReadOnlyList<string> Command, double TimeoutSeconds, string? Input = null);
+public sealed record GuestCommandLine(IReadOnlyList<string> Command, double TimeoutSeconds, string? Input = null)
+{
+    /// <summary>Gives an attached command a pseudo-terminal instead of pipes; null for none.</summary>
+    public GuestTerminal? Terminal { get; init; }
+}
+
+/// <summary>The operator's terminal.</summary>
+/// <param name="Type">The value of <c>TERM</c>.</param>
+/// <param name="Columns">Its width.</param>
+/// <param name="Rows">Its height.</param>
+public sealed record GuestTerminal(string Type, ushort Columns, ushort Rows);
 
 /// <summary>A part of the answer to a <see cref="GuestCommandLine"/>, in a line of its own. The last part has the exit
 /// status.</summary>

@@ -97,7 +97,15 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
         string program = Resolve(arguments[0], out string? why) ?? throw new Win32Exception(ENOENT, why);
         try
         {
-            return children.Start([program, .. arguments.Skip(1)], Variables(environment), pipes?.ChildEnds ?? []);
+            // In User-mode Linux, the agent has created it as root.
+            if (pipes?.Terminal is { } terminal)
+                ProcessCalls.ChangeOwner(terminal, user.Id, user.Group);
+            return children.Start(
+                [program, .. arguments.Skip(1)],
+                Variables(environment),
+                pipes?.ChildEnds ?? [],
+                pipes?.Terminal
+            );
         }
         catch (Win32Exception error)
         {

@@ -1,8 +1,10 @@
+using System.Buffers.Binary;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Processes;
 
 namespace VersionManager.Guests.Agent;
 
@@ -26,10 +28,11 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
         using NetworkStream daemon = DaemonClient.Upgrade(
             $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}/attach"
         );
-        Thread receiver = AgentThread.Start("receive", () => Receive(daemon));
+        using PseudoTerminal? terminal = command.Terminal is { } size ? new PseudoTerminal(size.Columns, size.Rows) : null;
+        Thread receiver = AgentThread.Start("receive", () => Receive(daemon, terminal));
         try
         {
-            CommandResult result = Run(daemon);
+            CommandResult result = Run(daemon, terminal);
             Send(daemon, new(CommandFrameKind.Exit));
             // The daemon closes first. Closing with unread frames would reset the connection and discard the end of the output.
             receiver.Join();
@@ -41,13 +44,13 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
         }
     }
 
-    private CommandResult Run(Stream daemon)
+    private CommandResult Run(Stream daemon, PseudoTerminal? terminal)
     {
-        using var pipes = new CommandPipes(
-            input => Feed(input, daemon),
-            output => Pass(output, CommandFrameKind.Output, daemon),
-            error => Pass(error, CommandFrameKind.Error, daemon)
-        );
+        Action<Stream> input = stream => Feed(stream, daemon);
+        Action<Stream> output = stream => Pass(stream, CommandFrameKind.Output, daemon);
+        using CommandPipes pipes = terminal is null
+            ? new CommandPipes(input, output, stream => Pass(stream, CommandFrameKind.Error, daemon))
+            : new CommandPipes(terminal, input, output);
         ChildProcess process = running.Start(
             command.Number,
             () => processes.Start(command.Attached!, command.Environment, pipes)
@@ -63,7 +66,7 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
         return new CommandResult(process.Wait(), "", late);
     }
 
-    private void Receive(Stream daemon)
+    private void Receive(Stream daemon, PseudoTerminal? terminal)
     {
         try
         {
@@ -74,6 +77,11 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
                     Change(() => _unacknowledged--);
                 else if (frame.Kind is CommandFrameKind.Input or CommandFrameKind.InputEnd)
                     Change(() => Enqueue(frame));
+                else if (frame is { Kind: CommandFrameKind.Resize, Payload.Length: 4 })
+                    terminal?.Resize(
+                        BinaryPrimitives.ReadUInt16BigEndian(frame.Payload.Span),
+                        BinaryPrimitives.ReadUInt16BigEndian(frame.Payload.Span[2..])
+                    );
             }
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException)
@@ -100,7 +108,7 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
                 Send(daemon, new(CommandFrameKind.Ack));
             }
         }
-        catch (IOException)
+        catch (Exception error) when (error is IOException or ObjectDisposedException)
         {
             // The command has closed its input. Without acknowledgements, the client stops sending.
         }
@@ -119,7 +127,7 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
     private void Pass(Stream output, CommandFrameKind kind, Stream daemon)
     {
         byte[] chunk = new byte[CommandFrame.ChunkBytes];
-        while (!_isLost && output.Read(chunk) is > 0 and var count)
+        while (!_isLost && Read(output, chunk) is > 0 and var count)
         {
             lock (_input)
             {
@@ -128,6 +136,19 @@ internal sealed class AttachedCommand(AgentProcesses processes, StreamedCommands
                 _unacknowledged++;
             }
             Send(daemon, new(kind, chunk.AsMemory(0, count)));
+        }
+    }
+
+    private int Read(Stream output, byte[] chunk)
+    {
+        try
+        {
+            return output.Read(chunk);
+        }
+        catch (Exception error) when (command.Terminal is not null && error is IOException or ObjectDisposedException)
+        {
+            // A terminal ends with EIO.
+            return 0;
         }
     }
 

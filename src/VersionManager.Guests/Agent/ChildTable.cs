@@ -13,13 +13,14 @@ internal sealed class ChildTable
     public ChildProcess Start(
         IReadOnlyList<string> arguments,
         IReadOnlyList<string> environment,
-        IReadOnlyList<SafeFileHandle> streams
+        IReadOnlyList<SafeFileHandle> streams,
+        string? terminal = null
     )
     {
         var exit = new TaskCompletionSource<int>();
         lock (_running)
         {
-            int id = InitCalls.Spawn(arguments, environment, streams);
+            int id = InitCalls.Spawn(arguments, environment, streams, terminal);
             _running[id] = exit;
             Monitor.Pulse(_running);
             return new ChildProcess(id, exit.Task);

@@ -21,6 +21,18 @@ internal sealed class CommandPipes : IDisposable
         ChildEnds = [pipe.Reader, Read(output), Read(error)];
     }
 
+    /// <summary>A terminal for all three streams. The caller disposes it.</summary>
+    public CommandPipes(PseudoTerminal terminal, Action<Stream> input, Action<Stream> output)
+    {
+        AgentThread.Start("input", () => input(terminal.Master));
+        _readers.Add(AgentThread.Start("output", () => output(terminal.Master)));
+        ChildEnds = [terminal.Slave, terminal.Slave, terminal.Slave];
+        Terminal = terminal.Path;
+    }
+
+    /// <summary>The path of the command's terminal; null for pipes.</summary>
+    public string? Terminal { get; }
+
     /// <summary>The command's standard input, output and error.</summary>
     public IReadOnlyList<SafeFileHandle> ChildEnds { get; }
 

@@ -33,6 +33,9 @@ public sealed record GuestCommand(
     /// <summary>A command line whose streams the agent connects to the daemon, in place of <see cref="Arguments"/>.</summary>
     public IReadOnlyList<string>? Attached { get; init; }
 
+    /// <summary>The terminal of <see cref="Attached"/>; null for pipes.</summary>
+    public GuestTerminal? Terminal { get; init; }
+
     /// <summary>Serves the agent's connection for <see cref="Attached"/>, which carries <see cref="CommandFrame"/>s.</summary>
     [JsonIgnore]
     public Func<Stream, Task>? Connection { get; init; }
@@ -85,6 +88,8 @@ public sealed record GuestCommand(
         Run([NoProgram], TimeSpan.FromSeconds(line.TimeoutSeconds)) with
         {
             Attached = line.Command,
+            Terminal = line.Terminal,
+            Environment = line.Terminal is { } terminal ? new Dictionary<string, string> { ["TERM"] = terminal.Type } : [],
             Streams = true,
             Connection = connection,
         };

@@ -18,12 +18,14 @@ internal static unsafe partial class InitCalls
     /// <param name="arguments">The program's path and its arguments.</param>
     /// <param name="environment">Its variables, as <c>NAME=value</c>.</param>
     /// <param name="streams">Its standard input, output and error; empty to inherit them.</param>
+    /// <param name="terminal">The path of its controlling terminal; null for none.</param>
     /// <returns>The process id.</returns>
     /// <exception cref="Win32Exception">The program cannot be started.</exception>
     public static int Spawn(
         IReadOnlyList<string> arguments,
         IReadOnlyList<string> environment,
-        IReadOnlyList<SafeFileHandle> streams
+        IReadOnlyList<SafeFileHandle> streams,
+        string? terminal = null
     )
     {
         const short resetIds = 0x1,
@@ -45,6 +47,9 @@ internal static unsafe partial class InitCalls
         {
             for (int i = 0; i < streams.Count; i++)
                 Require(AddDuplicate(actions, streams[i], i));
+            // The first terminal that the leader of a new session opens becomes its controlling one.
+            if (terminal is not null)
+                Require(AddOpen(actions, 0, terminal, O_RDWR, 0));
             int process;
             fixed (
                 nint* argv = argumentVector,
@@ -107,6 +112,9 @@ internal static unsafe partial class InitCalls
 
     [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_adddup2")]
     private static partial int AddDuplicate(long* actions, SafeFileHandle from, int to);
+
+    [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_addopen", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int AddOpen(long* actions, int descriptor, string path, int flags, uint mode);
 
     [LibraryImport("libc", EntryPoint = "posix_spawn_file_actions_destroy")]
     private static partial int DestroyActions(long* actions);

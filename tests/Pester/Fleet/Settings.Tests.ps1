@@ -69,6 +69,22 @@ Describe 'Settings on hosts' -Tag Integration {
         $null = Stop-AppUpgrade keyring $Version -Node $nodes[0] -Confirm:$false -ErrorAction Ignore
     }
 
+    It 'are pending after a change, and a failed rollout restores them' {
+        $broken = $with.Clone()
+        $broken.Start = 'fail.sh'
+        $release = New-TestRelease keyring 4.0 -Files $files -With $broken
+        Set-AppSetting keyring ZONE bad -Node $nodes[1] 3>&1 | Should -BeLike '*pending in keyring 1.0*Restart-AppVersion*'
+        (Get-AppSetting keyring ZONE -Node $nodes[1]).PendingIn | Should -Be '1.0'
+
+        $said = Invoke-AppUpgrade $release -Node $nodes[1] -Confirm:$false -ErrorAction SilentlyContinue 3>&1 6>$null
+
+        "$said" | Should -BeLike '*last worked: ZONE*'
+        (Get-AppEvent keyring -Node $nodes[1] | Where-Object Kind -EQ Settings).Message | Should -BeLike '*last worked: ZONE*'
+        Invoke-VmGuest keyring 1.0 -Node $nodes[1] printenv ZONE | Should -Be default
+        Set-AppSetting keyring ZONE -Reapply -Node $nodes[1] 3>$null
+        Invoke-VmGuest keyring 1.0 -Node $nodes[1] printenv ZONE | Should -Be bad
+    }
+
     It 'leave secrets only in the settings files and the private logs of guests' {
         $files = Invoke-TestNode 0 "grep -rls -D skip $token /var/lib/vmproxy /run/vmproxy /var/log/vmproxy*" -AllowFailure
 
