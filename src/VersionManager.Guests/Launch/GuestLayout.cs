@@ -87,6 +87,8 @@ internal static class GuestLayout
             ["VM_PATH"] = guest.Spec.Manifest.Path,
             ["VM_STATE"] = string.Join(':', guest.Spec.Manifest.State),
         };
+        if (guest.Spec.Manifest.LoopbackClients)
+            environment["VM_LOOPBACK_CLIENTS"] = "1";
         if (guest.Link.Network.Advertised is { } advertised)
             environment["VM_ADVERTISED_ADDRESS"] = advertised.ToString();
         if (guest.Link is { Ip6PrivateAddress: not null, Network.Ip6: { } ip6 })
