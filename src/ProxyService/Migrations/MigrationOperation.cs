@@ -30,6 +30,9 @@ internal sealed class MigrationOperation(
 {
     private readonly MigrationTable _table = table;
     private DateTimeOffset? _guest;
+    private bool _beganWithoutSource;
+
+    private ReleaseKey Source => Key with { Version = Record.Info.From };
 
     /// <inheritdoc/>
     public override TimeSpan AttemptDeadline => options.DeadlineOf(store.Find(Key)?.Manifest);
@@ -42,12 +45,17 @@ internal sealed class MigrationOperation(
     {
         // After a failure it begins anew: the hook finds what it has copied before.
         UpdateRecord(record => record.Info.State == MigrationState.Waiting ? record.Restarted() : record);
-        if (versions.View.NeedsCutover(Key with { Version = Record.Info.From }))
+        if (versions.View.NeedsCutover(Source))
             throw new RefusalException(ProblemCode.CutoverRequired, $"Only a cutover may copy the state of {Record.Info.From}.");
         ReleaseHooks hooks = store.Require(Key).Manifest.Hooks;
         if (!versions.View.Running.Contains(Key))
             _table.Report(Key, null, $"waiting until {Key.Version} runs");
         await versions.WaitAsync(view => view.Running.Contains(Key), cancellation);
+        if (versions.View.IsStarting(Source))
+            _table.Report(Key, null, $"waiting until {Source.Version} runs");
+        // A source that fails to start is not waited for: the hook may need only its files.
+        await versions.WaitAsync(view => view.Running.Contains(Key) && !view.IsStarting(Source), cancellation);
+        _beganWithoutSource = versions.View.IsDown(Source);
         // A guest may have ended although its version's state does not say so yet.
         _guest = guests.All.Of(Key) is { State: GuestState.Running } running
             ? running.Started
@@ -120,12 +128,15 @@ internal sealed class MigrationOperation(
         if (
             failure is null
             || failure.Code is ProblemCode.CutoverRequired or ProblemCode.HookMissing or ProblemCode.ReleaseNotFound
-            || attempt >= options.Retry.MaximalAttempts
         )
             return null;
-        TimeSpan backOff = options.Retry.BackOff(attempt);
+        bool isCounted = !_beganWithoutSource && !versions.View.IsDown(Source);
+        _beganWithoutSource = false;
+        if (isCounted && attempt >= options.Retry.MaximalAttempts)
+            return null;
+        TimeSpan backOff = isCounted ? options.Retry.BackOff(attempt) : options.SourcePause;
         MigrationLog.Retry(log, Key.ToString(), attempt, backOff.TotalSeconds, failure.Message);
-        return new Retry(backOff);
+        return new Retry(backOff, isCounted);
     }
 
     /// <inheritdoc/>

@@ -15,6 +15,9 @@ internal sealed record MigrationOptions
     /// <summary>How long one attempt may take where the release does not say.</summary>
     public TimeSpan Deadline { get; init; } = TimeSpan.FromHours(6);
 
+    /// <summary>The pause after an attempt that failed while its source was down. Such an attempt does not count.</summary>
+    public TimeSpan SourcePause { get; init; } = TimeSpan.FromSeconds(10);
+
     /// <summary>How long a hook that is ended has to end by itself.</summary>
     public TimeSpan EndGrace { get; init; } = TimeSpan.FromSeconds(10);
 

@@ -13,16 +13,18 @@ internal sealed class MigrationSources(VersionTable versions, ReleaseStore store
 {
     /// <summary>
     /// The newest older version that runs here, has missed no acknowledged write and was itself migrated; without such a one, the
-    /// newest that missed none, or else the newest. If none runs, the predecessor, where it has left state here. Null where there
-    /// is none of these.
+    /// newest that missed none, or else the newest. One that is in sync and starting counts as running. If none runs, the newest
+    /// in sync that should; or the predecessor, where it has left state here. Null where there is none of these.
     /// </summary>
     public async Task<Version?> FindAsync(ReleaseKey to, CancellationToken cancellation)
     {
         VersionView view = versions.View;
+        ReleaseKey[] down = [.. view.States.Keys.Where(key => IsOlder(key) && view.IsDown(key) && view.IsInSync(key))];
         Version[] running =
         [
             .. view
-                .Running.Where(key => key.Application == to.Application && key.Version < to.Version)
+                .Running.Where(IsOlder)
+                .Concat(down.Where(view.IsStarting))
                 .OrderByDescending(view.IsInSync)
                 .ThenByDescending(key => key.Version)
                 .Select(key => key.Version),
@@ -32,9 +34,13 @@ internal sealed class MigrationSources(VersionTable versions, ReleaseStore store
             ImmutableHashSet<Version> behind = await gateways.BehindAsync(to.Application, cancellation);
             return running.FirstOrDefault(version => !behind.Contains(version)) ?? running[0];
         }
+        if (down.Length > 0)
+            return down.Max(key => key.Version);
         return store.Find(to)?.Manifest.Predecessor is { } predecessor && guests.HasState(to with { Version = predecessor })
             ? predecessor
             : null;
+
+        bool IsOlder(ReleaseKey key) => key.Application == to.Application && key.Version < to.Version;
     }
 
     /// <summary>Whether a running version has missed acknowledged writes that an older one has: only a migration copies

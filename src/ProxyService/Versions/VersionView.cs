@@ -48,6 +48,12 @@ internal sealed record VersionView(
     /// <summary>Whether a version runs and is not being stopped.</summary>
     public bool Serves(ReleaseKey key) => Running.Contains(key) && StateOf(key).ShallRun;
 
+    /// <summary>Whether a version should run and does not.</summary>
+    public bool IsDown(ReleaseKey key) => StateOf(key).ShallRun && !Running.Contains(key);
+
+    /// <summary>Whether a version is down without having failed, as after a reboot.</summary>
+    public bool IsStarting(ReleaseKey key) => IsDown(key) && StateOf(key).Reason is null;
+
     /// <summary>Whether clients may come to a version: it serves, or another node's mark has ended it and nothing else serves
     /// here yet.</summary>
     public bool TakesClients(ReleaseKey key) =>

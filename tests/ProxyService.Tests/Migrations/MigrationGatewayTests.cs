@@ -154,7 +154,10 @@ public sealed class MigrationGatewayTests : IDisposable
     {
         await RunAsync("1.0", "1.1", "2.0");
         _versions.SetNotRunning(Releases[0].Key, null);
-        _versions.SetNotRunning(Releases[1].Key, null);
+        _versions.SetStopped(Releases[1].Key);
+        // It is in sync, and starts again.
+        Assert.Equal(new Version(1, 0), await _sources.FindAsync(Two, Cancellation));
+        _versions.SetStopped(Releases[0].Key);
         Assert.Equal(new Version(1, 1), await _sources.FindAsync(Two, Cancellation));
         await _guests.RemoveStateAsync(Releases[1].Key, Cancellation);
         Assert.Null(await _sources.FindAsync(Two, Cancellation));
