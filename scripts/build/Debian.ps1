@@ -42,7 +42,7 @@ function Copy-DebianContent {
     $bin, $units, $doc, $overrides = 'usr/bin', 'lib/systemd/system', 'usr/share/doc/vmproxy', 'usr/share/lintian/overrides' |
         ForEach-Object { [IO.Directory]::CreateDirectory("$Root/$_").FullName }
     Copy-Item -LiteralPath "$Programs/vmproxy", "$Programs/vmgateway" -Destination $bin
-    Copy-Item scripts/build/debian/vmproxy.service $units
+    Copy-Item scripts/build/debian/*.service $units
     Copy-Item scripts/build/debian/lintian-overrides "$overrides/vmproxy"
     Copy-Item README.md, CHANGELOG.md, SECURITY.md, docs -Destination $doc -Recurse
     Copy-Item -LiteralPath $Notices -Destination $doc

@@ -63,7 +63,8 @@ internal static class CommandLine
             Status(socket),
             Forget(socket),
             Version(),
-            UninstallNetworkCommand.Build(),
+            CleanupCommands.StopGuests(),
+            CleanupCommands.UninstallNetwork(),
         };
     }
 

@@ -7,7 +7,6 @@ using VersionManager.DataPath.Routing;
 using VersionManager.Guests;
 using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Model;
-using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
@@ -27,25 +26,27 @@ internal static class NodeCleaner
     /// <summary>The file that remembers the kernel's settings of before. A restart of the host ends both.</summary>
     public static string SettingsRecordIn(string runFolder) => Path.Combine(runFolder, "sysctl.conf");
 
-    /// <summary>Stops every guest and gateway, then removes rules and links. The daemon must not be running.</summary>
+    /// <summary>Stops every gateway and guest, then removes rules and links. The daemon must not be running.</summary>
     /// <param name="dataFolder">The folder of releases, state and guests.</param>
     /// <param name="runFolder">The folder of sockets.</param>
-    /// <param name="among">The configured network of the node's address; null for none.</param>
-    /// <param name="tools">Runs the node's tools.</param>
+    /// <param name="configuration">The node's configuration.</param>
+    /// <param name="removesNetwork">False leaves the node's rules, so that no flow misses its version meanwhile.</param>
+    /// <param name="logs">Is told of each guest.</param>
     /// <param name="cancellation">Gives up.</param>
     public static async Task CleanAsync(
         string dataFolder,
         string runFolder,
-        IPNetwork? among,
-        ToolRunner tools,
+        DaemonConfiguration configuration,
+        bool removesNetwork,
+        ILoggerFactory logs,
         CancellationToken cancellation
     )
     {
+        var tools = new ToolRunner();
         DataFolder folder = new DataFolder(dataFolder).Create();
         using IDisposable mine = folder.Lock();
         NodeIdentity identity = NodeIdentity.LoadOrCreate(folder, GuestManager.FindNodeId(runFolder));
-        NodeNetwork network = await FindNetworkAsync(tools, among, cancellation);
-        using ILoggerFactory logs = LoggerFactory.Create(_ => { });
+        NodeNetwork network = await FindNetworkAsync(tools, configuration.Among, cancellation);
         await using var guests = new GuestManager(
             new GuestOptions
             {
@@ -61,13 +62,12 @@ internal static class NodeCleaner
             folder.Health
         );
         await guests.RecoverAsync(cancellation);
-        foreach (Guest guest in guests.Guests)
-        {
-            TimeSpan grace = guest.Spec.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : Grace;
-            await guests.StopAsync(guest, grace, cancellation);
-        }
-        new SocketLinks(new GrantStore(folder, TimeProvider.System), runFolder).Publish(_ => null, (_, _) => { });
+        // Gateways first: their requests finish, and no write reaches only the version that stops last.
         await EndGatewaysAsync(new GatewayStore(folder, TimeProvider.System), cancellation);
+        await GuestShutdown.RunAsync(guests, TimeSpan.FromSeconds(configuration.StopGraceSeconds), cancellation);
+        new SocketLinks(new GrantStore(folder, TimeProvider.System), runFolder).Publish(_ => null, (_, _) => { });
+        if (!removesNetwork)
+            return;
         await using var router = new Router(
             new RouterOptions
             {

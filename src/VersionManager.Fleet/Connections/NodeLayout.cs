@@ -57,6 +57,9 @@ public sealed record NodeLayout
         init => field = Checked(value);
     } = "/etc/systemd/system/vmproxy.service";
 
+    /// <summary>The unit that stops the guests when the host shuts down.</summary>
+    internal string GuestsUnitPath => Path.ChangeExtension(UnitPath, null) + "-guests.service";
+
     /// <summary>The daemon's log where no systemd keeps it.</summary>
     public string LogPath
     {

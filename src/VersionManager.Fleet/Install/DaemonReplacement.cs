@@ -125,7 +125,7 @@ internal sealed class DaemonReplacement(VmNode node, RemoteScript script, Daemon
                         else rm -f "$f"; fi
                     done
                     for f in {{Obsolete}}; do
-                        if [ -e "$f" ]; then rm -f "$f.previous"; else mv -f "$f.previous" "$f"; fi
+                        if [ -e "$f" ]; then rm -f "$f.previous"; elif [ -e "$f.previous" ]; then mv -f "$f.previous" "$f"; fi
                     done
                     if [ -d "$backup" ]; then
                         for f in "$backup"/*; do

@@ -14,6 +14,8 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
 
     private string UnitFile => ShellText.Quote(_layout.UnitPath);
 
+    private string GuestsUnit => Path.GetFileName(_layout.GuestsUnitPath);
+
     private string PidFile => ShellText.Quote(_layout.RunFolder + "/vmproxy.pid");
 
     private string LogFile => ShellText.Quote(_layout.LogPath);
@@ -53,14 +55,16 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
             ? $"! systemctl is-active --quiet {UnitName} || [ \"$(systemctl show -p NRestarts --value {UnitName})\" -gt 0 ]"
             : $"! grep -qs . \"/proc/$(cat {PidFile})/cmdline\"";
 
-    /// <summary>Writes the systemd unit beside its target.</summary>
-    public Task StageUnitAsync(CancellationToken cancellation) =>
-        script.StageAsync(
-            "writing the service's unit",
-            _layout.UnitPath,
-            ServiceUnit.Text(Serve, facts.SystemdVersion),
-            cancellation
-        );
+    /// <summary>Writes the systemd units beside their targets, and returns those.</summary>
+    public async Task<string[]> StageUnitsAsync(CancellationToken cancellation)
+    {
+        const string Step = "writing the service's unit";
+        string daemon = ServiceUnit.Text(Serve, GuestsUnit, facts.SystemdVersion),
+            guests = ServiceUnit.GuestsText([_layout.DaemonPath, "stop-guests", .. Options(_layout)]);
+        await script.StageAsync(Step, _layout.UnitPath, daemon, cancellation).ConfigureAwait(false);
+        await script.StageAsync(Step, _layout.GuestsUnitPath, guests, cancellation).ConfigureAwait(false);
+        return [_layout.UnitPath, _layout.GuestsUnitPath];
+    }
 
     /// <summary>Whether the daemon ends each time it is started, so that there is no use in waiting for it.</summary>
     public async Task<bool> KeepsEndingAsync(CancellationToken cancellation)
@@ -78,17 +82,21 @@ internal sealed class DaemonService(NodeConnection connection, NodeFacts facts, 
         return result.ExitStatus == 0;
     }
 
-    /// <summary>Stops the daemon for good.</summary>
+    /// <summary>Stops the daemon permanently. With systemd, that stops the remaining guests too.</summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         if (facts.HasSystemd)
         {
-            string unit = facts.UsesPackage ? PackagedPrograms.UnitPath : UnitFile;
+            string unit = facts.UsesPackage ? PackagedPrograms.UnitPath : UnitFile,
+                guests = ShellText.Quote(GuestsUnit);
             await script
                 .RunAsync(
                     "stopping the service",
                     $"[ ! -e {unit} ] || {{ {script.Sudo}systemctl disable --quiet --now {UnitName}; "
-                        + $"{script.Sudo}rm -f {UnitFile}; {script.Sudo}systemctl daemon-reload; }}",
+                        // An earlier installation has no such unit, and an earlier daemon fails in it.
+                        + $"for verb in stop reset-failed; do {script.Sudo}systemctl $verb {guests} 2>/dev/null || true; done; "
+                        + $"{script.Sudo}rm -f {UnitFile} {ShellText.Quote(_layout.GuestsUnitPath)}; "
+                        + $"{script.Sudo}systemctl daemon-reload; }}",
                     cancellation
                 )
                 .ConfigureAwait(false);

@@ -58,10 +58,7 @@ internal sealed class CopiedPrograms(
             staged.Add(layout.DaemonPath);
         }
         if (facts.HasSystemd)
-        {
-            await service.StageUnitAsync(cancellation).ConfigureAwait(false);
-            staged.Add(layout.UnitPath);
-        }
+            staged.AddRange(await service.StageUnitsAsync(cancellation).ConfigureAwait(false));
         return new FileChanges(staged, []);
     }
 }
@@ -86,7 +83,7 @@ internal sealed class PackagedPrograms(NodeLayout layout, NodeFacts facts, Remot
     private string[] Obsolete =>
         [
             .. facts.GatewaySha256.Length > 0 ? [layout.GatewayPath] : Array.Empty<string>(),
-            .. facts.HasCopiedUnit ? [layout.UnitPath] : Array.Empty<string>(),
+            .. facts.HasCopiedUnit ? [layout.UnitPath, layout.GuestsUnitPath] : Array.Empty<string>(),
         ];
 
     /// <summary>Makes the link on a node that has no daemon at the usual path. systemctl may have started the daemon.</summary>

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace VersionManager.Fleet.Install;
 
-/// <summary>The daemon's unit for systemd.</summary>
+/// <summary>The systemd units of the daemon and of its guests.</summary>
 internal static class ServiceUnit
 {
     /// <summary>The first version of systemd whose pause between restarts can grow.</summary>
@@ -24,20 +24,22 @@ internal static class ServiceUnit
 
     /// <summary>The unit's text.</summary>
     /// <param name="serve">The daemon's path and arguments, unquoted.</param>
+    /// <param name="guestsUnit">The name of the unit that has <see cref="GuestsText"/>.</param>
     /// <param name="systemd">The version of systemd on the node.</param>
     /// <remarks>
     /// StartLimitIntervalSec=0: systemd never gives up, whatever keeps the daemon from its start, such as a host that gets its
     /// address late. KillMode=process: guests outlive the daemon. Delegate: the daemon makes control groups for them. Guests
     /// inherit what limits the daemon: so there are no filters of system calls, and no file systems of its own.
     /// </remarks>
-    public static string Text(IReadOnlyList<string> serve, int systemd) =>
+    public static string Text(IReadOnlyList<string> serve, string guestsUnit, int systemd) =>
         string.Create(
             CultureInfo.InvariantCulture,
             $"""
             [Unit]
             Description=VersionManager node daemon
-            Wants=network-online.target
-            After=network-online.target
+            Wants=network-online.target {guestsUnit}
+            After=network-online.target {guestsUnit}
+            PartOf={guestsUnit}
             StartLimitIntervalSec=0
 
             [Service]
@@ -57,6 +59,28 @@ internal static class ServiceUnit
 
             """
         );
+
+    /// <summary>The text of the unit that stops the guests, which are in no unit's control group.</summary>
+    /// <param name="stop">The daemon's path and the arguments that stop the guests, unquoted.</param>
+    /// <remarks>
+    /// The daemon's unit starts this one, and stopping the daemon leaves it active. systemd stops it after the daemon, and before
+    /// the network and the file systems. The timeout is longer than any release's.
+    /// </remarks>
+    public static string GuestsText(IReadOnlyList<string> stop) =>
+        $"""
+            [Unit]
+            Description=VersionManager guests
+            Wants=network-online.target
+            After=network-online.target remote-fs.target
+
+            [Service]
+            Type=oneshot
+            RemainAfterExit=yes
+            ExecStop={CommandLine(stop)}
+            SyslogIdentifier=vmproxy
+            TimeoutStopSec=65min
+
+            """;
 
     // In a program's path, systemd rejects quotes and backslashes, and does not unescape "$$". Arguments may contain them all.
     private static string CommandLine(IReadOnlyList<string> words)

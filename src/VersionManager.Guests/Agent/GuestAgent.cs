@@ -40,6 +40,7 @@ internal sealed class GuestAgent : IDisposable
     private FolderHandle[]? _stateLocks;
     private ChildProcess? _application;
     private GuestStage _stage = GuestStage.Booted;
+    private volatile GuestCommand _signalledStop = GuestCommand.Stop([], SignalledStopTimeout);
     private bool _stopping;
 
     private GuestAgent(LogPipe log, AgentSpec spec)
@@ -112,7 +113,7 @@ internal sealed class GuestAgent : IDisposable
             "stop",
             () =>
             {
-                Stop(GuestCommand.Stop([], SignalledStopTimeout));
+                Stop(_signalledStop);
                 _over.Set();
             }
         );
@@ -206,6 +207,7 @@ internal sealed class GuestAgent : IDisposable
                 _application = null;
             return CommandResult.NotDone($"The application ended at once, with status {application.Wait()}.");
         }
+        _signalledStop = GuestCommand.Stop(_spec.StopHook ?? [], SignalledStopTimeout) with { Environment = command.Environment };
         lock (_lock)
             _stage = GuestStage.Started;
         AgentThread.Start("watch", () => Watch(application));

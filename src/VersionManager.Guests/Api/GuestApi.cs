@@ -95,6 +95,7 @@ public static class GuestApi
             OpenFiles = guest.Folders.Options.OpenFiles,
             Locks = HostFolders.PlacedPaths(guest) is [_, ..] locks ? locks : null,
             StopSignal = guest.Spec.Manifest.StopSignal is { } signal ? LinuxSignal.Parse(signal) : null,
+            StopHook = guest.Spec.Manifest.Hooks.Stop,
         };
 
     private static async Task NextAsync(HttpContext http, GuestManager guests, Guest guest)

@@ -42,6 +42,9 @@ internal sealed record AgentSpec
     /// <summary>The number of the signal that stops the application; null for SIGTERM.</summary>
     public int? StopSignal { get; init; }
 
+    /// <summary>The stop hook, for a stop that SIGTERM asks for; null for none.</summary>
+    public IReadOnlyList<string>? StopHook { get; init; }
+
     /// <summary>The operator's state folders, which the agent locks before it starts the application; null for none.</summary>
     public IReadOnlyList<string>? Locks { get; init; }
 }

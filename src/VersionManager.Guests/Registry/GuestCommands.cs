@@ -73,8 +73,7 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
         }
         else
         {
-            // The agent does not ask for commands, for nobody serves the guest API: so it is when the daemon is taken off the
-            // node. In a namespace the agent hears signals too.
+            // The agent does not ask for commands, as when its link is damaged. In a namespace it hears signals too.
             guest.Record.Process?.Terminate();
             await guest.Ended.WaitAsync(grace, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }

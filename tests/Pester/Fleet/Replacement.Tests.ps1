@@ -91,7 +91,7 @@ Describe 'Replacing a working daemon' -Tag Integration {
         }
 
         AfterAll {
-            $null = Invoke-TestNode 0 ('rm -rf /run/systemd/system /etc/systemd/system/vmproxy.service ' +
+            $null = Invoke-TestNode 0 ('rm -rf /run/systemd/system /etc/systemd/system/vmproxy*.service ' +
                 '/usr/local/bin/systemctl /etc/vmproxy/systemctl.sh')
         }
 

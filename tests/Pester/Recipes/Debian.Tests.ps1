@@ -108,6 +108,14 @@ Describe 'The Debian package' -Tag Recipes {
         Assert-RedisUntouched
     }
 
+    It 'stops the guests with their unit, after the daemon, and starts them again' {
+        $null = Invoke-Host 'systemctl stop vmproxy-guests'
+
+        Invoke-Host -Status 3 'pgrep redis-server; systemctl is-active vmproxy' | Should -Be inactive
+        Invoke-Host 'systemctl start vmproxy; systemctl is-active vmproxy-guests' | Should -Be active
+        Assert-RedisUntouched
+    }
+
     It 'cannot be removed while a guest runs, even if the daemon does not' {
         Invoke-Host -Status 1 'systemctl stop vmproxy; dpkg --purge vmproxy' | Should -BeLike '*applications run on this node*'
 

@@ -168,10 +168,15 @@ public sealed class GuestRecoveryTests
     public async Task Terminate_OfAGuestWithoutADaemon_EndsIt(Isolation isolation)
     {
         await using GuestNode node = await GuestNode.StartAsync();
-        Guest guest = await node.RunAsync(node.EchoRelease("1.0", isolation), Cancellation);
+        GuestSpec release = node.EchoRelease(
+            "1.0",
+            isolation,
+            manifest => manifest with { Hooks = new() { Stop = ["sh", "-c", "echo the hook ran >/proc/1/fd/1; exit 1"] } }
+        );
+        Guest guest = await node.RunAsync(release, Cancellation);
         await node.StopDaemonAsync();
-        // As systemd does when the host is shut down: it then waits for 90 s, and kills.
         guest.Record.Process!.Terminate();
         await guest.Record.Process.WaitAsync().WaitAsync(TimeSpan.FromSeconds(8), Cancellation);
+        Assert.Contains("the hook ran", await File.ReadAllTextAsync(guest.LogPath, Cancellation), StringComparison.Ordinal);
     }
 }
