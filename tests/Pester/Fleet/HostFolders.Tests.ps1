@@ -86,7 +86,8 @@ Describe 'A version with host folders' -Tag Integration {
     }
 
     It 'loses the state on the disk with -RemoveState, and the socket returns to the old version' {
-        { Remove-AppFolder kv State /var/lib/own/data -Version 1.0 -Node $node -Force -ErrorAction Stop } | Should -Throw '*Stop it*'
+        { Remove-AppFolder kv State /var/lib/own/data -Version 1.0 -Node $node -Force -ErrorAction Stop } |
+            Should -Throw '*Stop it*'
         Stop-Kv 2.0 -RemoveState
 
         Invoke-Host 'ls -A /var/lib/own/disk/vmproxy-state/kv' | Should -BeNullOrEmpty
