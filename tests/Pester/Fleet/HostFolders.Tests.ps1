@@ -21,6 +21,11 @@ BeforeAll {
         Stop-AppVersion kv $Version -Node $node -NotObsolete -DrainSec 0 -Force -RemoveState:$RemoveState -WarningAction Ignore
     }
     function Start-Kv([string] $Version) { New-VmGuest kv $Version -Node $node -ErrorAction Stop }
+    function Assert-NoStart([string] $Reason) {
+        { Start-Kv 1.0 } | Should -Throw $Reason
+        # The node would try again by itself.
+        $null = Stop-AppUpgrade kv 1.0 -Node $node -Confirm:$false
+    }
     function Publish-Kv([string] $Version) {
         $start = '/usr/bin/redis-server', '--port', '7321', '--dir', $data, '--unixsocket', $socket, '--unixsocketperm', '777',
             '--save', '3600 1'
@@ -51,7 +56,7 @@ AfterAll {
 
 Describe 'A version with host folders' -Tag Integration {
     It 'does not start while a server of the host has its data' {
-        { Start-Kv 1.0 } | Should -Throw '*state is in use*redis-server*'
+        Assert-NoStart '*state is in use*redis-server*'
 
         Invoke-Host 'ls -A /var/lib/own/data; ls -A /run/kv 2>/dev/null || true' | Should -BeNullOrEmpty
     }
@@ -100,9 +105,9 @@ Describe 'A version with host folders' -Tag Integration {
         Invoke-Host 'ls -A /run/kv' | Should -BeNullOrEmpty
 
         $null = Invoke-Host 'mv /var/lib/own/data /var/lib/own/away'
-        { Start-Kv 1.0 } | Should -Throw '*/var/lib/own/data is missing*'
+        Assert-NoStart '*/var/lib/own/data is missing*'
         $null = Invoke-Host 'mv /var/lib/own/away /var/lib/own/data; umount /var/lib/own/archive'
-        { Start-Kv 1.0 } | Should -Throw '*Nothing is mounted at /var/lib/own/archive*'
+        Assert-NoStart '*Nothing is mounted at /var/lib/own/archive*'
 
         Get-AppFolder kv -Node $node -WarningAction Ignore | Where-Object Kind -EQ Shared | Remove-AppFolder -Force
         $null = Start-Kv 1.0
