@@ -75,10 +75,7 @@ internal sealed class HandoverRunner(
         {
             if (!record.IsCommitted)
                 table.Show(record.Info.Application, info => info with { State = HandoverStatus.Reverting, Reason = Interrupted });
-            // A version that is down starts like any other.
-            if (record.Info.Kind == HandoverKind.Restart)
-                table.End(record.Info.Application);
-            else
+            if (record.Info.Kind != HandoverKind.Restart)
                 _ = guest.TryEnter(record.Info, record.HasPaused ? HandoverStage.Held : HandoverStage.Open);
         }
     }
@@ -89,7 +86,13 @@ internal sealed class HandoverRunner(
         lock (_lock)
         {
             foreach (HandoverRecord record in table.All.Where(record => record.IsOpen && _runner.Find(record.Info.Id) is null))
-                Run(record.Info);
+            {
+                // A version that a restart has left down starts like any other.
+                if (record.Info.Kind == HandoverKind.Restart)
+                    table.End(record.Info.Application);
+                else
+                    Run(record.Info);
+            }
         }
     }
 

@@ -5,7 +5,7 @@ BeforeAll {
     Import-TestedModule
     $node = (Get-TestFleet).Nodes[1]
     $address = (Get-VmNode $node).IPAddress
-    $server = 'redis-server --port 7410 --dir /srv/kv --appendonly yes --protected-mode no --unixsocket /tmp/kv.sock'
+    $server = 'redis-server --port 7410 --dir /var/lib/kv --appendonly yes --protected-mode no --unixsocket /tmp/kv.sock'
     # While /tmp/wait-STEP exists, the command waits after it has done its work.
     $wait = 'touch /tmp/did-$0; while [ -e /tmp/wait-$0 ]; do sleep 0.05; done'
     $service = @{
@@ -14,7 +14,7 @@ BeforeAll {
     }
     function New-Release([string] $Version, [string] $Before = '') {
         $files = @{ 'run.sh' = "#!/bin/sh`n$Before`n[ `"`$MODE`" != bad ] || exit 3`nexec $server --maxclients `${LIMIT:-500}`n" }
-        New-TestRelease kv $Version $files @{ Start = 'run.sh'; Port = 'tcp/7410'; State = '/srv/kv' }
+        New-TestRelease kv $Version $files @{ Start = 'run.sh'; Port = 'tcp/7410'; State = '/var/lib/kv' }
     }
     function Invoke-Redis([string] $Command) { Invoke-TestNode 1 "timeout 60 redis-cli -h $address -p 7410 $Command" }
     function Get-Place {
@@ -32,11 +32,11 @@ BeforeAll {
         "$($running.Result().Errors)"
     }
 
-    $null = Invoke-TestNode 1 "mkdir -p /srv/kv && $server --daemonize yes"
+    $null = Invoke-TestNode 1 "mkdir -p /var/lib/kv && $server --daemonize yes"
     Wait-Until { (Invoke-TestNode 1 'redis-cli -p 7410 ping 2>&1' -AllowFailure) -eq 'PONG' } -Because 'Redis starts'
     $client = "until [ -e /tmp/kv-done ]; do redis-cli -h $address -p 7410 incr n; sleep 0.02; done; echo done"
     $null = Invoke-TestNode 0 "setsid sh -c '$client' >/tmp/kv-client 2>&1 </dev/null &"
-    $folder = Invoke-TestNode 1 'stat -c %i /srv/kv'
+    $folder = Invoke-TestNode 1 'stat -c %i /var/lib/kv'
 }
 
 AfterAll {
@@ -49,8 +49,8 @@ Describe 'A service without a recipe' -Tag DataSafety {
         $release = New-Release 0.8
         Import-AppVersion -Path $release @service -Node $node -WhatIf 3>$null
 
-        { Import-AppVersion -Path $release @service -StatePath /srv/none -Node $node -Force -ErrorAction Stop 3>$null } |
-            Should -Throw '*no folder /srv/none*'
+        { Import-AppVersion -Path $release @service -StatePath /var/lib/none -Node $node -Force -ErrorAction Stop 3>$null } |
+            Should -Throw '*no folder /var/lib/none*'
         Get-Place | Should -Be host
     }
 
@@ -113,7 +113,7 @@ Describe 'A service without a recipe' -Tag DataSafety {
         Get-Place | Should -Be host
         Get-VmPort -Node $node | Where-Object Application -EQ kv | Should -BeNullOrEmpty
         Stop-AppVersion kv 1.0 -RemoveState -Node $node -Force 3>$null
-        Invoke-TestNode 1 'stat -c %i /srv/kv' | Should -Be $folder
+        Invoke-TestNode 1 'stat -c %i /var/lib/kv' | Should -Be $folder
     }
 
     It 'has answered every client, and has every write' {
