@@ -75,7 +75,7 @@ Describe 'A service without a recipe' -Tag DataSafety {
         $imported.Kind | Should -Be Import
         $imported.Pause | Should -BeGreaterThan ([timespan]::Zero)
         Get-Place | Should -Be guest
-        (Get-AppVersion kv -Node $node | Where-Object IsDefault).Version | Should -Be 1.0
+        (Get-AppVersion kv -Node $node | Where-Object IsDefault).Version | Should -Be '1.0'
     }
 
     It 'is restarted with its new settings' {
