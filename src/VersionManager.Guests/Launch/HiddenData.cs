@@ -27,6 +27,7 @@ internal static class HiddenData
             string? named = Values(guest)
                 .Where(Path.IsPathRooted)
                 .Select(value => Path.TrimEndingDirectorySeparator(Path.GetFullPath(value)))
+                .Where(path => !HostFolders.IsShared(guest, path))
                 .FirstOrDefault(path => (path + "/").StartsWith(folder + "/", StringComparison.Ordinal) && HasData(path));
             if (named is null && !HasOwnFiles(folder))
                 continue;

@@ -57,6 +57,10 @@ internal static class HostFolders
     public static IReadOnlyList<string> PlacedPaths(Guest guest) =>
         [.. guest.Spec.Manifest.State.Where((_, index) => guest.Folders.Storage.Find(index) is { IsOperators: true })];
 
+    /// <summary>Whether a guest's path is in one of its shared folders.</summary>
+    public static bool IsShared(Guest guest, string path) =>
+        GrantsOf(guest, FolderKind.Shared).Any(grant => ReleaseRules.Covers(grant.GuestPath, path));
+
     /// <summary>Makes sure that no folder would be empty in place of its data, and chooses the disk for new state.</summary>
     /// <param name="guest">The guest.</param>
     /// <param name="predecessor">The release that it follows, even if that one's state is missing.</param>
