@@ -26,9 +26,9 @@ internal sealed class HandoverGuest(
     private static readonly TimeSpan ConnectionGrace = TimeSpan.FromSeconds(1),
         RequestGrace = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a process may take to accept clients.</summary>
+    /// <summary>How long a process may take to accept clients. By default a revert fits into the 127 s of a TCP connect.</summary>
     public static TimeSpan TimeoutOf(HandoverRecord record, Release release) =>
-        TimeSpan.FromSeconds(record.Request.TimeoutSeconds ?? release.Manifest.StartupTimeoutSeconds ?? 120);
+        TimeSpan.FromSeconds(record.Request.TimeoutSeconds ?? release.Manifest.StartupTimeoutSeconds ?? 60);
 
     /// <summary>How long requests in flight may take. A gateway knows when they end, so a longer limit delays no pause.</summary>
     public TimeSpan GraceOf(ReleaseKey key) => store.Find(key)?.Manifest.Gateway is null ? ConnectionGrace : RequestGrace;

@@ -12,7 +12,7 @@ public abstract class HandoverCmdlet : NodeActionCmdlet
     private volatile bool _hasStarted;
 
     /// <summary>How long the next process may take to accept clients, in seconds, 1 to 3600. The default is the release's startup
-    /// timeout, or else 120.</summary>
+    /// timeout, or else 60.</summary>
     [Parameter]
     [ValidateRange(1, 3600)]
     [NumberTransformation]
