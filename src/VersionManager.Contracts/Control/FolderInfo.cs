@@ -5,11 +5,9 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Kind">What the path is for.</param>
 /// <param name="HostPath">The real path on the node.</param>
 /// <param name="IsGranted">False for a state folder that the daemon created, and deletes with the version's state.</param>
-public record FolderInfo(string Application, FolderKind Kind, string HostPath, bool IsGranted)
+/// <param name="Version">The version of a state folder; null for the other kinds.</param>
+public record FolderInfo(string Application, FolderKind Kind, string HostPath, bool IsGranted, Version? Version = null)
 {
-    /// <summary>The version of a state folder; null for the other kinds.</summary>
-    public Version? Version { get; init; }
-
     /// <summary>The path in guests; null for a disk, and if the version's release is no longer on the node.</summary>
     public string? GuestPath { get; init; }
 

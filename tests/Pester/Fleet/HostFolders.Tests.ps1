@@ -13,7 +13,7 @@ BeforeAll {
     $data = '/var/lib/kv/main'
 
     function Invoke-Host([string] $Command) { ((Invoke-VmTestbedCommand $machine $Command) -join "`n").Trim() }
-    function Invoke-Redis([string] $Command) { Invoke-Host "runuser -u daemon -- redis-cli -s $socket $Command" }
+    function Invoke-RedisCommand([string] $Command) { Invoke-Host "runuser -u daemon -- redis-cli -s $socket $Command" }
     function Invoke-Guest([string] $Version, [string] $Command) {
         Invoke-VmGuest kv $Version -Node $node -Command sh, -c, "($Command) 2>&1 || true"
     }
@@ -65,7 +65,7 @@ Describe 'A version with host folders' -Tag Integration {
         $null = Invoke-Host 'p=$(cat /tmp/kv.pid); redis-cli -p 7322 SHUTDOWN SAVE; while [ -e /proc/$p/cwd ]; do sleep 0.1; done'
         $null = Start-Kv 1.0
 
-        Invoke-Redis 'GET greeting' | Should -Be hello
+        Invoke-RedisCommand 'GET greeting' | Should -Be hello
         Invoke-Host 'flock -n /var/lib/own/data true || echo locked' | Should -Be locked
         (Get-AppVersion kv -Node $node).StatePath[1] | Should -Be /var/lib/own/data
         (Get-AppFolder kv -Node $node | Where-Object HostPath -EQ /var/lib/own/data).Bytes | Should -BeGreaterThan 0
@@ -82,9 +82,9 @@ Describe 'A version with host folders' -Tag Integration {
         Publish-Kv 2.0
         $null = Start-Kv 2.0
 
-        Wait-Until { Invoke-Redis DBSIZE } -Is { $_ -eq '0' } -Because 'the socket follows the new version'
-        Invoke-Redis 'SET greeting again' | Should -Be OK
-        Invoke-Redis SAVE | Should -Be OK
+        Wait-Until { Invoke-RedisCommand DBSIZE } -Is { $_ -eq '0' } -Because 'the socket follows the new version'
+        Invoke-RedisCommand 'SET greeting again' | Should -Be OK
+        Invoke-RedisCommand SAVE | Should -Be OK
         Invoke-Host 'ls /var/lib/own/disk/vmproxy-state/kv/2.0/1' | Should -Be dump.rdb
         Invoke-Guest 2.0 'ls /run/vm/placed/1.0/1' | Should -Be dump.rdb
         Invoke-Guest 2.0 'touch /run/vm/placed/1.0/1/a' | Should -BeLike '*Read-only file system*'
@@ -97,7 +97,7 @@ Describe 'A version with host folders' -Tag Integration {
         Stop-Kv 2.0 -RemoveState
 
         Invoke-Host 'ls -A /var/lib/own/disk/vmproxy-state/kv' | Should -BeNullOrEmpty
-        Invoke-Redis 'GET greeting' | Should -Be hello
+        Invoke-RedisCommand 'GET greeting' | Should -Be hello
     }
 
     It 'does not start without its data, or without the disk of a shared folder' {
@@ -111,7 +111,7 @@ Describe 'A version with host folders' -Tag Integration {
 
         Get-AppFolder kv -Node $node -WarningAction Ignore | Where-Object Kind -EQ Shared | Remove-AppFolder -Force
         $null = Start-Kv 1.0
-        Invoke-Redis 'GET greeting' | Should -Be hello
+        Invoke-RedisCommand 'GET greeting' | Should -Be hello
     }
 
     It 'keeps the operator''s folder when the daemon is uninstalled, and says so' {
