@@ -12,8 +12,8 @@ BeforeDiscovery {
     $stopping = $commands | Where-Object { $_.Command.Verb -in 'Stop', 'Remove', 'Uninstall', 'Unregister', 'Undo' } |
         Where-Object Name -NE Stop-StateMigration
     $withNode = $commands | Where-Object { $_.Command.Parameters.ContainsKey('Node') -or $_.Name -eq 'Get-VmNode' }
-    $types = $all.OutputType.Type | Where-Object { $_ -notin [bool], [string], [IO.FileInfo] } | Sort-Object FullName -Unique |
-        ForEach-Object { @{ Type = $_; Name = $_.FullName } }
+    $types = $all.OutputType.Type | Where-Object { $_ -notin [bool], [string], [byte[]], [IO.FileInfo] } |
+        Sort-Object FullName -Unique | ForEach-Object { @{ Type = $_; Name = $_.FullName } }
 }
 
 Describe '<Name>' -Tag Unit -ForEach $commands {

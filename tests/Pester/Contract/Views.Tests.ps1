@@ -3,7 +3,8 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $types = (Get-Command -Module VersionManager).OutputType.Type | Where-Object { $_ -notin [bool], [string], [IO.FileInfo] } |
+    $types = (Get-Command -Module VersionManager).OutputType.Type |
+        Where-Object { $_ -notin [bool], [string], [byte[]], [IO.FileInfo] } |
         Sort-Object FullName -Unique
     # A node has no public constructor. Steps are shown as a part of an upgrade.
     $steps = ($types | Where-Object Name -EQ AppUpgrade).GetProperty('Steps').PropertyType.GenericTypeArguments

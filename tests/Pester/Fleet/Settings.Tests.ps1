@@ -76,9 +76,9 @@ Describe 'Settings on hosts' -Tag Integration {
         Set-AppSetting keyring ZONE bad -Node $nodes[1] 3>&1 | Should -BeLike '*pending in keyring 1.0*Restart-AppVersion*'
         (Get-AppSetting keyring ZONE -Node $nodes[1]).PendingIn | Should -Be '1.0'
 
-        $said = Invoke-AppUpgrade $release -Node $nodes[1] -Confirm:$false -ErrorAction SilentlyContinue 3>&1 6>$null
+        { Invoke-AppUpgrade $release -Node $nodes[1] -Confirm:$false 3>"$TestDrive/said" 6>$null } | Should -Throw '*rolled back*'
 
-        "$said" | Should -BeLike '*last worked: ZONE*'
+        "$(Get-Content "$TestDrive/said")" | Should -BeLike '*last worked: ZONE*'
         (Get-AppEvent keyring -Node $nodes[1] | Where-Object Kind -EQ Settings).Message | Should -BeLike '*last worked: ZONE*'
         Invoke-VmGuest keyring 1.0 -Node $nodes[1] printenv ZONE | Should -Be default
         Set-AppSetting keyring ZONE -Reapply -Node $nodes[1] 3>$null
