@@ -18,6 +18,8 @@ internal sealed class HandoverGuest(
     RegisterStep register,
     UpgradeSources sources,
     UpgradeTable upgrades,
+    UpgradeRunner restarts,
+    HandoverTable table,
     ReleaseStore store,
     UpgradeOptions options,
     TimeProvider clock
@@ -93,6 +95,21 @@ internal sealed class HandoverGuest(
         await BootAsync(record, cancellation);
         await StartAsync(record, cancellation);
         await WaitForRoleAsync(record.Key, cancellation);
+    }
+
+    /// <summary>Likewise after a failure. If this fails too, the version is restarted like one that has crashed.</summary>
+    public async Task RestoreAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        try
+        {
+            await ReplaceAsync(record, cancellation);
+        }
+        catch (Exception error) when (error is RefusalException or IOException)
+        {
+            table.Warn(record.Key.Application, $"{record.Key} did not start again. The node keeps trying. {error.Message}");
+            await StopAsync(record.Key, cancellation);
+            restarts.Restart(record.Key, error.Message);
+        }
     }
 
     private UpgradeContext ContextOf(HandoverRecord record)

@@ -142,6 +142,9 @@ internal sealed class HandoverPlanner(
                 $"{key} is not running on this node.",
                 "Get-AppVersion says why. New-VmGuest starts it, with the current settings."
             );
+        // The next process would not be allowed to start.
+        if (folders.FindHostUser(key) is { } user)
+            throw Blocked($"The data of {key} is in use on the host: {user}", "Stop that program first.");
         if (request.Kind == HandoverKind.Export && (key.Version != traffic.Active || traffic.NeedsOperator))
             throw Blocked($"{key} is not the active version, so it may lack writes.");
         if (request.Kind == HandoverKind.Export)

@@ -75,8 +75,7 @@ internal sealed class HandoverRunner(
         {
             if (!record.IsCommitted)
                 table.Show(record.Info.Application, info => info with { State = HandoverStatus.Reverting, Reason = Interrupted });
-            if (record.Info.Kind != HandoverKind.Restart)
-                _ = guest.TryEnter(record.Info, record.HasPaused ? HandoverStage.Held : HandoverStage.Open);
+            _ = guest.TryEnter(record.Info, record.HasPaused ? HandoverStage.Held : HandoverStage.Open);
         }
     }
 
@@ -86,13 +85,7 @@ internal sealed class HandoverRunner(
         lock (_lock)
         {
             foreach (HandoverRecord record in table.All.Where(record => record.IsOpen && _runner.Find(record.Info.Id) is null))
-            {
-                // A version that a restart has left down starts like any other.
-                if (record.Info.Kind == HandoverKind.Restart)
-                    table.End(record.Info.Application);
-                else
-                    Run(record.Info);
-            }
+                Run(record.Info);
         }
     }
 

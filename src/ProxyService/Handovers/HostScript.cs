@@ -16,6 +16,8 @@ internal sealed class HostScript(
     SettingStore settings
 )
 {
+    private static readonly string[] Withheld = ["_", "BASH", "EXPORT", "IMPORT", "LC_", "LD_", "ORIGIN_"];
+
     /// <summary>Runs a phase, if the handover has a script.</summary>
     /// <exception cref="RefusalException">It failed.</exception>
     public Task RunAsync(HandoverRecord record, string phase, CancellationToken cancellation) =>
@@ -56,6 +58,13 @@ internal sealed class HostScript(
         }
     }
 
+    // A release must not set what bash, the loader or a plan would: the script runs as root.
+    private static bool IsOption(string name, string script) =>
+        (name.Contains('_', StringComparison.Ordinal) || name.StartsWith("PG", StringComparison.Ordinal))
+        && !name.Any(char.IsAsciiLetterLower)
+        && !Withheld.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal))
+        && script.Contains(name, StringComparison.Ordinal);
+
     private Task<string> RunAsync(string application, HandoverRequest request, string phase, CancellationToken cancellation)
     {
         Release? release = request.Kind == HandoverKind.Export ? store.Require(new(application, request.Version!)) : null;
@@ -81,8 +90,8 @@ internal sealed class HostScript(
         // Later ones override earlier ones.
         IReadOnlyDictionary<string, string>?[] variables =
         [
-            release?.Manifest.Environment,
-            settings.EnvironmentOf(application),
+            release?.Manifest.Environment.Where(variable => IsOption(variable.Key, request.Script!)).ToDictionary(),
+            settings.EnvironmentOf(application).Where(variable => IsOption(variable.Key, request.Script!)).ToDictionary(),
             origin?.Plan.Variables,
             request.Plan?.Variables,
             own.Where(variable => !string.IsNullOrEmpty(variable.Value)).ToDictionary(named => named.Key, named => named.Value!),

@@ -58,11 +58,11 @@ internal sealed class HostService(
     public Task UnblockAsync(HandoverRecord record, CancellationToken cancellation) =>
         record.Plan.Unit is { } unit ? units.UnblockAsync(record.Info.Application, unit, cancellation) : Task.CompletedTask;
 
-    /// <summary>Whether a process of the host has the version's ports or data, once earlier commands have ended.</summary>
+    /// <summary>Whether the service runs, once earlier commands have ended.</summary>
     public async Task<bool> RunsAsync(HandoverRecord record, CancellationToken cancellation)
     {
         await shell.RunAsync(record.Info.Application, ["true"], cancellation);
-        return FindUser(record.Key) is not null;
+        return IsUp(record.Key);
     }
 
     /// <summary>Stops the service, and waits until no process of the host has its ports or its data.</summary>
@@ -97,16 +97,12 @@ internal sealed class HostService(
     public async Task StartAsync(HandoverRecord record, CancellationToken cancellation)
     {
         (string application, HostPlan plan) = (record.Info.Application, record.Plan);
-        if (plan.Unit is { } unit)
-            await units.StartAsync(application, unit, cancellation);
-        else if (FindUser(record.Key) is null)
-        {
-            // In the daemon's control group, the server would count as a part of the daemon.
-            string[] scope = HostShell.HasSystemd ? ["systemd-run", "--scope", "--quiet", "--"] : [];
-            await shell.RunAsync(application, [.. scope, .. plan.Start!], cancellation);
-        }
-        string? obstacle = null;
         TimeSpan timeout = TimeoutOf(record);
+        if (plan.Unit is { } unit)
+            await units.StartAsync(application, unit, timeout, cancellation);
+        else if (!IsUp(record.Key))
+            await shell.RunAsync(application, plan.Start!, timeout, isScoped: true, cancellation);
+        string? obstacle = null;
         if (
             !await TryWaitAsync(
                 async () => (obstacle = await FindObstacleAsync(record, cancellation)) is null,
@@ -126,6 +122,10 @@ internal sealed class HostService(
     private IReadOnlyList<string> PortsOf(ReleaseKey key) => store.Require(key).Manifest.Ports;
 
     private string? FindUser(ReleaseKey key) => FindListener(PortsOf(key)) ?? folders.FindHostUser(key);
+
+    // Another program, such as an editor, may have a file in the data folder.
+    private bool IsUp(ReleaseKey key) =>
+        (PortsOf(key) is [_, ..] ports ? FindListener(ports) : folders.FindHostUser(key)) is not null;
 
     private async Task<string?> FindObstacleAsync(HandoverRecord record, CancellationToken cancellation)
     {

@@ -12,10 +12,6 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
     private const int LongestError = 1500;
     private static readonly TimeSpan Timeout = TimeSpan.FromHours(1);
 
-    // A release's variables must not decide which programs or libraries root runs.
-    private static readonly string[] Withheld = ["BASH", "ENV", "GCONV", "LD_", "PATH", "PERL", "PS4", "PYTHON", "SHELL"],
-        Reserved = ["EUID", "HOME", "IFS", "LANG", "LC_ALL", "PPID", "TMPDIR", "UID"];
-
     /// <summary>Whether systemd manages this host.</summary>
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
 
@@ -31,8 +27,7 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
     {
         IEnumerable<string> exports =
             from variable in variables
-            where ReleaseRules.IsShellName(variable.Key) && !Reserved.Contains(variable.Key)
-            where !Withheld.Any(prefix => variable.Key.StartsWith(prefix, StringComparison.Ordinal))
+            where ReleaseRules.IsShellName(variable.Key)
             select $"export {variable.Key}={Quote(variable.Value)}\n";
         // On standard input, secrets do not show in the list of processes.
         ToolResult result = await RunAsync(
@@ -44,18 +39,48 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
         return result.Succeeded ? result.Output : throw Failed(application, $"The recipe's step '{phase}'", result);
     }
 
-    /// <summary>Runs a command, which may leave a server running, and returns its output.</summary>
+    /// <summary>Runs a command, and returns its output.</summary>
     /// <exception cref="RefusalException">It failed.</exception>
-    public async Task<string> RunAsync(string application, IReadOnlyList<string> command, CancellationToken cancellation)
+    public Task<string> RunAsync(string application, IReadOnlyList<string> command, CancellationToken cancellation) =>
+        RunAsync(application, command, Timeout, isScoped: false, cancellation);
+
+    /// <summary>Runs a command, which may leave a server running, and returns its output.</summary>
+    /// <param name="application">The application.</param>
+    /// <param name="command">The program and its arguments.</param>
+    /// <param name="timeout">When it is stopped.</param>
+    /// <param name="isScoped">Whether it leaves the daemon's control group, where systemd has one.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="RefusalException">It failed.</exception>
+    public async Task<string> RunAsync(
+        string application,
+        IReadOnlyList<string> command,
+        TimeSpan timeout,
+        bool isScoped,
+        CancellationToken cancellation
+    )
     {
+        const int TimedOut = 124;
         // A server would keep a pipe open. It also gets no session and no language from the daemon.
         const string Detach = """
             unset LC_ALL; log=$(mktemp) || exit
             setsid --wait "$@" >>"$log" 2>&1; status=$?
             tail -c 65536 "$log"; rm "$log"; exit $status
             """;
-        ToolResult result = await RunAsync(application, ["sh", "-c", Detach, "sh", .. command], input: null, cancellation);
-        return result.Succeeded ? result.Output : throw Failed(application, $"'{string.Join(' ', command)}'", result);
+        string[] scope = isScoped && HasSystemd ? ["systemd-run", "--scope", "--quiet", "--"] : [];
+        string[] limited = ["sh", "-c", Detach, "sh", "timeout", $"{(int)timeout.TotalSeconds}", .. scope, .. command];
+        ToolResult result = await RunAsync(application, limited, input: null, cancellation);
+        // An operator's arguments may hold a password.
+        string what = $"'{(command[0] == "systemctl" ? string.Join(' ', command) : command[0])}'";
+        return result.ExitCode switch
+        {
+            0 => result.Output,
+            TimedOut => throw new RefusalException(
+                ProblemCode.HandoverBlocked,
+                $"{what} did not return within {timeout.TotalSeconds:0} s.",
+                "If the service starts slowly, use -TimeoutSec. A start command must leave it running in the background."
+            ),
+            _ => throw Failed(application, what, result),
+        };
     }
 
     private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";

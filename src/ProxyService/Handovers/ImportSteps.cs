@@ -21,6 +21,7 @@ internal sealed class ImportSteps(
     ReleaseStore store,
     VersionTable versions,
     UpgradeRunner upgrades,
+    UpgradeTable upgradeTable,
     TrafficReconciler reconciler,
     TimeProvider clock
 ) : IHandoverSteps
@@ -30,6 +31,8 @@ internal sealed class ImportSteps(
     /// <inheritdoc/>
     public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
     {
+        // A cancelled upgrade would keep the version from starting after a reboot.
+        upgradeTable.Remove([record.Key]);
         await service.BlockAsync(record, cancellation);
         await script.RunAsync(record, "prepare", cancellation);
         foreach (FolderGrant grant in record.Granted ?? [])

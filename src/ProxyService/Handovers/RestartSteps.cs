@@ -3,7 +3,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
-using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Handovers;
@@ -14,7 +13,6 @@ internal sealed class RestartSteps(
     HandoverGuest guest,
     IGuestHost guests,
     VersionTable versions,
-    UpgradeRunner upgrades,
     WorkingSettings settings,
     TimeProvider clock
 ) : IHandoverSteps
@@ -58,19 +56,10 @@ internal sealed class RestartSteps(
         ReleaseKey key = record.Key;
         if (!record.HasPaused || !versions.View.StateOf(key).ShallRun)
             return;
-        try
-        {
-            if (settings.Restore(key.Application) is [_, ..] names)
-                table.Warn(key.Application, SettingText.Restored(key.Application, names));
-            await ReplaceAsync(record, cancellation);
-        }
-        catch (Exception error) when (error is RefusalException or IOException)
-        {
-            // From now on it is like any version that has crashed, and clients may fall back to another.
-            table.Warn(key.Application, $"{key} did not start again either. The node keeps trying. {error.Message}");
-            await guest.StopAsync(key, cancellation);
-            upgrades.Restart(key, error.Message);
-        }
+        if (settings.Restore(key.Application) is [_, ..] names)
+            table.Warn(key.Application, SettingText.Restored(key.Application, names));
+        await guest.EnterAsync(record, HandoverStage.Held, cancellation);
+        await guest.RestoreAsync(record, cancellation);
         await ReleaseAsync(record, cancellation);
     }
 }

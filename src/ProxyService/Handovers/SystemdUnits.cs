@@ -54,11 +54,11 @@ internal sealed class SystemdUnits(HostShell shell)
     public Task StopAsync(string application, string unit, CancellationToken cancellation) =>
         shell.RunAsync(application, ["systemctl", "stop", "--job-mode=ignore-dependencies", unit], cancellation);
 
-    public async Task StartAsync(string application, string unit, CancellationToken cancellation)
+    public async Task StartAsync(string application, string unit, TimeSpan timeout, CancellationToken cancellation)
     {
         File.Delete(Path.Combine(Directory.CreateDirectory(FolderOf(unit)).FullName, Marker));
         FolderSync.Flush(FolderOf(unit));
-        await shell.RunAsync(application, ["systemctl", "start", unit], cancellation);
+        await shell.RunAsync(application, ["systemctl", "start", unit], timeout, isScoped: false, cancellation);
     }
 
     /// <summary>Keeps the unit from starting, also after a reboot. If it runs, it goes on.</summary>

@@ -35,7 +35,48 @@ internal sealed class StopRunner(
     /// <param name="key">The version.</param>
     /// <param name="request">How the version is stopped.</param>
     /// <param name="mark">The mark; null for none.</param>
-    public async Task StopAsync(ReleaseKey key, StopVersionRequest request, MarkKind? mark)
+    public Task StopAsync(ReleaseKey key, StopVersionRequest request, MarkKind? mark) =>
+        versions.View.TrafficOf(key.Application).Handover is null
+            ? BeginAsync(key, request, mark)
+            : throw new RefusalException(
+                ProblemCode.HandoverBlocked,
+                $"'{key.Application}' is being imported, restarted or exported.",
+                "Try again when that has ended."
+            );
+
+    /// <summary>Stops a version of an application that has been exported, and keeps its state.</summary>
+    public async Task StopForExportAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        await BeginAsync(
+            key,
+            new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: true),
+            mark: null
+        );
+        await WaitAsync(key, cancellation);
+    }
+
+    /// <summary>Begins to stop versions that another node's marks have ended. Returns at once.</summary>
+    public void Begin(IReadOnlyList<ReleaseKey> marked)
+    {
+        foreach (ReleaseKey key in marked)
+            Begin(key);
+    }
+
+    /// <summary>Goes on with the stops that an earlier daemon did not finish.</summary>
+    public void Resume()
+    {
+        foreach (ReleaseKey key in versions.View.States.Keys.Where(key => versions.View.StateOf(key).IsBeingStopped))
+            Begin(key);
+    }
+
+    /// <summary>Waits until a version that is being stopped is stopped.</summary>
+    public Task WaitAsync(ReleaseKey key, CancellationToken cancellation) =>
+        _runner.Find(key) is { } run ? run.Completion.WaitAsync(cancellation) : Task.CompletedTask;
+
+    /// <summary>Pauses all stops; the next daemon goes on with them.</summary>
+    public ValueTask DisposeAsync() => _runner.DisposeAsync();
+
+    private async Task BeginAsync(ReleaseKey key, StopVersionRequest request, MarkKind? mark)
     {
         VersionView view = versions.View;
         Check(key, request, mark, view);
@@ -83,27 +124,6 @@ internal sealed class StopRunner(
         await upgrades.TryCancelAsync(key, UpgradeRunner.Stopped);
         Begin(key);
     }
-
-    /// <summary>Begins to stop versions that another node's marks have ended. Returns at once.</summary>
-    public void Begin(IReadOnlyList<ReleaseKey> marked)
-    {
-        foreach (ReleaseKey key in marked)
-            Begin(key);
-    }
-
-    /// <summary>Goes on with the stops that an earlier daemon did not finish.</summary>
-    public void Resume()
-    {
-        foreach (ReleaseKey key in versions.View.States.Keys.Where(key => versions.View.StateOf(key).IsBeingStopped))
-            Begin(key);
-    }
-
-    /// <summary>Waits until a version that is being stopped is stopped.</summary>
-    public Task WaitAsync(ReleaseKey key, CancellationToken cancellation) =>
-        _runner.Find(key) is { } run ? run.Completion.WaitAsync(cancellation) : Task.CompletedTask;
-
-    /// <summary>Pauses all stops; the next daemon goes on with them.</summary>
-    public ValueTask DisposeAsync() => _runner.DisposeAsync();
 
     private void Begin(ReleaseKey key) => _runner.Start(key, createOperation(key));
 

@@ -45,6 +45,9 @@ internal abstract record TrafficEvent
     /// <summary>A version has taken over the data of a service of the host, so every other one is stale.</summary>
     internal sealed record Imported(Version Version) : TrafficEvent;
 
+    /// <summary>A service of the host has the data now, and the versions that remain are stale.</summary>
+    internal sealed record Exported(IReadOnlyList<Version> Remaining) : TrafficEvent;
+
     /// <summary>A version has been migrated, or needs no migration.</summary>
     internal sealed record CaughtUp(Version Version) : TrafficEvent;
 

@@ -19,6 +19,13 @@ internal static class TrafficRules
                 Handover = e.Handover,
             },
             TrafficEvent.Imported e => ExclusiveRules.Activate(record, e.Version, versions) with { Previous = [] },
+            TrafficEvent.Exported e => new TrafficRecord
+            {
+                Stale = [.. e.Remaining],
+                Generation = record.Generation,
+                Handover = record.Handover,
+                Epoch = record.Epoch,
+            },
             TrafficEvent.DataDiscarded e => record with { InSync = record.InSync.Remove(e.Version) },
             TrafficEvent.RecordLost => record with { Active = null, InSync = [], Standing = Standing.Lost },
             TrafficEvent.MembersNamed e => record with { Cluster = record.Cluster.With(e.Members) },

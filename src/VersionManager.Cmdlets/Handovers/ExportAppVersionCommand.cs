@@ -7,8 +7,8 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Hands an application's active version back to a service of the host, without copying its data.</summary>
 /// <remarks>
-/// The node holds new clients, stops the guest, starts the service on the same data and releases the clients. It then stops the
-/// application's other versions, and keeps their data. If the service does not accept clients, the guest is started again.
+/// The node holds new clients, stops the guest, starts the service on the same data and releases the clients. It then removes
+/// the version and stops the others, which keep their data. If the service does not accept clients, the guest is started again.
 /// A recipe writes the service's configuration. Without one, an imported version returns to its service; for any other version,
 /// install the service first and name it. Nodes are taken one at a time, up to the first failure.
 /// </remarks>

@@ -45,7 +45,7 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
         yield return Request.Kind switch
         {
             HandoverKind.Import => $"Import {service} as {Name} on {Node.Name}.",
-            HandoverKind.Export => $"Export {Name} to {service} on {Node.Name}, and stop all versions of {Application} there.",
+            HandoverKind.Export => $"Export {Name} to {service} on {Node.Name}, and stop the other versions there.",
             _ => $"Restart {Name} on {Node.Name}.",
         };
         yield return Plan.Ports is [_, ..] ? $"Ports: {string.Join(", ", Plan.Ports)}." : null;

@@ -50,6 +50,7 @@ internal sealed class NodeUninstaller(VmNode node)
             for f in {ShellText.Quote(layout.StateFolder)}/guests/*/*/state/*; do
                 if [ {(keepState ? "-d" : "-L")} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; fi
             done
+            for f in /etc/systemd/system/*.d/vmproxy.blocked; do if [ -e "$f" ]; then printf '%s\n' "$f"; fi; done
             for d in {ShellText.Join(folders)}; do
                 [ -d "$d" ] || continue
                 find "$d" -xdev -mindepth 1 -delete
@@ -67,6 +68,11 @@ internal sealed class NodeUninstaller(VmNode node)
         {
             if (line.Split('\t') is [var link, var path] && link.Split('/') is [.., var application, var version, _, _])
                 Warn($"{node.Name}: the data of {application} {version} is kept in {path}.");
+            else if (line.EndsWith(".d/vmproxy.blocked", StringComparison.Ordinal))
+                Warn(
+                    $"{node.Name}: an imported service is stopped, and systemd will not start it while {line} exists. "
+                        + "Its data is out of date if a later version has had the clients."
+                );
         }
         node.Forget();
         if (facts.UsesPackage)
@@ -78,6 +84,17 @@ internal sealed class NodeUninstaller(VmNode node)
     {
         try
         {
+            if (
+                node.Capabilities.Contains(Capability.Handovers)
+                && (await node.Client.GetHandoversAsync(cancellation).ConfigureAwait(false)).FirstOrDefault(handover =>
+                    handover.State is HandoverStatus.Running or HandoverStatus.Reverting
+                )
+                    is { } open
+            )
+                throw NodeErrorKind.UninstallFailed.At(
+                    node.Name,
+                    $"{open.Application} is being imported, restarted or exported. Try again when that has ended."
+                );
             IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
             await Task.WhenAll(guests.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);
             Stopwatch waited = Stopwatch.StartNew();

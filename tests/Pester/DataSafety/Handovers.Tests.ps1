@@ -107,13 +107,24 @@ Describe 'A service without a recipe' -Tag DataSafety {
         Get-Place | Should -Be guest
     }
 
-    It 'is exported, and keeps its data when the version is removed' {
+    It 'is not restarted while another program writes to its data' {
+        $writer = Invoke-TestNode 1 'setsid sleep 600 3>/var/lib/kv/notes >/dev/null 2>&1 </dev/null & echo $!'
+        try { { Restart-AppVersion kv -Node $node -ErrorAction Stop } | Should -Throw -ErrorId 'HandoverBlocked,*' }
+        finally { $null = Invoke-TestNode 1 "kill $writer" }
+    }
+
+    It 'is exported, and no guest can be started on its data' {
         (Export-AppVersion kv -Node $node -Force).Kind | Should -Be Export
 
         Get-Place | Should -Be host
         Get-VmPort -Node $node | Where-Object Application -EQ kv | Should -BeNullOrEmpty
-        Stop-AppVersion kv 1.0 -RemoveState -Node $node -Force 3>$null
-        Invoke-TestNode 1 'stat -c %i /var/lib/kv' | Should -Be $folder
+        { New-VmGuest kv 1.0 -Node $node -ErrorAction Stop } | Should -Throw -ErrorId 'ReleaseNotFound,*'
+    }
+
+    It 'is imported again, as another version' {
+        $null = Import-AppVersion -Path (New-Release 1.1) @service -Node $node -Force 3>$null
+
+        Get-Place | Should -Be guest
     }
 
     It 'has answered every client, and has every write' {
@@ -124,5 +135,11 @@ Describe 'A service without a recipe' -Tag DataSafety {
         $responses -notmatch '^\d+$' | Should -BeNullOrEmpty
         $responses.Count | Should -BeGreaterThan 20
         Invoke-Redis 'get n' | Should -Be $responses.Count
+    }
+
+    It 'keeps its data folder when the version is removed' {
+        Stop-AppVersion kv 1.1 -RemoveState -Node $node -Force 3>$null
+
+        Invoke-TestNode 1 'stat -c %i /var/lib/kv; ls /var/lib/kv' | Should -BeLike "$folder`nappendonlydir*"
     }
 }

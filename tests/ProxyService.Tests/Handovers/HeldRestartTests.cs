@@ -69,13 +69,14 @@ public sealed class HeldRestartTests
     }
 
     [Fact]
-    public async Task Restart_ExcludesCutoversAndOtherHandovers_UntilTheDaemonRestarts()
+    public async Task Restart_ExcludesCutoversStopsAndHandovers_UntilTheDaemonRestarts()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();
         await node.RunBothAsync();
         await StartObservedAsync(node);
         Assert.Equal(ProblemCode.HandoverBlocked, (await node.RefusalAsync("POST", Route, Restart)).Code);
         Assert.Equal(ProblemCode.CutoverBlocked, (await node.RefusalAsync("POST", SwitchPath, To(Two))).Code);
+        Assert.Equal(ProblemCode.HandoverBlocked, (await node.RefusalAsync("DELETE", "/v1/guests/db/1.0")).Code);
 
         await using NodeHarness next = await node.KilledAndStartedAgainAsync();
         Assert.Equal(HandoverStatus.Failed, (await EndOfAsync(next)).State);
