@@ -9,7 +9,7 @@ BeforeDiscovery {
             Where-Object { $command.Parameters.ContainsKey($_) }
         foreach ($parameter in $completed) {
             # A new release's version is not known yet, and Get-VmNode has -Node as an alias of -Name.
-            if ($command.Name -eq 'New-AppRelease' -and $parameter -eq 'Version') { continue }
+            if ($command.Name -in 'New-AppRelease', 'Import-AppVersion' -and $parameter -eq 'Version') { continue }
             @{ Name = $command.Name; Parameter = $parameter }
         }
     }
