@@ -42,6 +42,7 @@ redis_needs='command redis-server = redis-server'
 redis_client_needs='file /usr/lib/python3/dist-packages/redis = python3-redis'
 postgresql_needs='file /usr/lib/postgresql/*/bin/postgres = postgresql
 command pgbouncer = pgbouncer
+file /usr/share/i18n/locales/de_DE = locales
 file /usr/lib/python3/dist-packages/psycopg2 = python3-psycopg2'
 etcd_needs='command etcd = etcd-server
 command etcdctl = etcd-client

@@ -42,7 +42,7 @@ TARGET_FACTS=$(server_sql target -f "$recipe/sql/describe-target.sql")
 export TARGET_FACTS
 databases=$(list_databases source)
 findings=$(
-    server_sql source -v free_bytes="$(free_bytes)" -f "$recipe/sql/check-server.sql"
+    server_sql source -v free_bytes="$(free_bytes target)" -f "$recipe/sql/check-server.sql"
     compare_settings
     for_each_database "$databases" check_database
 )

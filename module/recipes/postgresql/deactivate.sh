@@ -7,6 +7,7 @@
 end_sessions() {
     unset PGSERVICE PGHOSTADDR
     export PGOPTIONS='--role=none --search_path=pg_catalog --statement_timeout=0' PGAPPNAME='vmproxy_cutover deactivate'
+    export PGPASSWORD=$password
     for database in postgres template1 vmproxy_cutover; do
         "$bin/psql" -Xqw -h "$sockets" -p "$port" -U "$superuser" -v ON_ERROR_STOP=1 -f "$recipe/sql/end-sessions.sql" \
             $database && return

@@ -1,5 +1,6 @@
 #!/bin/bash
-# Succeeds when the server accepts connections at the node's address.
+# Succeeds when the server accepts connections at the node's address, or on loopback if the host's clients reach that.
 # shellcheck source=lib/options.sh
 . "${0%/*}/lib/options.sh"
-exec "$bin/pg_isready" --host="$VM_ADDRESS" --port="$port" --username="$superuser" --dbname=postgres
+is_ready() { "$bin/pg_isready" --host="$1" --port="$port" --username="$superuser" --dbname=postgres; }
+is_ready "$VM_ADDRESS" || { [[ ${VM_LOOPBACK_CLIENTS:-} ]] && is_ready 127.0.0.1; }

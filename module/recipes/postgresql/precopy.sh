@@ -34,7 +34,7 @@ replicate_database() {
     wait "$session"
 
     progress 0.2 "Subscribing to database $database"
-    SOURCE_PASSWORD=$password sql target "$copy" -v slot="$slot" -v host="$VM_PREDECESSOR_ADDRESS" -v database="$database" \
+    SOURCE_PASSWORD=$password sql target "$copy" -v slot="$slot" -v host="$publisher" -v database="$database" \
         -f "$recipe/sql/subscribe.sql"
 }
 
@@ -48,7 +48,8 @@ watch_slots() {
     progress 0.9 'Catching up' "$lag"
     if [[ $connected == t ]]; then last_connected=$SECONDS; fi
     ((SECONDS - last_connected < 60)) || fail "Replication has been disconnected for a minute. The target's log has the cause."
-    ((lag < $(free_bytes))) || fail "The lag of $lag bytes exceeds the free disk space. Switch when there are fewer writes."
+    ((lag < $(free_bytes source))) ||
+        fail "The lag of $lag bytes exceeds the free disk space. Switch when there are fewer writes."
 }
 
 # Sends markers until one arrives promptly.

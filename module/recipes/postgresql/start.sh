@@ -8,7 +8,7 @@ authentication=${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}
 
 initialize() {
     local -a options
-    [[ $password || $authentication == trust ]] ||
+    [[ $password || $version_sockets || $authentication == trust ]] ||
         fail "The superuser needs a password. Set the secret POSTGRES_PASSWORD with Set-AppSetting."
     [[ $password != *[$'\r\n']* ]] || fail "POSTGRES_PASSWORD must not contain a line break."
     read -ra options <<<"${POSTGRES_INITDB_ARGS:-}"
@@ -19,8 +19,13 @@ initialize() {
     "$bin/initdb" --pgdata="$data.new" --username="$superuser" --encoding=UTF8 --locale=C.UTF-8 --auth=reject \
         --no-instructions "${options[@]}" <<<"$password"
     assert_durable 'The WAL folder' "$data.new/pg_wal"
-    # The deactivate hook runs only once the server accepts connections.
-    if [[ ${VM_PREDECESSOR_VERSION:-} ]]; then ln -sf "$recipe/inactive.conf" "$fence"; fi
+    if [[ ${VM_PREDECESSOR_VERSION:-} ]]; then
+        # Versions may share an archive, so their WAL files need different names. Each second since 2025 skips 4 GB.
+        "$bin/pg_resetwal" --next-wal-file="$(printf '00000001%08X00000001' $((($(date +%s) - 1735689600) & 0x7fffffff)))" \
+            "$data.new"
+        # The deactivate hook runs only once the server accepts connections.
+        ln -sf "$recipe/inactive.conf" "$fence"
+    fi
     mv --no-target-directory "$data.new" "$data"
     sync "${data%/*}"
 }
@@ -37,10 +42,11 @@ uses() {
 # The health hook would fail without naming the cause. After ALTER SYSTEM, only a running server can be repaired.
 check_addresses() {
     local addresses loopback='^([ ,]|localhost|::1|127\.[0-9.]+)*$'
+    [[ ! ${VM_LOOPBACK_CLIENTS:-} ]] || return 0
     addresses=$(configured listen_addresses)
     if [[ $addresses =~ $loopback ]] && uses recipe/health.sh && ! grep -qs ^listen_addresses "$data/postgresql.auto.conf"; then
         fail "listen_addresses is '$addresses', but no client reaches a guest's loopback." \
-            "Set it to '*' in the release's postgresql.conf, and limit access in pg_hba.conf."
+            "Use -LoopbackClients, or set it to '*' in the release's postgresql.conf and limit access in pg_hba.conf."
     fi
 }
 
@@ -56,6 +62,7 @@ check_readable() {
 check_access_file() {
     local named
     [[ ! -f $VM_PATH/pg_hba.conf && ${arguments[*]} != *hba[-_]file=* ]] || return 0
+    [[ -z $host_sockets ]] || fail "The host's users reach the server's socket, so the release needs a pg_hba.conf."
     # The recipe's own initdb writes only rules that reject, so any other rule came with a copied data directory.
     if [[ ! ${POSTGRES_HOST_AUTH_METHOD:-} && " ${POSTGRES_INITDB_ARGS:-}" != *\ -@(A|-auth)* ]] &&
         awk '/^[ \t]*(host|include)/ && $NF != "reject" { found = 1 } END { exit !found }' "$data/pg_hba.conf"; then
@@ -82,31 +89,69 @@ configuration() {
     if uses recipe/activate.sh; then printf "\ninclude_if_exists '%s'\n" "$fence"; fi
 }
 
+# Without loopbackClients, the host's clients appear as 169.254.77.1. Rules for that address therefore get a copy for loopback.
+# The copy of the recipe's own rule, which comes first, stays behind the release's rules for loopback.
+admit_loopback() {
+    if [[ $host_sockets || ! ${VM_LOOPBACK_CLIENTS:-} ]]; then exec cat; fi
+    awk '
+        { copy = $0; sub(/#.*/, "", copy); is_host = copy ~ /^[ \t]*host/ && !is_continued; is_continued = /\\\r?$/ }
+        is_host && copy !~ /[ \t](127\.|::1|localhost)/ && own { print own; own = "" }
+        { print }
+        is_host && !is_continued && sub(/[ \t]169\.254\.(77\.[01]|0\.0)(\/[0-9]+|[ \t]+255[0-9.]+)/, " 127.0.0.0/30", copy) {
+            if (NR == 1) own = copy; else print copy
+        }
+        END { print own }'
+}
+
 access_rules() {
-    # Only the release's user, in this guest, can open the socket.
-    echo 'local all all trust'
+    if [[ -z $host_sockets ]]; then
+        ! grep -qF " $sockets " /proc/self/mountinfo ||
+            fail "The socket in $sockets trusts every client. Grant one in another folder, and name it in POSTGRES_HOST_SOCKETS."
+        # Only the release's user, in this guest, can open the socket.
+        echo 'local all all trust'
+    fi
     if [[ -f $VM_PATH/pg_hba.conf ]]; then
-        # The other version on this node.
-        echo "host all \"$superuser\" 169.254.77.0/30 $authentication"
-        without_bom "$VM_PATH/pg_hba.conf"
+        {
+            # The other version on this node.
+            [[ $version_sockets ]] || echo "host all \"$superuser\" 169.254.77.0/30 $authentication"
+            without_bom "$VM_PATH/pg_hba.conf"
+        } | admit_loopback
     else
         echo "host all,replication all all $authentication"
     fi
+}
+
+# A shadow cannot write to the host's folders, and so has only its own socket.
+find_socket_folders() {
+    local folder
+    local -a others
+    IFS=, read -ra others <<<"$host_sockets"
+    if [[ $version_sockets && -w $version_sockets ]]; then
+        others+=("$version_sockets/$VM_VERSION")
+        mkdir -p "${others[-1]}"
+    fi
+    socket_folders=("$sockets")
+    for folder in "${others[@]}"; do
+        if [[ -w $folder ]]; then socket_folders+=("$folder"); fi
+    done
 }
 
 check_readable
 assert_durable PGDATA "$data"
 [[ -f $data/PG_VERSION ]] || initialize
 mkdir -p "$sockets"
+find_socket_folders
+# The name tells the check that the local rules are the release's.
+rules=$sockets/${host_sockets:+host_}pg_hba.conf
 configuration >"$sockets/postgresql.conf"
-access_rules >"$sockets/pg_hba.conf"
+access_rules >"$rules"
 arguments=("$@")
 check_storage
 check_addresses
 check_access_file
 
-# After a crash this file names a process of the previous guest, whose id may be in use again.
-rm -f "$data/postmaster.pid"
+# After a crash these files name a process of the previous guest, whose id may be in use again.
+rm -f "$data/postmaster.pid" "${socket_folders[@]/%//.s.PGSQL.$port.lock}"
 unset POSTGRES_PASSWORD POSTGRES_PREVIOUS_PASSWORD PGBOUNCER_PASSWORD
-exec_confined "$bin/postgres" -D "$data" -p "$port" -k "$sockets" --config-file="$sockets/postgresql.conf" \
-    --data-directory="$data" --hba-file="$sockets/pg_hba.conf" "$@"
+exec_confined "$bin/postgres" -D "$data" -p "$port" -k "$(IFS=, && echo "${socket_folders[*]}")" \
+    --config-file="$sockets/postgresql.conf" --data-directory="$data" --hba-file="$rules" "$@"

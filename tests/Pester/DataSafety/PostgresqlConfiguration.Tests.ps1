@@ -18,14 +18,18 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
 
     It 'does not start with <Name>' -ForEach @(
         @{ Name = 'pgdata'; Reason = '*PGDATA (/var/tmp/db) is outside the state*'; Environment = @{ PGDATA = '/var/tmp/db' } }
-        @{ Name = 'wal'; Reason = '*WAL folder (/var/tmp/wal) is*'; Environment = @{ POSTGRES_INITDB_ARGS = '-X /var/tmp/wal' } }
+        @{ Name = 'wal'; Reason = '*WAL folder (/tmp/wal) is*'; Environment = @{ POSTGRES_INITDB_ARGS = '-X /tmp/wal' } }
         @{ Name = 'directory'; Reason = '*data_directory (/var/tmp) is outside*'; Line = "data_directory = '/var/tmp'" }
         @{ Name = 'rules'; Reason = '*hba_file is*would ignore*'; Line = "hba_file = '/etc/postgresql/15/main/pg_hba.conf'" }
         @{
             Name = 'copied'; Reason = '*would ignore the rules in*'
             With = @{ Start = '/bin/sh', '-c', '$POSTGRES_BIN/initdb -N -A trust $VM_STATE/data; exec recipe/start.sh' }
         }
-        @{ Name = 'loopback'; Reason = '*reaches a guest*pg_hba.conf*'; Line = "listen_addresses = 'localhost'" }
+        @{
+            Name = 'loopback'; Reason = '*reaches a guest*pg_hba.conf*'; Line = "listen_addresses = 'localhost'"
+            With = @{ Start = '/bin/sh', '-c', 'exec recipe/start.sh' }
+        }
+        @{ Name = 'socket'; Reason = '*needs a pg_hba.conf*'; Environment = @{ POSTGRES_HOST_SOCKETS = '/run/postgresql' } }
     ) {
         $null = Set-AppSetting $Name POSTGRES_PASSWORD unused -Node $demo.VmNodes
         $files = @{ 'postgresql.conf' = "$($_['Line'])" }
@@ -37,6 +41,23 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
             }
         }
         finally { $null = Stop-AppVersion $Name 1.0 -Node $demo.VmNodes -Force }
+    }
+
+    It 'admits the host''s clients by rules for 169.254.77.1, and starts without its log folder' {
+        $null = Set-AppSetting earlier POSTGRES_PASSWORD secret -Node $demo.VmNodes
+        $files = @{
+            'pg_hba.conf'     = 'host all shop 169.254.77.1/32 trust # local', 'host all all all reject'
+            'postgresql.conf' = 'logging_collector = on', "log_directory = '/var/log/postgresql'"
+        }
+        $null = New-PostgresqlRelease 1.0 $files -With @{ Application = 'earlier' } | Publish-AppVersion -Node $demo.VmNodes |
+            Wait-AppUpgrade -TimeoutSec 120 -ErrorAction Stop
+        try {
+            $psql = 'psql -XAtqw -h 127.0.0.1 -d postgres'
+            $create = "PGPASSWORD=secret $psql -U postgres -c 'CREATE USER shop; CREATE USER other'"
+            Invoke-VmTestbedCommand $demo.Hosts "$create && $psql -U shop -c 'SELECT inet_client_addr()'" | Should -Be 127.0.0.1
+            { Invoke-VmTestbedCommand $demo.Hosts "$psql -U other -c SELECT" } | Should -Throw '*pg_hba.conf rejects*'
+        }
+        finally { $null = Stop-AppVersion earlier 1.0 -Node $demo.VmNodes -Force }
     }
 
     Context 'of a configured server' {

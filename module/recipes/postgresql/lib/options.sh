@@ -34,6 +34,11 @@ port=${POSTGRES_PORT:-5432}
 superuser=${POSTGRES_USER:-postgres}
 password=${POSTGRES_PASSWORD:-}
 sockets=/tmp/postgresql
+# The folders of sockets that the host's users reach, with ',' between them.
+host_sockets=${POSTGRES_HOST_SOCKETS:-}
+# After an import, this shared folder has a private socket of each version. The hooks then need no network login.
+version_sockets=/run/postgresql-versions
+[[ $host_sockets && -d $version_sockets ]] || version_sockets=
 # While this link to inactive.conf exists, the server takes no writes.
 fence=$state/inactive.conf
 bin=${POSTGRES_BIN:-$(find_programs)}

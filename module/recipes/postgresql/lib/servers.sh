@@ -16,6 +16,11 @@ declare -A hosts=([source]=${VM_PREDECESSOR_ADDRESS:-} [target]=${VM_PREDECESSOR
 declare -A maintenance_database=() majors=()
 
 if [[ $VM_VERSION == "$VM_MIGRATE_TO" ]]; then own_side=target; else own_side=source; fi
+for side in source target; do
+    if [[ $version_sockets && -d $version_sockets/${versions[$side]} ]]; then hosts[$side]=$version_sockets/${versions[$side]}; fi
+done
+# Where the target's server reaches the source.
+publisher=${hosts[source]}
 if [[ -S $sockets/.s.PGSQL.$port ]]; then hosts[$own_side]=$sockets; else hosts[$own_side]=127.0.0.1; fi
 
 # These override the settings of databases and roles, so that both servers print values alike, triggers stay quiet, and no
@@ -26,7 +31,7 @@ session_settings=(
     statement_timeout=0 lock_timeout=0 idle_in_transaction_session_timeout=0 idle_session_timeout=0
     datestyle=ISO intervalstyle=postgres timezone=UTC xmloption=content
     standard_conforming_strings=on quote_all_identifiers=off array_nulls=on client_connection_check_interval=1s
-    lc_monetary=C transform_null_equals=off
+    lc_messages=C lc_monetary=C transform_null_equals=off
     client_min_messages=error log_statement=none log_min_duration_statement=-1 log_min_error_statement=panic
 )
 # Generated columns can depend on the output settings, so sessions that load data keep those of the database.
@@ -83,8 +88,18 @@ connect() {
         "listen_addresses and pg_hba.conf."
 }
 
-# The state folders of both versions are on this file system.
-free_bytes() { echo $(($(stat --file-system --format='%a * %S' "$state"))); }
+# free_bytes SIDE. An imported version has its data in its second state folder.
+free_bytes() {
+    local folder=$state older=${VM_PREDECESSOR_STATE:-}
+    if [[ $1 == "$own_side" ]]; then
+        if [[ -d $data ]]; then folder=$data; fi
+    elif [[ -e $older/1/PG_VERSION ]]; then
+        folder=$older/1
+    elif [[ -d $older/0 ]]; then
+        folder=$older/0
+    fi
+    echo $(($(stat --file-system --format='%a * %S' "$folder")))
+}
 
 # list_databases SIDE [CONDITION] prints lines of "OID/NAME".
 list_databases() {

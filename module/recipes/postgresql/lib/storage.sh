@@ -27,19 +27,27 @@ check_storage() {
 }
 
 # Runs a command so that its writes outside the state folders fail. That covers what can be set while the server runs, such as
-# archive_command and the location of a new tablespace.
+# archive_command and the location of a new tablespace. A release with its own start command has no read-only root.
 exec_confined() {
     local archives logs
     local -a scratch
+    logs=$(configured log_directory)
+    if grep -qE '^(\S+ ){4}/ ro,' /proc/self/mountinfo; then
+        # The server would not start without a folder for its log.
+        if [[ $logs == /* ]] && ! { mkdir -p "$logs" 2>/dev/null && [[ -w $logs ]]; }; then
+            echo "log_directory ($logs) is not a shared folder, so the server uses $sockets/log." >&2
+            exec "$@" --log-directory="$sockets/log"
+        fi
+        exec "$@"
+    fi
     IFS=: read -ra scratch <<<"${POSTGRES_SCRATCH_FOLDERS:-}"
     if [[ ${scratch[*]} == / ]]; then exec "$@"; fi
     archives=$(configured archive_mode)
-    logs=$(configured log_directory)
     if [[ $logs == /* ]]; then scratch+=("$logs"); fi
     if [[ $archives == off ]]; then scratch+=(/tmp); else export TMPDIR=$sockets; fi
     mkdir -p "${scratch[@]}" 2>/dev/null || true
 
-    local -a confine=(perl "$recipe/lib/confine.pl" "${state_folders[@]}" "${scratch[@]}" "$sockets" /dev /proc --)
+    local -a confine=(perl "$recipe/lib/confine.pl" "${state_folders[@]}" "${scratch[@]}" "${socket_folders[@]}" /dev /proc --)
     if "${confine[@]}" true; then exec "${confine[@]}" "$@"; fi
     [[ $archives == off ]] || fail "archive_mode is $archives, but without Perl and Landlock the recipe cannot keep the archive" \
         "out of the guest's memory. If it goes over the network or into a state folder, set POSTGRES_SCRATCH_FOLDERS to /."

@@ -4,18 +4,18 @@ VALUES ('source', :'from', :'source'::jsonb), ('target', :'to', :'target'::jsonb
 
 CREATE TEMPORARY VIEW accepted AS SELECT regexp_split_to_table(lower(:'accepted'), '[\s,]+') AS name;
 
--- The recipe writes the rule for the other version only before a release's own rules.
+-- The recipe writes the rule for the other version, and copies of rules for loopback, only beside a release's own rules.
 CREATE TEMPORARY VIEW rules AS
-SELECT side, r.*, address IS NOT DISTINCT FROM '169.254.77.0' AS is_recipe,
+SELECT side, r.*, (address = '169.254.77.0' OR (address, netmask) = ('127.0.0.0', '255.255.255.252')) IS TRUE AS is_recipe,
     auth_method IN ('trust', 'password', 'md5', 'scram-sha-256') AS is_ordinary
 FROM pg_temp.servers, jsonb_to_recordset(facts -> 'rules')
     r (position int, type text, database text[], user_name text[], address text, netmask text, auth_method text, text text)
-WHERE type <> 'local';
+WHERE type <> 'local' OR (facts ->> 'has_host_socket')::bool;
 
 -- A release without a pg_hba.conf admits everybody. That is no weaker only if the other does too, for at most a password.
 -- A method other than the default is stated by POSTGRES_HOST_AUTH_METHOD.
 WITH generated AS (
-    SELECT side, version, min(auth_method) AS method, bool_or(is_recipe) AS has_file
+    SELECT side, version, min(auth_method) AS method, bool_or(is_recipe OR (facts ->> 'has_host_socket')::bool) AS has_file
     FROM pg_temp.servers JOIN pg_temp.rules USING (side) WHERE (facts ->> 'has_recipe')::bool GROUP BY side, version
 ), routes (database, anywhere) AS (
     SELECT * FROM (

@@ -111,8 +111,11 @@ FROM pg_temp.differences
 WHERE :'direction' = 'forward' AND harm ~ 'weakens' AND pg_temp.is_worse(weakest, new, old) AND was_stated IS NOT TRUE
 HAVING count(*) > 0;
 
-SELECT 'warning', 'Both versions have the same archive_command, but their WAL files have the same names. Unless it writes to a '
-    'state folder, give each version its own archive.'
+SELECT 'warning', 'Both versions have the same archive_command' || CASE
+    WHEN (SELECT max((facts ->> 'wal')::numeric) - min((facts ->> 'wal')::numeric) < 2 ^ 40 FROM pg_temp.servers)
+    THEN ', and their WAL files can have the same names. Unless it writes to a state folder, give each version its own archive.'
+    ELSE '. Their WAL files have different names, but a tool such as pgBackRest needs an archive for each version.'
+END
 FROM pg_temp.settings WHERE name IN ('archive_mode', 'archive_command') AND now NOT IN ('off', '')
 HAVING count(*) = 4 AND count(DISTINCT now) FILTER (WHERE name = 'archive_command') = 1;
 

@@ -74,6 +74,8 @@ WITH files AS (
 SELECT quote_literal(json_build_object(
     'major', current_setting('server_version_num')::int / 10000,
     'has_recipe', :'has_recipe'::bool,
+    'has_host_socket', current_setting('hba_file') = '/tmp/postgresql/host_pg_hba.conf',
+    'wal', CASE WHEN NOT pg_is_in_recovery() THEN pg_current_wal_lsn() - '0/0' END,
     'has_fence', :'has_recipe' AND pg_read_binary_file(current_setting('config_file')) LIKE '%/inactive.conf%',
     'settings', (SELECT json_agg(settings) FROM settings),
     'rules', (SELECT json_agg(rules) FROM rules),
