@@ -9,7 +9,7 @@ namespace VersionManager.Cmdlets;
 /// <param name="send">Sends the request.</param>
 internal sealed class SettingChange(string application, string name, Func<NodeClient, CancellationToken, Task> send)
 {
-    /// <summary>Whether it repeats a change that was rolled back. -NoRollback needs no check: older daemons restore nothing.</summary>
+    /// <summary>Whether it repeats an undone change. -NoRollback needs no check: older daemons restore nothing.</summary>
     public bool Reapplies { get; init; }
 
     public async Task RunAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)

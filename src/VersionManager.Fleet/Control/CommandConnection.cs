@@ -3,7 +3,7 @@ using VersionManager.Contracts.Control;
 namespace VersionManager.Fleet;
 
 /// <summary>The streams of an attached command.</summary>
-/// <param name="Input">The frames to send. If reading them fails, the command is killed without seeing the end of its input.</param>
+/// <param name="Input">The frames to send. If reading them fails, the command is killed before its input ends.</param>
 /// <param name="Output">Consumes standard output. The command is slowed down to its pace.</param>
 /// <param name="Error">Consumes standard error.</param>
 internal sealed record CommandStreams(

@@ -18,8 +18,8 @@ internal sealed class Withdrawal(string application, RollBackRequest request, Re
         output.Write(new AppRollback(node.Name, result.Application, result.From, result.To, request.Obsolete) { Pause = pause });
         if (result.PendingSettings is { } names)
             output.WriteWarning(
-                $"{node.Name}: {result.Application} {result.To} has not run with the current {string.Join(", ", names)}, and gets "
-                    + "that at its next start. Change it with Set-AppSetting if it caused the rollback."
+                $"{node.Name}: {result.Application} {result.To} has not run with the current {string.Join(", ", names)}, and "
+                    + "gets that at its next start. Change it with Set-AppSetting if it caused the rollback."
             );
         if (result.MissedSince is { } missed)
             output.WriteWarning(

@@ -39,8 +39,8 @@ internal sealed class GuestCommands(GuestOptions options, TimeProvider time)
         if (command.Attached is not null && result.Error?.Contains(GuestCommand.NoProgram, StringComparison.Ordinal) == true)
             throw new GuestException(
                 ProblemCode.InvalidRequest,
-                $"The guest of {guest.Application} {guest.Version} was started by an earlier daemon and can pass only text, so the "
-                    + "command was not run. Install-VmNode does not restart guests: use Restart-AppVersion."
+                $"The guest of {guest.Application} {guest.Version} was started by an earlier daemon and can pass only text, "
+                    + "so the command was not run. Install-VmNode does not restart guests: use Restart-AppVersion."
             );
         return result.Error is null ? result : throw new GuestException(ProblemCode.HookFailed, result.Error);
     }

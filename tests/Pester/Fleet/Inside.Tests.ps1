@@ -82,7 +82,7 @@ Describe 'Bytes of Invoke-VmGuest on hosts' -Tag Integration {
         $script = 'echo begun; cat >/dev/null; touch /tmp/complete'
         $null = Invoke-VmGuest @guest -Command sh, -c, $script -InFile /dev/zero -AsByteStream | Select-Object -First 1
 
-        Wait-Until { -not (Invoke-VmGuest @guest -Command sh, -c, 'grep -lx cat /proc/[0-9]*/comm; true') } -Because 'it is killed'
+        Wait-Until { -not (Invoke-VmGuest @guest -Command sh, -c, 'grep -lx cat /proc/[0-9]*/comm; true') } -Because killed
         Invoke-VmGuest @guest ls /tmp | Should -Not -Contain complete
     }
 
