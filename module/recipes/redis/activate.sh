@@ -2,6 +2,7 @@
 # Makes the server writable. If an interrupted cutover has left a partial copy, the previous data returns first.
 cd "${0%/*}" && recipe=$PWD || exit
 . "$recipe/lib/server.sh"
+. "$recipe/lib/snapshot.sh"
 
 if [[ -e $data/previous/complete ]]; then
     # No cleanup may revert the data of an active version.
@@ -20,4 +21,5 @@ fi
 read_info own
 wait_until_loaded own
 detach own
+discard_transient_snapshot
 unlock_writes own

@@ -48,6 +48,15 @@ check_persistence() {
     notes+=" With 'appendonly no', the pause includes a SAVE."
 }
 
+# Another user can neither use the older version's supervisor, nor give the socket the same owner.
+check_owner() {
+    [[ -d ${state[other]} && ! -O ${state[other]} ]] || return 0
+    local remedy
+    remedy="Build the release with -User $(stat -c %U "${state[other]}"), as ${label[other]} has."
+    [[ ! $socket_file ]] || fail "The socket would belong to another user, which changes who can connect. $remedy"
+    [[ -x ${state[other]} ]] || warn "With different users, a rollback has the limits of an earlier recipe. $remedy"
+}
+
 check_method() {
     require_commands "$source" CONFIG CLIENT ACL
     require_commands "$target" CONFIG ACL
@@ -95,9 +104,11 @@ for server in "$source" "$target"; do read_commands "$server"; done
 # The daemon shows a limited number of warnings, so the important ones come first.
 if [[ $target == own ]]; then
     reason=$(check_way_back 2>&1) || warn "Going back with the data will be refused: $reason"
+    check_owner
     if has_stock_bind; then warn "$stock_bind_warning"; fi
     may_lock || warn "The release has an activate hook of its own, so ${label[own]} accepts writes while it is not active."
 fi
+compare_bind
 compare_users
 compare_commands
 compare_settings

@@ -7,6 +7,7 @@ cd "${0%/*}" && recipe=$PWD || exit
 . "$recipe/lib/users.sh"
 . "$recipe/lib/target.sh"
 . "$recipe/lib/shadow.sh"
+. "$recipe/lib/snapshot.sh"
 
 # Prints the number of keys without a TTL in each database. The other keys can expire at any moment.
 count_keys() {
@@ -65,4 +66,9 @@ else
     # The same data can take more memory in another version.
     check_memory "$target"
     if is_supervised "$target"; then request "$target" complete; fi
+    if is_supervised "$target" && ((!${info[$target.aof_enabled]})) && is_volatile "$target"; then
+        read_setting "$source" dbfilename
+        # The supervisor of an earlier recipe does not know this request.
+        [[ -e ${state[$source]}/$setting ]] || try_request "$target" transient || true
+    fi
 fi

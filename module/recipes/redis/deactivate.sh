@@ -10,5 +10,7 @@ if ! log_in own; then
     if is_supervised own && try_request own lock; then exit 0; fi
     fail "Cannot log in to make the server reject writes. Set REDIS_PASSWORD to its current password: $error"
 fi
+# The fence closes only TCP connections.
+[[ ! $socket_file ]] || try own CLIENT KILL LADDR "$socket_file:0" || true
 # The check refuses to copy from or to a server without CONFIG.
 if try own CONFIG GET min-replicas-to-write; then lock_writes own; fi

@@ -6,6 +6,7 @@ cd "${0%/*}" && recipe=$PWD || exit
 . "$recipe/lib/data.sh"
 . "$recipe/lib/import.sh"
 . "$recipe/lib/settings.sh"
+. "$recipe/lib/snapshot.sh"
 . "$recipe/lib/users.sh"
 . "$recipe/lib/supervisor.sh"
 
@@ -75,7 +76,9 @@ print_config() {
         echo "min-replicas-to-write $((required + (unquoted ? 1 : 2) * lock_offset))"
         ((unquoted)) || echo 'min-replicas-max-lag 10'
     fi
-    printf '%s\n' 'bind * -::*' "port ${port[own]}"
+    print_bind
+    echo "port ${port[own]}"
+    [[ ! $socket_file ]] || { quote "$socket_file" && echo "unixsocket $quoted"; }
     quote "$data" && echo "dir $quoted"
     quote "$acl_file" && echo "aclfile $quoted"
 }
@@ -86,6 +89,7 @@ server=$(find_program server)
 declare_user default "$requirepass"
 declare_user "$user" "${password[own]}"
 check_bind "${declared_users[default]}"
+[[ ! $socket_file ]] || mkdir -p "${socket_file%/*}"
 
 declare -A carried=() origins=()
 is_first_start='' lock=''

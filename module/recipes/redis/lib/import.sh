@@ -83,7 +83,8 @@ import_data() {
         if is_new "$file"; then new+=("$file"); fi
     done
     if [[ ! -s $snapshot && ! -s $old_log && ! -s $log_manifest ]]; then
-        check_other_files
+        # A server without persistence has no file of its own after a crash.
+        [[ ! $is_first_start && $uses_log == no ]] || check_other_files
         # Any later version gets its data from its predecessor.
         [[ ! $is_first_start || ${VM_PREDECESSOR_VERSION:-} ]] || check_configured_folder
     elif [[ $uses_log == no ]]; then

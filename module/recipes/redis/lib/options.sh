@@ -71,11 +71,17 @@ unquote() {
 
 # Adds a file and its includes to $directives (all lines), $configured (last value by name) and $declared_users (rules by name).
 read_config() {
-    local file=$1 depth=${2:-0} name value included start
+    local file=$1 depth=${2:-0} start
     [[ -f $file && -r $file ]] || fail "Cannot read the configuration file $file. Put it into the release's folder."
     ((depth < 16)) || fail "$file includes itself."
     read -r -n 2 start <"$file" || true
     [[ $start != $'\xff\xfe' && $start != $'\xfe\xff' ]] || fail "$file is encoded as UTF-16. Save it as UTF-8."
+    read_directives "$depth" <"$file"
+}
+
+# read_directives DEPTH: does the same with standard input.
+read_directives() {
+    local depth=$1 name value included
     while read -r name value || [[ $name ]]; do
         case ${name,,} in
             include)
@@ -90,7 +96,7 @@ read_config() {
             user) declared_users[${value%%[[:space:]]*}]=$value ;;
             *) directives+=("$name $value") && configured[${name,,}]=$value ;;
         esac
-    done < <(sed -E '1s/^\xef\xbb\xbf//; /^\s*(#|$)/d; s/\s+$//' "$file")
+    done < <(sed -E '1s/^\xef\xbb\xbf//; /^\s*(#|$)/d; s/\s+$//')
 }
 
 [[ ${VM_STATE:-} ]] || fail "The redis recipe needs a state folder. Give the release one with -State."
@@ -102,6 +108,7 @@ link=${VM_PREDECESSOR_ADDRESS:-169.254.77.2}
 declare -a directives=()
 declare -A configured=() declared_users=()
 cd "$VM_PATH"
+[[ ! ${REDIS_SECRET_CONFIG:-} ]] || read_directives 0 <<<"$REDIS_SECRET_CONFIG"
 if [[ ${REDIS_CONFIG:-} ]]; then
     read_config "$REDIS_CONFIG"
 elif [[ -e redis.conf && -e valkey.conf ]]; then
@@ -123,3 +130,5 @@ requirepass=$unquoted
 password[own]=${REDIS_PASSWORD:-$requirepass}
 password[other]=${REDIS_PREDECESSOR_PASSWORD:-${password[own]}}
 user=${REDIS_USER:-default}
+socket_file=${REDIS_SOCKET:-}
+[[ ! ${VM_SHADOW:-} ]] || socket_file=

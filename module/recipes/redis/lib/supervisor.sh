@@ -8,6 +8,7 @@ describe_server() {
     local name
     local -A settings=() rules=()
     log_in own && try own CONFIG GET min-replicas-to-write || return 1
+    if is_volatile own; then make_stop_save || true; fi
     read_settings own settings
     write_pairs "$control/initial-settings" settings || true
     read_stated settings
@@ -67,10 +68,31 @@ carry() {
     write_pairs "$data/carried-settings" carried
 }
 
+# Makes the server save at its stop, unless the next start finds every write in the append-only file.
+prepare_stop() {
+    local current
+    open_socket own && log_in own && try own CONFIG GET appendonly || return 0
+    current=${reply[1]}
+    read_pairs "$data/carried-settings" carried
+    unquote "${carried[appendonly]:-${configured[appendonly]:-yes}}"
+    local next=${unquoted,,}
+    unquote "${configured[appendonly]:-yes}"
+    [[ $current == no || "$next ${unquoted,,}" == 'no no' ]] && make_stop_save || return 0
+    [[ $current == yes || $next == no ]] || carry appendonly '"no"'
+}
+
+stop_server() {
+    [[ ${pid:-} ]] || exit
+    [[ -e $snapshot ]] || true >"$transient" || true
+    (prepare_stop) || true
+    kill -TERM "$pid" 2>/dev/null || true
+}
+
 handle_request() {
     case $1 in
         keep) keep_previous "$2" ;;
         complete) mark_complete ;;
+        transient) : >"$transient" ;;
         forget) has_partial_copy || forget_previous ;;
         carry) carry "${2%% *}" "${2#* }" ;;
         lock | unlock) connect own && "$1_writes" own ;;
@@ -87,7 +109,7 @@ supervise() {
     : >"$control/instance-$EPOCHREALTIME"
     : >"$control/kernel-$kernel"
     trap : HUP
-    trap '[[ ${pid:-} ]] || exit; kill -TERM "$pid" 2>/dev/null || true' TERM INT
+    trap stop_server TERM INT
     start_server "$1"
     while :; do
         read -r -u "$requests" id command arguments || continue
