@@ -180,6 +180,7 @@ probe() {
     text=$("${as_user[@]}" bash -ec 'folder=$(mktemp -d) && cd "$folder"
         trap "kill -KILL \$! 2>/dev/null || true; rm -rf $folder" EXIT
         "$0-server" - --port 0 --unixsocket s --user vm-probe on nopass "~*" +@all <&0 >log 2>&1 &
+        disown
         ask() { timeout 10 "$0-cli" -e -s s --user vm-probe --pass none --no-auth-warning "$@"; }
         until [[ -S s ]] && ask --csv CONFIG GET "*" 2>/dev/null >settings; do
             kill -0 $! 2>/dev/null && ((SECONDS < 60)) || { tail -n 1 log; exit 1; }
@@ -509,7 +510,7 @@ plan_export() {
         [[ ! $unit ]] || changes+=("The unit $unit is written and enabled.")
         [[ $unit ]] || warnings+=("The host has no systemd, so nothing starts the server after a reboot.")
         [[ ! ${ORIGIN_CONFIG:-} ]] ||
-            changes+=("${VM_ORIGIN_UNIT:-The server of $ORIGIN_CONFIG} can no longer start. Its stale data stays in $ORIGIN_DATA.")
+            changes+=("${VM_ORIGIN_UNIT:-The server of $ORIGIN_CONFIG} can no longer start. Stale data stays in $ORIGIN_DATA.")
     fi
     plan[variables]=$(json_object EXPORT_SNAPSHOT "$(! is_volatile || value dbfilename)")
     print_plan
