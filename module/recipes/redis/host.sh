@@ -18,7 +18,7 @@ guard='taken-over-by-versionmanager "This server must not start. See Export-AppV
 find_server='pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)'
 stop_script=$find_server'; [ -z "$pid" ] || { kill "$pid"; while [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done; }'
 start_script=$find_server'; [ -z "$pid" ] || exit 0; shift; umask 007; exec env -i "$@"'
-ready_script=$find_server'; grep -qE "ep_?poll" "/proc/$pid/wchan" || exit; shift; [ $# = 0 ] || exec "$@"'
+ready_script=$find_server'; grep -qsE "epoll|ep_poll" "/proc/$pid/wchan" || exit; shift; [ $# = 0 ] || exec "$@"'
 # $1 is the data folder, and $2 the snapshot's name. See lib/snapshot.sh.
 discard_script='cd "$1" && if [ -e transient-snapshot ]; then rm -f -- "$2" transient-snapshot && sync .; fi'
 
@@ -496,12 +496,14 @@ plan_export() {
     else
         [[ ! -e ${config%/*} && ! -e /etc/systemd/system/$name.service ]] || [[ -e ${config%/*}/exporting ]] ||
             fail "${config%/*} or the unit $name.service exists already. Move it away."
-        if ! "${as_user[@]}" test -w "$data"; then
+        if [[ $data == */vmproxy-state/* ]]; then
+            data=${data%/vmproxy-state/*}/$name
+        elif ! "${as_user[@]}" test -w "$data"; then
             mount=$(findmnt --noheadings --output TARGET --target "$data" | tail -n 1)
             if [[ $mount == "$(findmnt --noheadings --output TARGET --target /var/lib | tail -n 1)" ]]; then mount=/var/lib; fi
-            "${as_user[@]}" test -x "$mount" || fail "The data must stay on the file system of $mount, which $owner cannot enter."
             data=${mount%/}/$name
         fi
+        "${as_user[@]}" test -x "${data%/*}/" || fail "The data must stay on its disk, but $owner cannot enter ${data%/*}."
         require_plain "$data"
         print_config >/dev/null
         plan[state]=$(json_list "$data")
@@ -582,6 +584,7 @@ revert_export() {
     ! is_origin && [[ -e ${config%/*}/exporting ]] || return 0
     rm -f "/etc/systemd/system/$name.service" "$replaced_drop_in"
     rm -rf "${config%/*}"
+    rmdir "${replaced_drop_in%/*}" 2>/dev/null || true
     [[ ! $unit ]] || systemctl daemon-reload
 }
 

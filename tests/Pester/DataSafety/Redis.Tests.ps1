@@ -153,15 +153,23 @@ Describe 'The check of a Redis upgrade' -Tag DataSafety {
 }
 
 Describe 'A first Redis release' -Tag DataSafety {
-    It 'does not start if it is meant for local clients only' {
+    It 'does not start if it is meant for one of the node''s addresses' {
         $app = New-RedisApplication
 
-        Publish-Cache $app 1.0 'bind 127.0.0.1', 'protected-mode no' -NoWait
+        Publish-Cache $app 1.0 'bind 10.0.0.5', 'protected-mode no' -NoWait
 
-        $null = Wait-Until -TimeoutSeconds 120 -Because 'the start fails' -Is { "$_" -like "*'bind 127.0.0.1' cannot be kept*" } {
+        $null = Wait-Until -TimeoutSeconds 120 -Because 'the start fails' -Is { "$_" -like "*'bind 10.0.0.5' cannot be kept*" } {
             (Get-AppUpgrade $app.Name 1.0 -Node $Node).Reason
         }
         Stop-AppUpgrade $app.Name 1.0 -Node $Node -Confirm:$false
+    }
+
+    It "serves other hosts with Debian's bind and a password, as earlier recipes did" {
+        $app = New-RedisApplication
+
+        Publish-Cache $app 1.0 'bind 127.0.0.1 -::1', 'protected-mode yes', 'requirepass secret'
+
+        Send-Cache $app 'AUTH secret', 'PING' | Should -Be OK, PONG
     }
 
     It 'loads a snapshot that its start script copies in, once' {
