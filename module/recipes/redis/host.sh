@@ -238,7 +238,7 @@ save_changes() {
     [[ ${changed[*]} || $acl_file == "$config" ]] || return 0
     text=$(read_file "$config")
     text=${text//$'\n'"$guard"/}
-    [[ $acl_file != "$config" ]] || text=$(sed -E 's/^\s*(user|requirepass)\s/# &/I' <<<"$text")
+    [[ $acl_file != "$config" ]] || text=$(sed -E 's/^\s*user\s/# &/I' <<<"$text")
     text+=$'\n\n# Changed at run time.'
     for name in "${changed[@]}"; do text+=$'\n'$(print_setting "$name"); done
     [[ $acl_file != "$config" ]] || text+=$'\n'$users
