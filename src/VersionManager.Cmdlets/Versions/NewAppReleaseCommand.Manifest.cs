@@ -41,7 +41,7 @@ public sealed partial class NewAppReleaseCommand
             Clustered = clustered,
             Strategy = Strategy ?? defaults?.Strategy,
             StartupTimeoutSeconds = StartupTimeoutSec,
-            StopTimeoutSeconds = StopTimeoutSec,
+            StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds,
             Hooks = Hooks(defaults?.Hooks),
             Migration = Migration(defaults?.Migration ?? new ReleaseMigration(), clustered),
             Gateway = Gateway is null ? null : GatewayFields.Read(PlainValue.Of(Gateway)),
