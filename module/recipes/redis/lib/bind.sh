@@ -50,13 +50,18 @@ check_bind() {
     echo "$stock_bind_warning" >&2
 }
 
-# Refuses an upgrade that opens a local server without asking for it. Needs cutover.sh.
+# Refuses an upgrade that changes who can connect without asking for it. Needs cutover.sh.
 compare_bind() {
     local old
     read_setting "$source" bind && old=$setting
     read_setting "$target" bind
     if is_wildcard "${old:-*}"; then
-        is_wildcard "${setting:-*}" || warn "Other hosts can no longer connect, because ${label[$target]} has 'bind $setting'."
+        ! is_wildcard "${setting:-*}" || return 0
+        # Earlier recipes ignored the line.
+        [[ $target == other || ${REDIS_BIND:-} == exact ]] ||
+            fail "With 'bind $setting', other hosts would no longer reach ${label[$target]}. State 'bind *', or set" \
+                "REDIS_BIND to exact if you want that."
+        warn "Other hosts can no longer connect, because ${label[$target]} has 'bind $setting'."
     elif is_wildcard "${setting:-*}"; then
         [[ $target == other ]] || is_wildcard "${configured[bind]:-}" ||
             fail "Only local clients reach ${label[$source]}, but other hosts would reach ${label[$target]}. State" \
