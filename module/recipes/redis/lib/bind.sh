@@ -18,10 +18,7 @@ has_stock_bind() {
 
 stock_bind_warning="With a password, 'bind 127.0.0.1 -::1' admits other hosts. State 'bind *', or 'bind 127.0.0.1' to bar them."
 
-is_local() {
-    binds_loopback && ! has_stock_bind &&
-        [[ -e $VM_PATH/release.json && $(<"$VM_PATH/release.json") =~ \"loopbackClients\":\ *true ]]
-}
+is_local() { [[ ${VM_LOOPBACK_CLIENTS:-} ]] && binds_loopback && ! has_stock_bind; }
 
 # Prints the directives that decide who can connect.
 print_bind() {
