@@ -545,8 +545,6 @@ UNIT
     chmod 644 "/etc/systemd/system/$unit"
 }
 
-replaced_drop_in=/etc/systemd/system/${VM_ORIGIN_UNIT:-}.d/replaced.conf
-
 prepare_export() {
     local text folder
     use_export
@@ -563,11 +561,6 @@ prepare_export() {
     printf '%s\n' "port $port" "dir $data" "aclfile $folder/users.acl" ${socket:+"unixsocket $socket"} "$text" |
         "${as_user[@]}" tee "$config" >/dev/null
     [[ ! $unit ]] || write_unit
-    if [[ ${VM_ORIGIN_UNIT:-} ]]; then
-        install -d -m 755 "${replaced_drop_in%/*}"
-        printf '%s\n' "# The data is stale. $unit has replaced it." '[Unit]' 'ConditionPathExists=!/' >"$replaced_drop_in"
-        chmod 644 "$replaced_drop_in"
-    fi
     sync -f /etc
     [[ ! $unit ]] || systemctl daemon-reload
 }
@@ -582,9 +575,8 @@ revert_export() {
     use_export
     set_guard on
     ! is_origin && [[ -e ${config%/*}/exporting ]] || return 0
-    rm -f "/etc/systemd/system/$name.service" "$replaced_drop_in"
+    rm -f "/etc/systemd/system/$name.service"
     rm -rf "${config%/*}"
-    rmdir "${replaced_drop_in%/*}" 2>/dev/null || true
     [[ ! $unit ]] || systemctl daemon-reload
 }
 
