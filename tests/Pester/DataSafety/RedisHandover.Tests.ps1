@@ -11,10 +11,10 @@ BeforeAll {
     # Starts a server with Debian's configuration and further lines, as the package's init script does.
     function Start-HostRedis([hashtable] $App, [string[]] $Config) {
         $name = $App.Name
-        $lines = "port $($App.Port)", "dir /var/lib/$name", 'logfile ""' + $Config
-        Set-Content "$($Machine.Folder)/tmp/$name.conf" (@(Get-Content /etc/redis/redis.conf) -notmatch '^logfile' + $lines)
+        $lines = "port $($App.Port)", "dir /var/lib/$name" + $Config
+        Set-Content "$($Machine.Folder)/tmp/$name.conf" (@(Get-Content /etc/redis/redis.conf) + $lines)
         $App.Start = "setpriv --reuid redis --regid redis --init-groups redis-server /etc/redis/$name.conf"
-        $null = Invoke-Host "install -d -o redis -g redis -m 750 /var/lib/$name /run/redis-$name &&
+        $null = Invoke-Host "install -d -o redis -g redis -m 750 /var/lib/$name /var/log/redis /run/redis-$name &&
             install -o redis -g redis -m 640 /tmp/$name.conf /etc/redis && $($App.Start) &&
             timeout 60 sh -c 'until redis-cli -p $($App.Port) PING 2>&1 | grep -qE PONG\|NOAUTH; do sleep 0.05; done'"
     }
