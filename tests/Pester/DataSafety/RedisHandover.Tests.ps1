@@ -74,7 +74,7 @@ Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
         $null = Send-Local $app 'CONFIG SET maxmemory 100mb', 'ACL SETUSER late on >hidden ~* +get', 'SET key kept'
         $folder = Invoke-Host "stat -c %i /var/lib/$($app.Name)"
 
-        function Assert-Same([string] $Memory = 100MB) {
+        function Assert-Same([long] $Memory = 100MB) {
             $read = 'appendonly', 'appendfsync', 'save', 'maxmemory' | ForEach-Object { "CONFIG GET $_" }
             (Send-Local $app ($read + 'AUTH late hidden', 'GET key')) -join ' ' |
                 Should -Be "appendonly no appendfsync everysec save 3600 1 300 100 60 10000 maxmemory $Memory OK kept"
@@ -111,7 +111,7 @@ Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
 
         Assert-Same -Memory 200MB
         Get-HostProcess $app | Should -Not -BeNullOrEmpty
-        Invoke-Host "stat -c %i /var/lib/$($app.Name); ls /var/lib/$($app.Name)" | Should -Be $folder, appendonlydir, dump.rdb
+        Invoke-Host "stat -c %i /var/lib/$($app.Name); ls /var/lib/$($app.Name)" | Should -Be $folder, dump.rdb
     }
 }
 
