@@ -396,6 +396,9 @@ plan_return() {
         fail 'The last switch has not removed its replication slots yet. Try again when it has.'
     changes+=("The server returns to its own configuration files, and so to its earlier wal_level. The data stays in $data.")
     variables=(EXPORTED_DATA "$data")
+    # No folder moves.
+    local separators=${VM_STATE//[^:]/}
+    field state "[null${separators//:/,null}]"
 }
 
 plan_new_server() {
