@@ -9,7 +9,7 @@ BeforeAll {
     function Invoke-Host([string] $Command) { Invoke-VmTestbedCommand $Machine $Command }
 
     # Starts a server with Debian's configuration and further lines, as the package's init script does.
-    function Start-HostRedis([hashtable] $App, [string[]] $Config) {
+    function Start-HostServer([hashtable] $App, [string[]] $Config) {
         $name = $App.Name
         $lines = "port $($App.Port)", "dir /var/lib/$name" + $Config
         Set-Content "$($Machine.Folder)/tmp/$name.conf" (@(Get-Content /etc/redis/redis.conf) + $lines)
@@ -25,11 +25,12 @@ BeforeAll {
     }
 
     # Runs an action while a client appends numbers, one per connection, and checks that the server has each acknowledged one.
-    function Invoke-UnderWrites([hashtable] $App, [scriptblock] $Action) {
+    function Invoke-UnderLoad([hashtable] $App, [scriptblock] $Action) {
         $key = New-Guid
         $file = "$($Machine.Folder)/tmp/$key"
         Set-Content "$file.sh" "until [ -e /tmp/$key.stop ]; do
-            n=`$((n + 1)); echo `$n `$(redis-cli -p $($App.Port) $($App['Login']) RPUSH $key `$n 2>&1); sleep 0.02; done; echo end"
+            n=`$((n + 1)); echo `$n `$(redis-cli -p $($App.Port) $($App['Login']) RPUSH $key `$n 2>&1); sleep 0.02
+            done; echo end"
         $null = Invoke-Host "touch /tmp/$key; setsid timeout 600 sh /tmp/$key.sh >/tmp/$key 2>&1 </dev/null &"
         try {
             Wait-Until { Get-Content $file } -Because 'the client writes'
@@ -53,8 +54,9 @@ BeforeAll {
         Copy-Item "$TestDrive/$($App.Name)" "$TestDrive/$($App.Name)-2" -Recurse
         $null = Invoke-Host "mkdir -p /var/lib/disk-$($App.Name)"
         $null = Set-AppFolder $App.Name Disk "/var/lib/disk-$($App.Name)" -Node $Node -ErrorAction Stop
-        $null = New-AppRelease "$TestDrive/$($App.Name)-2" $App.Name 2.0 -Recipe redis -User redis -Port "tcp/$($App.Port)" -Force `
-            -MigrationStart Manual -Environment @{ REDIS_BIN = Get-ProgramFolder redis 2.0 } | Publish-AppVersion -Node $Node
+        $null = New-AppRelease "$TestDrive/$($App.Name)-2" $App.Name 2.0 -Recipe redis -User redis -Port "tcp/$($App.Port)" `
+            -Force -MigrationStart Manual -Environment @{ REDIS_BIN = Get-ProgramFolder redis 2.0 } |
+            Publish-AppVersion -Node $Node
         $null = Wait-AppUpgrade $App.Name 2.0 -Node $Node -TimeoutSeconds 180 -ErrorAction Stop 6>$null
     }
 
@@ -70,7 +72,7 @@ AfterAll { Stop-RedisNode }
 Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
     BeforeAll {
         $app = New-RedisApplication
-        Start-HostRedis $app
+        Start-HostServer $app
         $null = Send-Local $app 'CONFIG SET maxmemory 100mb', 'ACL SETUSER late on >hidden ~* +get', 'SET key kept'
         $folder = Invoke-Host "stat -c %i /var/lib/$($app.Name)"
 
@@ -83,7 +85,7 @@ Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
     }
 
     It 'is imported in place, and cannot be started a second time' {
-        Invoke-UnderWrites $app { Import-Cache $app }
+        Invoke-UnderLoad $app { Import-Cache $app }
 
         Assert-Same
         Get-HostProcess $app | Should -BeNullOrEmpty
@@ -94,7 +96,7 @@ Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
     It 'is restarted, upgraded and rolled back' {
         Publish-Copy $app
 
-        Invoke-UnderWrites $app {
+        Invoke-UnderLoad $app {
             Restart-AppVersion $app.Name @quiet 6>$null
             Switch-Cache $app 2.0
             Assert-Same
@@ -107,7 +109,7 @@ Describe "Debian's Redis with its stock configuration" -Tag DataSafety {
     It 'returns to its own configuration and folder, with the changes made since' {
         $null = Send-Local $app 'CONFIG SET maxmemory 200mb'
 
-        Invoke-UnderWrites $app { Export-AppVersion $app.Name @quiet 6>$null }
+        Invoke-UnderLoad $app { Export-AppVersion $app.Name @quiet 6>$null }
 
         Assert-Same -Memory 200MB
         Get-HostProcess $app | Should -Not -BeNullOrEmpty
@@ -120,7 +122,7 @@ Describe 'A Redis with a password and a socket, and without persistence' -Tag Da
         $app = New-RedisApplication
         $socket = "/run/redis-$($app.Name)/server.sock"
         $app.Login = "--no-auth-warning -a 'long `"secret`"'"
-        Start-HostRedis $app 'save ""', 'requirepass "long \"secret\""', "unixsocket $socket", 'unixsocketperm 770'
+        Start-HostServer $app 'save ""', 'requirepass "long \"secret\""', "unixsocket $socket", 'unixsocketperm 770'
         $null = Send-Local $app 'SET key kept'
 
         function Assert-Same([string] $Folder) {
@@ -133,7 +135,7 @@ Describe 'A Redis with a password and a socket, and without persistence' -Tag Da
     }
 
     It 'keeps its keys through an import and a restart, and leaves no snapshot' {
-        Invoke-UnderWrites $app {
+        Invoke-UnderLoad $app {
             Import-Cache $app
             Restart-AppVersion $app.Name @quiet 6>$null
         }
@@ -156,7 +158,7 @@ Describe 'A Redis with a password and a socket, and without persistence' -Tag Da
     }
 
     It 'is exported in the later version, and the earlier one stays down' {
-        Invoke-UnderWrites $app { Export-AppVersion $app.Name @quiet 6>$null }
+        Invoke-UnderLoad $app { Export-AppVersion $app.Name @quiet 6>$null }
 
         $data = "/var/lib/disk-$($app.Name)/$($app.Name)-2.0"
         Assert-Same $data
@@ -172,7 +174,7 @@ Describe 'The import of a Redis' -Tag DataSafety {
         @{ Config = 'replicaof 127.0.0.1 6499'; Reason = 'Replicas are not supported' }
     ) {
         $app = New-RedisApplication
-        Start-HostRedis $app $Config
+        Start-HostServer $app $Config
 
         { Import-Cache $app } | Should -Throw "*$Reason*"
 
