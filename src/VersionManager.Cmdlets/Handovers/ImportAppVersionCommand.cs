@@ -25,7 +25,7 @@ namespace VersionManager.Cmdlets;
     "AppVersion",
     SupportsShouldProcess = true,
     ConfirmImpact = ConfirmImpact.High,
-    DefaultParameterSetName = RecipeUnit
+    DefaultParameterSetName = ReleaseUnit
 )]
 [OutputType(typeof(AppHandover))]
 public sealed class ImportAppVersionCommand : HandoverCmdlet
