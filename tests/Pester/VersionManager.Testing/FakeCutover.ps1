@@ -59,6 +59,7 @@ function New-FakeNodeInfo {
         id = $Address; hostName = 'fake'; address = $Address; uplink = 'eth0'; daemonVersion = '0.2.0'; started = $script:started
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
-            'settings', 'signatures', 'single-strategy', 'withdraw', 'write-journal'
+            'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
+            'write-journal'
     }
 }
