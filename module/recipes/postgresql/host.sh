@@ -591,7 +591,8 @@ finish_export() {
         rm -f "$EXPORTED_CONF/.exporting"
     fi
     reload_units
-    rm -rf "$version_sockets"
+    # The folder itself is still granted.
+    rm -rf "${version_sockets:?}"/*
 }
 
 case ${1:-} in
