@@ -121,12 +121,17 @@ remove_stale_pid() {
 # Import
 
 find_server() {
-    local pid program names
+    local holders parent pid program names
     if [[ ${VM_UNIT:-} ]]; then
         pid=$(systemctl show --property=MainPID --value -- "$VM_UNIT")
         ((pid)) || fail "$VM_UNIT has no running server. Name the unit of one server, such as postgresql@15-main.service."
     else
-        pid=$(ss -Hltnp "sport = :$VM_PORT" | { grep -oE 'pid=[0-9]+' || true; } | cut -d = -f 2 | sort -u)
+        holders=$(ss -Hltnp "sport = :$VM_PORT" | { grep -oE 'pid=[0-9]+' || true; } | cut -d = -f 2 | sort -u)
+        # A new session has the server's socket for a moment.
+        pid=$(for pid in $holders; do
+            parent=$(awk '$1 == "PPid:" { print $2 }' "/proc/$pid/status" 2>/dev/null) || continue
+            [[ -z $parent ]] || grep -qx "$parent" <<<"$holders" || echo "$pid"
+        done)
         [[ $pid ]] || fail "No server listens on port $VM_PORT."
         [[ $pid != *$'\n'* ]] || fail "A second server listens on port $VM_PORT. That is not supported."
     fi

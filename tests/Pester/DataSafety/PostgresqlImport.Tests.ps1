@@ -123,7 +123,6 @@ SELECT current_setting('work_mem'), current_setting('app.motto') = 'it''s \ "gr'
     }
 
     It 'is exported from the later version, and serves without the daemon' {
-        $null = Get-AppFolder db @on | Where-Object HostPath -EQ $data | Remove-AppFolder -Force -ErrorAction Stop
         Import-Server shop
         Update-Server shop
         $null = Export-AppVersion shop -Force @on
