@@ -33,18 +33,16 @@ initialize() {
 # PostgreSQL rejects the byte order mark that Windows editors write.
 without_bom() { LC_ALL=C sed '1s/^\xef\xbb\xbf//' "$1"; }
 
-# Whether the release runs one of the recipe's scripts, as a hook or from its own. The manifest also names it as a file.
-uses() {
-    (($(grep -soF "$1" "$VM_PATH/release.json" | wc -l) != 1)) ||
-        grep -rqsIF --exclude-dir=recipe --exclude=release.json "$1" "$VM_PATH"
-}
+# Whether the release runs one of the recipe's scripts, in the hook that a variable names or from a script of its own.
+uses() { [[ ${!2-$1} == *"$1"* ]] || grep -rqsIF --exclude-dir=recipe --exclude=release.json "$1" "$VM_PATH"; }
 
 # The health hook would fail without naming the cause. After ALTER SYSTEM, only a running server can be repaired.
 check_addresses() {
     local addresses loopback='^([ ,]|localhost|::1|127\.[0-9.]+)*$'
     [[ ! ${VM_LOOPBACK_CLIENTS:-} ]] || return 0
     addresses=$(configured listen_addresses)
-    if [[ $addresses =~ $loopback ]] && uses recipe/health.sh && ! grep -qs ^listen_addresses "$data/postgresql.auto.conf"; then
+    if [[ $addresses =~ $loopback ]] && uses recipe/health.sh VM_HEALTH_HOOK &&
+        ! grep -qs ^listen_addresses "$data/postgresql.auto.conf"; then
         fail "listen_addresses is '$addresses', but no client reaches a guest's loopback." \
             "Use -LoopbackClients, or set it to '*' in the release's postgresql.conf and limit access in pg_hba.conf."
     fi
@@ -86,7 +84,7 @@ configuration() {
     fi
     if [[ -f $VM_PATH/pg_ident.conf ]]; then printf "\nident_file = '%s'\n" "$VM_PATH/pg_ident.conf"; fi
     # Without the activate hook, nothing would lift the fence.
-    if uses recipe/activate.sh; then printf "\ninclude_if_exists '%s'\n" "$fence"; fi
+    if uses recipe/activate.sh VM_ACTIVATE_HOOK; then printf "\ninclude_if_exists '%s'\n" "$fence"; fi
 }
 
 # Without loopbackClients, the host's clients appear as 169.254.77.1. Rules for that address therefore get a copy for loopback.

@@ -166,6 +166,14 @@ Describe 'A Redis upgrade that changes who can connect' -Tag DataSafety {
 }
 
 Describe 'A first Redis release' -Tag DataSafety {
+    It 'takes writes if its own activate hook would not remove the lock' {
+        $app = New-RedisApplication
+
+        Publish-Cache $app 1.0 -With @{ ActivateHook = '/bin/true' }
+
+        Send-Cache $app 'SET key value' | Should -Be OK
+    }
+
     It 'does not start if it is meant for one of the node''s addresses' {
         $app = New-RedisApplication
 

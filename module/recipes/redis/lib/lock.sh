@@ -24,4 +24,4 @@ unlock_writes() {
 }
 
 # A release with an activate hook of its own might never be unlocked.
-may_lock() { [[ ! -e $VM_PATH/release.json || $(<"$VM_PATH/release.json") =~ \"activate\":[^]]*recipe/activate\.sh ]]; }
+may_lock() { [[ ${VM_ACTIVATE_HOOK-recipe/activate.sh} == *recipe/activate.sh* ]]; }
