@@ -28,7 +28,7 @@ internal sealed class HandoverGuest(
     private static readonly TimeSpan ConnectionGrace = TimeSpan.FromSeconds(1),
         RequestGrace = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a process may take to accept clients. By default a revert fits into the 127 s of a TCP connect.</summary>
+    /// <summary>How long a process may take to accept clients. By default a revert fits into a TCP connect's 127 s.</summary>
     public static TimeSpan TimeoutOf(HandoverRecord record, Release release) =>
         TimeSpan.FromSeconds(record.Request.TimeoutSeconds ?? release.Manifest.StartupTimeoutSeconds ?? 60);
 

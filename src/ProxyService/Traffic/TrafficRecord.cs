@@ -109,7 +109,7 @@ internal sealed record TrafficRecord
             ? Active
             : null;
 
-    /// <summary>Whether clients wait for a handover. They need not while a version restarts that gets none of their requests.</summary>
+    /// <summary>Whether clients wait for a handover. They need not if the restarting version gets no requests.</summary>
     public bool IsHandingOver =>
         Handover is { Stage: HandoverStage.Held } && (Handover.InvolvesHost || Handover.Version == Active || ReplicatesWrites);
 

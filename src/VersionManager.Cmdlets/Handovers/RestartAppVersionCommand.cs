@@ -7,8 +7,8 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Restarts a version with the current settings and host folders, while its new clients wait.</summary>
 /// <remarks>
-/// Nodes are restarted one at a time. Each must become healthy and stay so for -ObserveSec before the next one starts. A node that
-/// fails gets back the settings that last worked and is started again, and the remaining nodes are left unchanged.
+/// Nodes are restarted one at a time. Each must become healthy and stay so for -ObserveSec before the next one starts. A node
+/// that fails gets back the settings that last worked and is started again, and the remaining nodes are left unchanged.
 /// Requests in flight finish first. Idle connections are closed.
 /// </remarks>
 /// <example>

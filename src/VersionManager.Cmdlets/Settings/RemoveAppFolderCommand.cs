@@ -5,8 +5,8 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Withdraws the grant of a folder, a disk or a socket path. No data is deleted.</summary>
 /// <remarks>
-/// A running version keeps a shared folder until it stops, and versions that are on a disk stay there. A socket disappears from the
-/// host at once. A state folder can be withdrawn only from a stopped version.
+/// A running version keeps a shared folder until it stops, and versions that are on a disk stay there. A socket disappears from
+/// the host at once. A state folder can be withdrawn only from a stopped version.
 /// </remarks>
 /// <example>
 /// <code>Get-VmNode | Remove-AppFolder shop Shared /srv/uploads</code>

@@ -55,7 +55,8 @@ Describe 'A service without a recipe' -Tag DataSafety {
     }
 
     It 'is started again if the guest fails' {
-        { Import-AppVersion -Path (New-Release 0.9 'echo broken; exit 1') @service -Node $node -Force -ErrorAction Stop 3>$null } |
+        $broken = New-Release 0.9 'echo broken; exit 1'
+        { Import-AppVersion -Path $broken @service -Node $node -Force -ErrorAction Stop 3>$null } |
             Should -Throw -ErrorId 'HandoverFailed,*' -ExpectedMessage '*previous process serves*broken*'
 
         Get-Place | Should -Be host

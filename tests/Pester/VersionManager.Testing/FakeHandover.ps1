@@ -7,7 +7,7 @@ function Set-FakeHandover {
     Set-FakeAnswer $Node 'GET /v1/traffic' '{"sequence":1,"items":[]}'
     foreach ($name in $Application) {
         Set-FakeAnswer $Node "POST /v1/handovers/$name/plan" '{"version":"2.0","unit":"shop.service"}'
-        $done = @{ id = 'a'; application = $name; version = '2.0'; kind = 'Restart'; state = 'Succeeded'; pauseMilliseconds = 120 }
+        $done = @{ id = 'a'; application = $name; version = '2.0'; kind = 'Restart'; state = 'Succeeded'; pauseMilliseconds = 90 }
         Set-FakeAnswer $Node "POST /v1/handovers/$name" (ConvertTo-Json $done)
     }
 }

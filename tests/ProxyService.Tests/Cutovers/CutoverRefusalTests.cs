@@ -72,9 +72,8 @@ public sealed class CutoverRefusalTests : IAsyncLifetime
     public async Task Cutover_WhoseCopyDoesNotFit_CopiesNothing(string path)
     {
         await _node.RunBothAsync();
-        await using (
-            FileStream sparse = File.Create(Path.Combine(Directory.CreateDirectory(_node.Data.StateOf(One)).FullName, "data"))
-        )
+        DirectoryInfo state = Directory.CreateDirectory(_node.Data.StorageOf(One).Location(0));
+        await using (FileStream sparse = File.Create(Path.Combine(state.FullName, "data")))
             sparse.SetLength(new DriveInfo(_node.Root).TotalSize);
         var hooks = _node.RecordHooks();
         string? reason =

@@ -65,7 +65,8 @@ public sealed class ShadowTests
     {
         await using NodeHarness node = await ShadowNode.StartAsync();
         ConcurrentQueue<string> hooks = node.RecordShadowHooks();
-        using (FileStream sparse = File.Create(Path.Combine(Directory.CreateDirectory(node.Data.StateOf(One)).FullName, "data")))
+        DirectoryInfo state = Directory.CreateDirectory(node.Data.StorageOf(One).Location(0));
+        using (FileStream sparse = File.Create(Path.Combine(state.FullName, "data")))
             sparse.SetLength(new DriveInfo(node.Root).TotalSize);
 
         await node.ShadowAsync();

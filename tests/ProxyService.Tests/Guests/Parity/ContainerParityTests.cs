@@ -18,7 +18,7 @@ public sealed class ContainerParityTests
     [
         "proc Pid",
         "argument 0",
-        "env (USER|LOGNAME|TERM|VM_[A-Z0-9]+)=.*",
+        "env (USER|LOGNAME|TERM|VM_[A-Z0-9_]+)=.*",
         "group [0-9]+ primary",
         "proc Cap(Inh|Prm|Eff|Bnd|Amb)",
         "proc Seccomp(_filters)?",
