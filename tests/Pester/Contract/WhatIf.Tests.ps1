@@ -21,7 +21,7 @@ BeforeAll {
         Node = $nodes.name; Application = 'sourcerouter'; Version = '2.0'; To = '2.0'; Port = 'tcp/7000'; Path = $folder
         Start = 'run'; Command = 'true'; DaemonPath = New-FakeDaemonFile "$TestDrive/daemon"; Name = 'LEVEL'; Value = 'debug'
         Kind = 'Shared'; HostPath = '/srv/uploads'
-        Recipe = 'redis'; Unit = 'redis-server'
+        Unit = 'sourcerouter'
     }
 }
 
@@ -31,7 +31,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
     AfterEach { if ($Name -match 'Invoke-AppUpgrade|AppRollout|(Import|Restart|Export)-App') { Set-World $nodes } }
 
     It 'says the plan for every node and does nothing' {
-        if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease') {
+        if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease', 'Import-AppVersion') {
             $null = New-AppRelease $folder sourcerouter 2.0 run -Force
         }
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }

@@ -60,6 +60,6 @@ function New-FakeNodeInfo {
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
             'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
-            'write-journal'
+            'release-timeouts', 'write-journal'
     }
 }
