@@ -16,7 +16,7 @@ BeforeAll {
         $files = @{ 'run.sh' = "#!/bin/sh`n$Before`n[ `"`$MODE`" != bad ] || exit 3`nexec $server --maxclients `${LIMIT:-500}`n" }
         New-TestRelease kv $Version $files @{ Start = 'run.sh'; Port = 'tcp/7410'; State = '/var/lib/kv' }
     }
-    function Invoke-Redis([string] $Command) { Invoke-TestNode 1 "timeout 60 redis-cli -h $address -p 7410 $Command" }
+    function Invoke-Cache([string] $Command) { Invoke-TestNode 1 "timeout 60 redis-cli -h $address -p 7410 $Command" }
     function Get-Place {
         $servers = @(Invoke-TestNode 1 'for p in $(pgrep -x redis-server); do readlink /proc/$p/ns/pid; done') -split "`n"
         $servers.Count | Should -Be 1 -Because 'one process has the data'
@@ -83,7 +83,7 @@ Describe 'A service without a recipe' -Tag DataSafety {
         Set-AppSetting kv LIMIT 321 -Node $node 3>$null
         $null = Restart-AppVersion kv -Node $node -ObserveSec 0
 
-        Invoke-Redis 'config get maxclients' | Should -Be "maxclients`n321"
+        Invoke-Cache 'config get maxclients' | Should -Be "maxclients`n321"
     }
 
     It 'gets its working settings back after a failed restart' {
@@ -91,7 +91,7 @@ Describe 'A service without a recipe' -Tag DataSafety {
 
         { Restart-AppVersion kv -Node $node -ErrorAction Stop 3>$null } | Should -Throw -ErrorId 'HandoverFailed,*'
         (Get-AppSetting kv -Node $node 3>$null | Where-Object Value).Name | Should -Not -Contain MODE
-        Invoke-Redis 'config get maxclients' | Should -Be "maxclients`n321"
+        Invoke-Cache 'config get maxclients' | Should -Be "maxclients`n321"
     }
 
     It 'stays in its guest if the service does not start' {
@@ -135,7 +135,7 @@ Describe 'A service without a recipe' -Tag DataSafety {
 
         $responses -notmatch '^\d+$' | Should -BeNullOrEmpty
         $responses.Count | Should -BeGreaterThan 20
-        Invoke-Redis 'get n' | Should -Be $responses.Count
+        Invoke-Cache 'get n' | Should -Be $responses.Count
     }
 
     It 'keeps its data folder when the version is removed' {
