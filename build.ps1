@@ -196,7 +196,7 @@ function Invoke-Safety {
 
 function Invoke-Demo {
     param(
-        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd',
+        [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'mysql',
             'django', 'nodejs', 'grpc', 'nginx', 'shop')]
         [string] $Application = 'sourcerouter'
     )
@@ -208,7 +208,7 @@ function Invoke-Demo {
 function Invoke-Faults {
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
     param(
-        [ValidateSet('irislog', 'redis', 'postgresql', 'etcd')]
+        [ValidateSet('irislog', 'redis', 'postgresql', 'etcd', 'mysql')]
         [string] $Application = 'irislog'
     )
     Invoke-Build -Sample @($Application | Where-Object { $_ -eq 'irislog' })

@@ -141,7 +141,7 @@ needs() {
     esac
     case $task in
         faults | handovers | pauses | test | coverage | safety | recipes) printf '%s\n' "$systemd_needs" ;;
-        demo) [[ $arguments != *postgresql* ]] || printf '%s\n' "$systemd_needs" ;;
+        demo) [[ ! $arguments =~ postgresql|mysql|-topology ]] || printf '%s\n' "$systemd_needs" ;;
     esac
     case $task in
         demo) web_needs "$arguments" ;;

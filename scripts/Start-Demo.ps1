@@ -36,7 +36,8 @@
 #>
 [CmdletBinding()]
 param(
-    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'django', 'nodejs', 'grpc', 'nginx', 'shop')]
+    [ValidateSet('sourcerouter', 'cfs', 'irislog', 'redis', 'postgresql', 'etcd', 'mysql',
+        'django', 'nodejs', 'grpc', 'nginx', 'shop')]
     [string] $Application = 'sourcerouter',
 
     # The default is 8 for cfs and irislog, 1 for redis and postgresql, 2 for web applications and shop, and otherwise 3.
@@ -68,12 +69,12 @@ param(
     # cfs and irislog: how long a node stays without power.
     [int] $OffSeconds,
 
-    # redis, postgresql and etcd: the size of the sample data. The default is 1.
+    # redis, postgresql, etcd and mysql: the size of the sample data. The default is 1.
     [ValidateRange(1, 10000)]
     [int] $Megabytes,
 
-    # postgresql: a primary with a synchronous and an asynchronous standby, on three nodes. With patroni, Patroni manages them.
-    [ValidateSet('standbys', 'patroni')]
+    # Replicated servers on three nodes. postgresql: standbys or patroni. redis: replicas, sentinel or cluster. etcd: tls.
+    # mysql: replicas.
     [string] $Topology,
 
     # redis: upgrades without the cutover strategy. This loses writes, so the history check fails.
@@ -97,7 +98,7 @@ $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 $kind = switch ($Application) {
-    { $_ -in 'redis', 'postgresql', 'etcd' } { 'Cutover' }
+    { $_ -in 'redis', 'postgresql', 'etcd', 'mysql' } { 'Cutover' }
     { $_ -in 'django', 'nodejs', 'grpc', 'nginx' } { 'Web' }
     default { $Application }
 }

@@ -55,14 +55,13 @@ param(
     [int] $RunsPerFleet = 25,
 
     # irislog upgrades through the gateway. The others cut over with their recipes.
-    [ValidateSet('irislog', 'redis', 'postgresql', 'etcd')]
+    [ValidateSet('irislog', 'redis', 'postgresql', 'etcd', 'mysql')]
     [string] $Application = 'irislog',
 
     # Imports, restarts and exports in place of cutovers, for redis or postgresql.
     [switch] $Handovers,
 
-    # For postgresql: an imported Patroni cluster in place of independent servers. It has the further fault 'failover'.
-    [ValidateSet('patroni')]
+    # Replicated servers in place of independent ones: any topology of Start-Demo.ps1 except standbys.
     [string] $Topology,
 
     # Where the build put the module, the daemon and the samples, and where the logs of failed runs go.

@@ -13,7 +13,8 @@
 #>
 [CmdletBinding()]
 param(
-    # Any of overhead, redis, postgresql, etcd, connections, copy and standbys. The default is all.
+    # Any of overhead, redis, postgresql, etcd, connections, copy, standbys, redis-sentinel, redis-cluster and mysql-replicas.
+    # The default is all.
     [string[]] $Part = @(),
 
     # Measurements per case.
@@ -39,7 +40,8 @@ $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1')
 
-$known = 'overhead', 'redis', 'postgresql', 'etcd', 'connections', 'copy', 'standbys'
+$known = 'overhead', 'redis', 'postgresql', 'etcd', 'connections', 'copy', 'standbys', 'redis-sentinel', 'redis-cluster',
+    'mysql-replicas'
 # From a command line, several names come as one word.
 $Part = $Part ? $Part -split ',' : $known
 $unknown = @($Part | Where-Object { $_ -notin $known })

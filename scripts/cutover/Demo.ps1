@@ -6,14 +6,15 @@ $script:StageRequests = 50
 
 function Invoke-CutoverDemo {
     param([pscustomobject] $Demo, [int] $Megabytes = 1, [int] $Pause = 20, [switch] $WithoutCutover, [string] $Topology)
-    if ($Topology -and ($Demo.Application -ne 'postgresql' -or $Demo.Nodes -ne 3)) {
-        throw '-Topology needs -Application postgresql and three nodes.'
+    if ($Topology -and -not (Test-Path "function:Start-$($Demo.Application)${Topology}Host")) {
+        throw "The $($Demo.Title) demo has no topology '$Topology'. See Get-Help scripts/Start-Demo.ps1 -Parameter Topology."
     }
+    if ($Topology -and $Demo.Nodes -ne 3) { throw '-Topology needs three nodes.' }
     if ($WithoutCutover -and $Demo.Application -ne 'redis') { throw '-WithoutCutover needs -Application redis.' }
     if ($Demo.Isolation -ne 'namespace') { throw "The $($Demo.Title) demo needs -Isolation namespace." }
     $Demo.WithoutCutover = [bool]$WithoutCutover
     $Demo.Driver.Topology = $Topology
-    $imports = $Demo.Driver.Imports = Test-Path "function:Start-$($Demo.Application)Host"
+    $imports = $Demo.Driver.Imports = Test-Path "function:Start-$($Demo.Application)${Topology}Host"
     Start-CutoverFleet -Demo $Demo -With @{ Systemd = $imports }
     try {
         if ($imports) { $unit = Start-HostService -Demo $Demo -Megabytes $Megabytes }

@@ -3,7 +3,7 @@
 # Calls a function of the application's driver. The * in its name stands for the application, or for that and the topology.
 function Invoke-Driver {
     param([pscustomobject] $Demo, [string] $Function, [hashtable] $With = @{}, [switch] $Optional)
-    foreach ($variant in $Demo.Driver['Topology'] ? ($Demo.Driver.Topology, 'standbys', '') : '') {
+    foreach ($variant in $Demo.Driver['Topology'] ? ($Demo.Driver.Topology, 'standbys', 'replicas', '') : '') {
         $name = $Function.Replace('*', "$($Demo.Application)$variant")
         if (Test-Path "function:$name") { break }
     }

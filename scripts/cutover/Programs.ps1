@@ -18,7 +18,7 @@ if ($env:VM_OLDER_POSTGRESQL) { $script:CondaPackages['postgresql 1.0'] = "postg
 
 # Returns the folder with the binaries of a release. Only the Redis recipe's tests use release 3.0.
 function Get-ProgramFolder {
-    param([ValidateSet('redis', 'postgresql', 'etcd')] [string] $Application, [version] $Version, [string] $Topology)
+    param([string] $Application, [version] $Version, [string] $Topology)
     $package = $script:CondaPackages["$Application $Version $Topology"] ?? $script:CondaPackages["$Application $Version"]
     if ($package -and (Test-Micromamba)) { return Install-CondaPackage -Package $package }
     if ($Application -ne 'postgresql') { return '/usr/bin' }

@@ -21,6 +21,7 @@ function New-Demo {
         redis        = @{ Title = 'Redis'; Nodes = 1; Least = 1 }
         postgresql   = @{ Title = 'PostgreSQL'; Nodes = 1; Least = 1 }
         etcd         = @{ Title = 'etcd'; Nodes = 3; Least = 3 }
+        mysql        = @{ Title = 'MySQL'; Nodes = 1; Least = 1 }
         django       = @{ Title = 'Django'; Nodes = 2; Least = 1 }
         nodejs       = @{ Title = 'Node.js'; Nodes = 2; Least = 1 }
         grpc         = @{ Title = 'gRPC'; Nodes = 2; Least = 1 }

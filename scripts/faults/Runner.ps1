@@ -20,8 +20,11 @@ function Invoke-FaultSuite {
     if ($Handovers -and $Application -notin 'redis', 'postgresql') { throw '-Handovers needs -Application redis or postgresql.' }
     $scenario = $Handovers ? $script:handoverScenario : $isCutover ? $script:cutoverScenario : $script:irisLogScenario
     if ($Topology) {
-        if ($Application -ne 'postgresql' -or $Handovers) { throw '-Topology needs -Application postgresql, and no -Handovers.' }
-        $scenario = $script:patroniScenario
+        if ($Handovers) { throw '-Topology cannot be combined with -Handovers.' }
+        if (-not (Test-Path "function:Get-$Application${Topology}Scenario")) {
+            throw "The fault suite has no topology '$Topology' for $Application."
+        }
+        $scenario = & "Get-$Application${Topology}Scenario"
     }
     if ($Calm -and $isCutover) { throw "-Calm needs -Application irislog. For cutovers without faults, run './build.sh demo'." }
     $known = @($scenario.Faults.Keys)

@@ -7,14 +7,18 @@ $script:BenchmarkPauseLimit = [timespan]::FromSeconds(120)
 function Measure-BenchmarkPart {
     param([string] $Part, [int] $Rounds, [int] $Megabytes, [int] $Connections, [string] $Artifacts)
     $application = $Part -in 'overhead', 'connections' ? 'redis' : $Part -in 'copy', 'standbys' ? 'postgresql' : $Part
-    $nodes = $Part -in 'overhead', 'etcd', 'standbys' ? 3 : 1
+    $application, $topology = $application -split '-'
+    $nodes = $topology -or $Part -in 'overhead', 'etcd', 'standbys' ? 3 : 1
     $demo = New-Demo -Application $application -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
         switch ($Part) {
             'overhead' { Measure-Overhead -Demo $demo -Rounds $Rounds }
             'connections' { Measure-HeldConnection -Demo $demo -Rounds $Rounds -Connections $Connections }
             'copy' { Measure-PostgresqlCopy -Demo $demo -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes) }
-            'standbys' { Measure-Standby -Demo $demo -Rounds $Rounds -Megabytes $Megabytes }
+            'standbys' { Measure-Topology -Demo $demo -Topology standbys -Rounds $Rounds -Megabytes $Megabytes }
+            { $topology } {
+                Measure-Topology -Demo $demo -Topology $topology -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes)
+            }
             default { Measure-Recipe -Demo $demo -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes) }
         }
     }
@@ -70,16 +74,20 @@ function Measure-Recipe {
     }
 }
 
-function Measure-Standby {
-    param([pscustomobject] $Demo, [int] $Rounds, [int] $Megabytes)
-    $Demo.Driver.Topology, $Demo.Driver.Imports = 'standbys', $true
+function Measure-Topology {
+    param([pscustomobject] $Demo, [string] $Topology, [int] $Rounds, [int[]] $Megabytes)
+    $Demo.Driver.Topology, $Demo.Driver.Imports = $Topology, $true
     Start-CutoverFleet -Demo $Demo -With @{ Systemd = $true }
     $on = @{ Application = $Demo.Application; Node = $Demo.VmNodes }
-    $import = @{ Recipe = 'postgresql'; Path = Join-Path $Demo.Folder '1.0'; SigningKey = $Demo.SigningKey }
-    $null = Import-AppVersion @on @import -Version 1.0 -Unit (Start-HostService -Demo $Demo -Megabytes $Megabytes) -Force 6>$null
-    $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value physical
+    $import = @{ Recipe = $Demo.Application; Path = Join-Path $Demo.Folder '1.0'; SigningKey = $Demo.SigningKey }
+    $unit = Start-HostService -Demo $Demo -Megabytes $Megabytes[0]
+    $null = Import-AppVersion @on @import -Version 1.0 -Unit $unit -Force 6>$null
+    if ($Topology -eq 'standbys') { $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value physical }
     Publish-StandbyRelease -Demo $Demo -Release (New-ReleaseAfterImport -Demo $Demo)
-    Measure-SwitchRound -Demo $Demo -Case "PostgreSQL with two standbys, $Megabytes MB" -Rounds $Rounds
+    foreach ($size in $Megabytes) {
+        $null = Invoke-Driver -Demo $Demo -Function 'Set-*Data' -With @{ Megabytes = $size }
+        Measure-SwitchRound -Demo $Demo -Case "$($Demo.Title) with $Topology, $size MB" -Rounds $Rounds
+    }
 }
 
 # Switches forward and back in each round. Returns samples only if the history passes its check.

@@ -21,6 +21,8 @@ $script:patroniScenario.Faults = $script:cutoverFaults + [ordered]@{
     }
 }
 
+function Get-PostgresqlPatroniScenario { $script:patroniScenario }
+
 function Start-GatedPatroni {
     param([pscustomobject] $Fleet)
     $demo = $Fleet.Demo

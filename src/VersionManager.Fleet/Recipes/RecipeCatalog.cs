@@ -16,6 +16,9 @@ internal sealed class RecipeCatalog(string folder, string programs)
         HostScriptName = "host.sh",
         Include = "source ";
 
+    // Hook scripts have the same names in all recipes. These files identify the copies that earlier modules made.
+    private static readonly Dictionary<string, string> FormerFiles = new() { ["redis"] = "lib/replay.awk", ["etcd"] = "pause.sh" };
+
     /// <summary>The module's own recipes.</summary>
     public static RecipeCatalog BuiltIn { get; } = new(InModule("recipes"), InModule("bin"));
 
@@ -41,11 +44,12 @@ internal sealed class RecipeCatalog(string folder, string programs)
     public Recipe? Identify(ReleaseManifest release)
     {
         HashSet<string> paths = [.. release.Files.Select(file => file.Path)];
-        return RecipeCopy.IsIn(release)
-            ? Names
-                .Select(ReadScripts)
-                .MaxBy(recipe => recipe.Files.Count(file => paths.Contains($"{Recipe.FolderName}/{file.Name}")))
-            : null;
+        bool Has(string? file) => paths.Contains($"{Recipe.FolderName}/{file}");
+        if (!RecipeCopy.IsIn(release))
+            return null;
+        return Names.FirstOrDefault(name => Has($"{name}.sh") || Has(FormerFiles.GetValueOrDefault(name))) is string named
+            ? ReadScripts(named)
+            : Names.Select(ReadScripts).MaxBy(recipe => recipe.Files.Count(file => Has(file.Name)));
     }
 
     // This assembly is in the module's bin/dependencies.
