@@ -40,7 +40,8 @@ command mkfs.ext4 = e2fsprogs
 command ps = procps'
 systemd_needs='file /lib/systemd/systemd = systemd'
 redis_needs='command redis-server = redis-server'
-redis_client_needs='file /usr/lib/python3/dist-packages/redis = python3-redis'
+redis_client_needs='file /usr/lib/python3/dist-packages/redis = python3-redis
+command redis-sentinel = redis-sentinel'
 postgresql_needs='file /usr/lib/postgresql/*/bin/postgres = postgresql
 command pgbouncer = pgbouncer
 file /usr/share/i18n/locales/de_DE = locales
@@ -81,7 +82,6 @@ command ansible-inventory = ansible-core
 command promtool = prometheus
 command in.tftpd = tftpd-hpa
 command tftp = tftp-hpa
-command redis-sentinel = redis-sentinel
 command gmond = ganglia-monitor
 command dnsmasq = dnsmasq-base'
 safety_needs='command openssl = openssl

@@ -8,7 +8,8 @@ $parts = @(
     'Runner', 'Fleet', 'Operators', 'Nodes', 'Processes', 'NodeFaults'
     'Plan', 'Outages', 'Disks', 'Network', 'Contradictions' -replace '^', 'irislog/'
     'Releases', 'Nodes', 'Run', 'Leftovers', 'Checks', 'Scenario' -replace '^', 'irislog/'
-    'Nodes', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario', 'Patroni' -replace '^', 'cutover/'
+    'Nodes', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'cutover/'
+    'Imported', 'Patroni', 'Redis' -replace '^', 'cutover/'
     'Handovers', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'handover/'
 )
 foreach ($part in $parts) { . (Join-Path $PSScriptRoot "$part.ps1") }

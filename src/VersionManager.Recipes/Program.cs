@@ -1,13 +1,21 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql;
+using VersionManager.Recipes.Redis;
 
-if (args is not ["postgresql", string command, .. string[] arguments])
+if (args is not [string recipe, string command, .. string[] arguments])
 {
-    Console.Error.WriteLine("usage: vmrecipe postgresql HOOK [ARGUMENT...]. The scripts in a release's recipe folder run it.");
+    Console.Error.WriteLine("usage: vmrecipe RECIPE HOOK [ARGUMENT...]. The scripts in a release's recipe folder run it.");
     return 2;
 }
 
 Libc.SetUmask(0b000_111_111);
 var hook = Hook.OfThisProcess();
-return hook.Run(() => PostgresqlRecipe.Run(hook, command, arguments));
+return hook.Run(() =>
+    recipe switch
+    {
+        "postgresql" => PostgresqlRecipe.Run(hook, command, arguments),
+        "redis" => RedisRecipe.Run(hook, command, arguments),
+        _ => throw new HookException($"There is no recipe '{recipe}'."),
+    }
+);

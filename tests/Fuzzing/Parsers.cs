@@ -43,6 +43,8 @@ public static class Parsers
             ["inventory"] = ReadInventory,
             ["journal-damage"] = Journals.ReadDamaged,
             ["journal-lines"] = Journals.ReadLines,
+            ["redis-log"] = RedisParsers.ReadLog,
+            ["redis-text"] = RedisParsers.ReadText,
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,
             ["offload-message"] = ReadOffloadMessage,

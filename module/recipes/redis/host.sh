@@ -12,7 +12,8 @@ source ../host-checks.sh
 own_settings='^(dir|port|bind|protected-mode|aclfile|pidfile|logfile|unixsocket|daemonize|supervised|requirepass|user|replicaof'
 own_settings+='|.*slave.*|.*ziplist.*|.*_.*|lua-time-limit|commandlog-(execution-slower-than|slow-execution-max-len)'
 own_settings+='|primary(auth|user))$'
-recipe_files=(control cutover previous carried-settings declared-users imported import-refused users.acl)
+recipe_files=(control cutover previous carried-settings declared-users imported import-refused users.acl replication-role
+    sentinel-state.conf cluster-isolated)
 # Without a unit to hold back, an unknown directive keeps an init script from starting a second server on the data.
 guard='taken-over-by-versionmanager "This server must not start. See Export-AppVersion."'
 
@@ -21,11 +22,13 @@ find_server='pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"(redis|valkey)-serve
 stop_script=$find_server'; [ -z "$pid" ] || { kill "$pid"; while [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done; }'
 start_script=$find_server'; [ -z "$pid" ] || exit 0; shift; umask 007; exec env -i "$@"'
 ready_script=$find_server'; grep -qsE "epoll|ep_poll" "/proc/$pid/wchan" || exit; shift; [ $# = 0 ] || exec "$@"'
-# $1 is the data folder, and $2 the snapshot's name. See lib/snapshot.sh.
+# $1 is the data folder, and $2 the snapshot's name. See Shutdown.cs.
 discard_script='cd "$1" && if [ -e transient-snapshot ]; then rm -f -- "$2" transient-snapshot && sync .; fi'
 
 declare -A live=() base=() stated=()
-directives=() address=127.0.0.1
+directives=() address=127.0.0.1 tls=()
+# What the servers of the host add to the plan. $index counts them.
+index=0 units=() state=() variables=()
 
 unquote() {
     case $1 in
@@ -46,7 +49,9 @@ use_account() {
 }
 
 # on_file PATH COMMAND...: a guest can plant links in the data folder, so root does nothing there.
-on_file() { if [[ $1 == "$data"/* ]]; then "${as_user[@]}" "${@:2}"; else "${@:2}"; fi; }
+on_file() {
+    if [[ $1 == "$data"/* || -e ${1%/*}/exporting ]]; then "${as_user[@]}" "${@:2}"; else "${@:2}"; fi;
+}
 
 read_file() { on_file "$1" cat -- "$1"; }
 
@@ -90,10 +95,18 @@ list_directives() { printf '%s\n' "${directives[@]}" | sed -nE "/^($1) /p"; }
 
 client() { timeout 10 "${as_user[@]}" "${program%-server}-cli" -e "$@" </dev/null; }
 
+# Sets $tls to the client's options for a server that has only a TLS port. The connection stays on this host.
+use_tls() {
+    local prefix=tls${stated[tls-client-cert-file]:+-client}
+    tls=()
+    [[ $(unquote "${stated[port]:-}") != 0 ]] ||
+        tls=(--tls --insecure --cert "$(unquote "${stated[$prefix-cert-file]}")" --key "$(unquote "${stated[$prefix-key-file]}")")
+}
+
 ask() (
     unset REDISCLI_AUTH VALKEYCLI_AUTH
     [[ ! $password ]] || export REDISCLI_AUTH=$password
-    client -h "$address" -p "$port" ${password:+--user "${REDIS_USER:-default}"} "$@"
+    client -h "$address" -p "$port" "${tls[@]}" ${password:+--user "${REDIS_USER:-default}"} "$@"
 )
 
 info() { sed -nE "s/^($1):(.*)\r$/\2/p" <<<"$info" | tail -n 1; }
@@ -106,16 +119,12 @@ value() { unquote "${live[$1]:-}"; }
 # Sets $info, $live and $users, and refuses a server that cannot be handed over.
 read_server() {
     local name text
+    ((${#stated[@]} == 0)) || use_tls
     info=$(ask INFO 2>&1) || true
     [[ $info == *'# Server'* && $info != *'AUTH failed'* ]] ||
         fail "Cannot use the server at port $port: ${info%%$'\n'*}. Set REDIS_PASSWORD, and REDIS_USER for an ACL user with all" \
             "permissions, with Set-AppSetting."
-    case $(info 'redis_mode|server_mode') in
-        sentinel) fail "Sentinel is not supported." ;;
-        cluster) fail "Redis Cluster is not supported." ;;
-    esac
-    [[ $(info role) == master && ! ${stated[replicaof]:-}${stated[slaveof]:-} ]] ||
-        fail "Replicas are not supported, and the server is one or is configured as one."
+    [[ $(info 'redis_mode|server_mode') != sentinel ]] || fail "That is a Sentinel. $name_the_server"
     [[ $(info loading) == 0 ]] || fail "The server is still loading its data."
     version=$(info valkey_version) && version=${version:-$(info redis_version)}
     [[ $version =~ ^([7-9]|[1-9][0-9]+)\. ]] || fail "Redis $version is not supported. It must be 7.0 or newer."
@@ -127,9 +136,17 @@ read_server() {
     text=$(ask --csv CONFIG GET '*' 2>&1) || fail "The command CONFIG is needed, but rename-command or an ACL rule hides it."
     users=$(ask ACL LIST 2>&1) || fail "The command ACL is needed, but rename-command or an ACL rule hides it."
     while read -r name text; do live[$name]=$text; done < <(parse_settings <<<"$text")
+    text=$(grep '^user default ' <<<"$users")
+    [[ $(value appendonly) == no || $(info redis_version) != 7.* || ($text == *' ~* '*'+@all'* && $text != *-@write*) ]] ||
+        fail "A restart would lose the writes of transactions and scripts, because the ACL user 'default' may not make them." \
+            "To bar clients from that user, give it 'off ~* &* +@all'."
+    text=$(value cluster-config-file)
+    [[ $text != "$data"/* ]] || live[cluster-config-file]=\"${text#"$data"/}\"
     [[ $(value appendonly) == yes || $(value shutdown-on-sigterm) != *nosave* ]] ||
         fail "With 'shutdown-on-sigterm nosave', the stop would lose keys. Run CONFIG SET shutdown-on-sigterm default."
 }
+
+is_cluster() { [[ $(value cluster-enabled) == yes ]]; }
 
 is_volatile() { [[ $(value appendonly) == no && ! $(value save) ]]; }
 
@@ -179,8 +196,11 @@ find_changes() {
     acl=$(unquote "${stated[aclfile]:-}") changed=() acl_file=
     [[ ! $acl || $acl == /* ]] || acl=$data/$acl
     text=$(list_directives '\S+' | sed -E '/^(dir|logfile|pidfile|unixsocket|daemonize|supervised|aclfile|tls-port) /d')
+    # The probe must not talk to other servers.
+    text=$(sed -E '/^(replicaof|slaveof|cluster-enabled) /d' <<<"$text")
     [[ ! $acl ]] || text=$(sed '/^requirepass /d' <<<"$text" && read_file "$acl")
     probe "$text"
+    ! is_cluster || for name in cluster-enabled cluster-config-file databases; do base[$name]=${live[$name]}; done
     base[tls-port]=${live[tls-port]:+\"$(unquote "${stated[tls-port]:-0}")\"}
     for name in $(list_settings) "$@"; do [[ ${live[$name]} == "${base[$name]:-}" ]] || changed+=("$name"); done
     ((${#changed[@]} == 0)) || changes+=("Settings that were changed at run time are added to $config: ${changed[*]}.")
@@ -209,10 +229,10 @@ save_changes() {
 # plan_service [OPTION...]: adds the commands that a host without a unit needs.
 plan_service() {
     plan[ready]=$(json_list sh -c "$ready_script" ready "$port")
-    [[ ! $unit ]] || return 0
+    [[ ! $unit ]] || { units+=("$unit") && return; }
     plan[stop]=$(json_list sh -c "$stop_script" stop "$port")
     plan[start]=$(json_list sh -c "$start_script" start "$port" "${as_user[@]}" "$program" "$config" --daemonize yes \
-        --supervised no --dir "$data" --port "$port" ${socket:+--unixsocket "$socket"} "$@")
+        --supervised no --dir "$data" --port "$(value port)" ${socket:+--unixsocket "$socket"} "$@")
 }
 
 # Prints the name of the socket's folder in /run, if that belongs to the server alone.
@@ -227,6 +247,12 @@ remove_recipe_files() {
     done
 }
 
+stated_port() {
+    local plain
+    plain=$(unquote "${stated[port]:-6379}")
+    if [[ $plain == 0 ]]; then unquote "${stated[tls-port]:-0}"; else echo "$plain"; fi
+}
+
 print_place() { echo "dir ${stated[dir]:-./}, port ${stated[port]:-6379}"; }
 
 use_origin() {
@@ -235,10 +261,14 @@ use_origin() {
     password=${REDIS_PASSWORD:-}
 }
 
+source host/members.sh
+source host/sentinel.sh
 source host/import.sh
 source host/export.sh
 
 case ${1:-} in
-    discover | prepare | revert | plan-export | prepare-export | adopt | revert-export | finish-export) "${1/-/_}" ;;
+    discover) discover ;;
+    plan-export) for_each_server plan_export; finish_plan ;;
+    prepare | revert | prepare-export | adopt | revert-export | finish-export) for_each_server "${1/-/_}" ;;
     *) fail "Unknown phase '${1:-}'." ;;
 esac

@@ -32,13 +32,16 @@ function Get-RedisEndpoint {
 
 function Get-RedisUrl {
     param([pscustomobject] $Demo)
+    if ($Demo.Driver['Topology']) { return Get-RedisPrimaryUrl -Demo $Demo }
     Get-RedisEndpoint -Demo $Demo | ForEach-Object { "redis://:$($_.options.password)@$($_.address):$($_.port)" }
 }
 
 function Get-RedisDigest {
     param([pscustomobject] $Demo)
+    $number = 0
     foreach ($url in Get-RedisUrl -Demo $Demo) {
-        Invoke-DemoPython cutover.redis.digest $url 'sample:' | ForEach-Object { "$(([uri]$url).Host) $_" }
+        $number++
+        Invoke-DemoPython cutover.redis.digest $url 'sample:' | ForEach-Object { "store ${number}: $_" }
     }
 }
 

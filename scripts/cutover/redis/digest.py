@@ -38,10 +38,12 @@ def read_keys(server: redis.Redis, pattern: str) -> Iterator[tuple[str, object]]
     for start in range(0, len(keys), BATCH):
         end = start + BATCH
         batch = keys[start:end]
-        expiries = server.pipeline(transaction=False)
+        reads = server.pipeline(transaction=False)
         for key in batch:
-            expiries.pexpiretime(key)
-        for key, expiry, value in zip(batch, expiries.execute(), server.mget(batch)):
+            # Unlike GET, MGET tolerates other types.
+            reads.pexpiretime(key).mget(key)
+        responses = reads.execute()
+        for key, expiry, (value,) in zip(batch, responses[::2], responses[1::2]):
             kind = server.type(key).decode() if value is None else "string"
             if kind == "none":
                 # It has just expired.

@@ -2,8 +2,10 @@
 
 import random
 import sys
+from typing import cast
 
 import redis
+from redis.cluster import RedisCluster
 
 DAY = 86400
 LIBRARY = "#!lua name=sample\nredis.register_function('answer', function() return 42 end)"
@@ -40,6 +42,8 @@ def add_types(server: redis.Redis) -> None:
         server.zadd(f"sample:scores:{size}", {member: rank / 7 for rank, member in enumerate(members)} | {"top": float("inf")})
         server.pfadd(f"sample:hll:{size}", *range(size * 10))
     add_streams(server)
+    if isinstance(server, RedisCluster):
+        return
     server.set("sample:elsewhere", "database 15", ex=DAY)
     server.move("sample:elsewhere", 15)
     server.function_load(LIBRARY)
@@ -53,11 +57,16 @@ def fill(server: redis.Redis, megabytes: int) -> None:
         add_types(server)
     for megabyte in range(megabytes):
         generator = random.Random(megabyte)
-        server.msetnx({f"sample:bulk:{megabyte}:{number}": generator.randbytes(1000) for number in range(1000)})
+        batch = server.pipeline(transaction=False)
+        for number in range(1000):
+            batch.setnx(f"sample:bulk:{megabyte}:{number}", generator.randbytes(1000))
+        batch.execute()
 
 
 def main(url: str, megabytes: str, *options: str) -> None:
     server = redis.Redis.from_url(url)
+    if server.info()["cluster_enabled"]:
+        server = cast(redis.Redis, RedisCluster.from_url(url))
     fill(server, int(megabytes))
     if "--crashes" in options:
         # A logical copy rewrites the source's AOF as commands. A server that restarts from such a file drops the pending ids

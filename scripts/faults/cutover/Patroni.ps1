@@ -1,8 +1,7 @@
 # The cutover scenario on an imported Patroni cluster, with physical copies and the further fault 'failover'.
 
-$script:patroniScenario = $script:cutoverScenario.Clone()
-$script:patroniScenario.Deploy, $script:patroniScenario.Plan = 'Start-GatedPatroni', 'New-PatroniPlan'
-$script:patroniScenario += @{ Systemd = $true; IntervalMilliseconds = 100; Settle = 'Restore-PatroniLeader' }
+$script:patroniScenario = New-ImportScenario -Topology patroni -Settle Restore-PatroniLeader
+$script:patroniScenario.Settings = @{ POSTGRES_COPY_METHOD = 'physical' }
 $script:patroniScenario.Faults = $script:cutoverFaults + [ordered]@{
     # The leader has no power until Patroni has promoted a synchronous standby.
     'failover' = @{
@@ -22,34 +21,6 @@ $script:patroniScenario.Faults = $script:cutoverFaults + [ordered]@{
 }
 
 function Get-PostgresqlPatroniScenario { $script:patroniScenario }
-
-function Start-GatedPatroni {
-    param([pscustomobject] $Fleet)
-    $demo = $Fleet.Demo
-    $demo.Driver.Topology, $demo.Driver.Imports = 'patroni', $true
-    $limit = [timespan]::FromSeconds(20 * $Fleet.TimeoutFactor)
-    $Fleet | Add-Member @{ MaxPause = $limit; Timeout = $limit + $limit }
-    Initialize-CutoverFleet -Demo $demo
-    Invoke-HostScript -Node $demo.Hosts -Path "$PSScriptRoot/../use-disk.sh" -Variable @{ PROGRAM = 'postgresql' }
-    $unit = VersionManager.Cutover\Start-HostService -Demo $demo -Megabytes 1
-    Invoke-Tool sync --file-system @($demo.Hosts.Folder | Join-Path -ChildPath 'var/lib/vmproxy')
-    $on = @{ Application = $demo.Application; Node = $demo.VmNodes; WarningAction = 'Ignore' }
-    $older = Join-Path $demo.Folder '1.0'
-    Import-AppVersion @on -Version 1.0 -Recipe postgresql -Unit $unit -Path $older -SigningKey $demo.SigningKey -Force 6>$null
-    Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value physical
-    Copy-Item $older (Join-Path $demo.Folder '2.0') -Recurse
-    $parameters = Add-HookGate -Demo $demo -Parameters (Initialize-CutoverRelease -Demo $demo -Version 2.0)
-    Publish-StandbyRelease -Demo $demo -Release (New-AppRelease @parameters -Force)
-    Restore-PatroniLeader -Fleet $Fleet
-}
-
-# The imported release has no gates around its own two hooks.
-function New-PatroniPlan {
-    param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault)
-    $run = New-CutoverPlan -Fleet $Fleet -Seed $Seed -Fault $Fault
-    if (@{ fence = $run.From; activate = $run.To }[$run.Phase] -eq '1.0') { $run.From, $run.To = $run.To, $run.From }
-    $run
-}
 
 # Asks the Patroni of a version on a node, from inside its guest. Returns nothing if there is none.
 function Invoke-PatroniRequest {

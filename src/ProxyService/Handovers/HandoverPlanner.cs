@@ -198,8 +198,13 @@ internal sealed class HandoverPlanner(
                 $"The node does not know which service of the host is meant for {application} {plan.Version}.",
                 "Give either -Unit, or -StopCommand and -StartCommand."
             );
-        if (plan.Unit is not null)
-            plan = await CheckUnitAsync(application, request, plan, cancellation);
+        List<UnitStatus> all = [];
+        foreach (string name in plan.Units())
+            all.Add(await CheckUnitAsync(application, request, name, cancellation));
+        if (all is [var first, ..])
+            plan = plan with { Unit = first.Id };
+        if (request.Kind == HandoverKind.Import && all.Count > 0)
+            plan = CompareUnits(application, request, plan, all);
         if (request.Kind == HandoverKind.Export)
             return CheckState(new ReleaseKey(application, plan.Version!), WarnOfGateway(application, plan));
         IReadOnlyList<string> wanted = plan.Ports ?? [];
@@ -214,17 +219,17 @@ internal sealed class HandoverPlanner(
             : plan;
     }
 
-    private async Task<HostPlan> CheckUnitAsync(
+    private async Task<UnitStatus> CheckUnitAsync(
         string application,
         HandoverRequest request,
-        HostPlan plan,
+        string name,
         CancellationToken cancellation
     )
     {
-        SystemdUnits.CheckName(plan.Unit!);
-        UnitStatus unit = await units.ReadAsync(application, plan.Unit!, cancellation);
+        SystemdUnits.CheckName(name);
+        UnitStatus unit = await units.ReadAsync(application, name, cancellation);
         if (!unit.Id.EndsWith(".service", StringComparison.Ordinal))
-            throw Invalid($"{plan.Unit} is not a service unit.");
+            throw Invalid($"{name} is not a service unit.");
         if (request.Kind == HandoverKind.Import && unit.State != "active")
             throw Blocked(
                 unit["LoadState"] == "loaded" ? $"{unit.Id} is {unit.State}. Start it first." : $"The host has no unit {unit.Id}."
@@ -235,16 +240,20 @@ internal sealed class HandoverPlanner(
             throw Blocked($"{unit.Id} gets its sockets from {unit["TriggeredBy"]}, and a guest cannot.");
         if (request.Kind == HandoverKind.Import && unit.FindRestartObstacle() is { } obstacle)
             throw Blocked($"{unit.Id} has {obstacle}, so a failed import could not start it again.", "Change the unit first.");
+        return unit;
+    }
+
+    private HostPlan CompareUnits(string application, HandoverRequest request, HostPlan plan, List<UnitStatus> all)
+    {
         // In the pause, clients would wait until the timeout for that process to exit.
-        if (request.Kind == HandoverKind.Import && unit.FindOtherUser(plan.Folders ?? []) is { } other)
+        if (UnitStatus.FindOtherUser(all, plan.Folders ?? []) is { } other)
             throw Blocked(
-                $"{unit.Id} shares its data folder: {other}.",
+                $"{plan.Unit} shares its data folder: {other}.",
                 "Stop that program, or give each server a folder of its own."
             );
-        plan = plan with { Unit = unit.Id };
-        return request.Kind == HandoverKind.Import
-            ? UnitDifferences.AddTo(plan, unit, request.Script is not null, settings.EnvironmentOf(application).Keys)
-            : plan;
+        foreach (UnitStatus unit in all)
+            plan = UnitDifferences.AddTo(plan, unit, request.Script is not null, settings.EnvironmentOf(application).Keys);
+        return plan;
     }
 
     private HostPlan CheckState(ReleaseKey key, HostPlan plan)

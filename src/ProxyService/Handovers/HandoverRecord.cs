@@ -41,7 +41,8 @@ internal sealed record HandoverRecord(
                     plan.Ready,
                     plan.Variables,
                     State: plan.State?.Select(path => path ?? "").ToArray(),
-                    WritesUnit: plan.WritesUnit
+                    WritesUnit: plan.WritesUnit,
+                    FurtherUnits: plan.FurtherUnits
                 )
                 : null,
         };

@@ -44,10 +44,10 @@ internal sealed class HostService(
     }
 
     public Task BlockAsync(HandoverRecord record, CancellationToken cancellation) =>
-        record.Plan.Unit is { } unit ? units.BlockAsync(record.Info.Application, unit, cancellation) : Task.CompletedTask;
+        InTurnAsync(record.Plan.Units(), unit => units.BlockAsync(record.Info.Application, unit, cancellation));
 
     public Task UnblockAsync(HandoverRecord record, CancellationToken cancellation) =>
-        record.Plan.Unit is { } unit ? units.UnblockAsync(record.Info.Application, unit, cancellation) : Task.CompletedTask;
+        InTurnAsync(record.Plan.Units(), unit => units.UnblockAsync(record.Info.Application, unit, cancellation));
 
     /// <summary>Whether the service runs, once earlier commands have ended.</summary>
     public async Task<bool> RunsAsync(HandoverRecord record, CancellationToken cancellation)
@@ -66,8 +66,11 @@ internal sealed class HostService(
         try
         {
             await (
-                record.Plan.Unit is { } unit
-                    ? units.StopAsync(record.Info.Application, unit, cancellation)
+                record.Plan.Unit is not null
+                    ? InTurnAsync(
+                        record.Plan.Units().Reverse(),
+                        unit => units.StopAsync(record.Info.Application, unit, cancellation)
+                    )
                     : shell.RunDetachedAsync(record.Info.Application, record.Plan.Stop!, timeout: null, cancellation)
             );
         }
@@ -90,8 +93,8 @@ internal sealed class HostService(
     {
         (string application, HostPlan plan) = (record.Info.Application, record.Plan);
         TimeSpan timeout = TimeoutOf(record);
-        if (plan.Unit is { } unit)
-            await units.StartAsync(application, unit, timeout, cancellation);
+        if (plan.Unit is not null)
+            await InTurnAsync(plan.Units(), unit => units.StartAsync(application, unit, timeout, cancellation));
         else if (!IsUp(record.Key))
             await shell.RunDetachedAsync(application, plan.Start!, timeout, cancellation);
         string? obstacle = null;
@@ -115,7 +118,7 @@ internal sealed class HostService(
     /// <exception cref="RefusalException">It accepts no clients.</exception>
     public async Task StartEarlyAsync(HandoverRecord record, CancellationToken cancellation)
     {
-        if (record.Plan is { Unit: { } unit, Ready: [_, ..] })
+        if (record.Plan is { Unit: { } unit, Ready: [_, ..], FurtherUnits: null or [] })
         {
             long began = clock.GetTimestamp();
             await units.BeginStartAsync(record.Info.Application, unit, cancellation);
@@ -131,6 +134,12 @@ internal sealed class HostService(
         await StartAsync(record, cancellation);
 
         async Task<bool> IsReadyAsync() => await FindObstacleAsync(record, cancellation) is null;
+    }
+
+    private static async Task InTurnAsync(IEnumerable<string> names, Func<string, Task> step)
+    {
+        foreach (string name in names)
+            await step(name);
     }
 
     private TimeSpan TimeoutOf(HandoverRecord record) => HandoverGuest.TimeoutOf(record, store.Require(record.Key));

@@ -126,10 +126,10 @@ internal sealed record UnitStatus(ILookup<string, string> Properties)
         : null;
 
     /// <summary>Describes a process of another unit that uses one of the state folders; null for none.</summary>
-    public string? FindOtherUser(IEnumerable<FolderGrant> grants) =>
+    public static string? FindOtherUser(List<UnitStatus> own, IEnumerable<FolderGrant> grants) =>
         grants
             .Where(grant => grant.Kind == FolderKind.State)
-            .Select(grant => FolderUsers.Find(HostPaths.Resolve(grant), Contains))
+            .Select(grant => FolderUsers.Find(HostPaths.Resolve(grant), process => own.Exists(unit => unit.Contains(process))))
             .FirstOrDefault(user => user is not null);
 
     /// <summary>A property's first value; empty if it has none.</summary>

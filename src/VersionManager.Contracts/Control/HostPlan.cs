@@ -20,6 +20,7 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Secrets">The secrets that an import stores.</param>
 /// <param name="WritesUnit">Whether an export writes <paramref name="Unit"/> from the release.</param>
 /// <param name="HostPorts">Ports of the host's other programs that the imported release needs, besides the recipe's.</param>
+/// <param name="FurtherUnits">Units that stop and start with <paramref name="Unit"/>, such as a failover manager.</param>
 public sealed record HostPlan(
     string? Unit = null,
     IReadOnlyList<string>? Stop = null,
@@ -39,9 +40,13 @@ public sealed record HostPlan(
     IReadOnlyDictionary<string, string>? Settings = null,
     IReadOnlyDictionary<string, string>? Secrets = null,
     bool? WritesUnit = null,
-    IReadOnlyList<string>? HostPorts = null
+    IReadOnlyList<string>? HostPorts = null,
+    IReadOnlyList<string>? FurtherUnits = null
 )
 {
     /// <summary>The service, for messages.</summary>
-    public string DescribeService() => Unit ?? "the host's service";
+    public string DescribeService() => Unit is null ? "the host's service" : string.Join(" and ", Units());
+
+    /// <summary>All of its units, in the order in which they start.</summary>
+    public IEnumerable<string> Units() => Unit is null ? [] : [Unit, .. FurtherUnits ?? []];
 }

@@ -12,8 +12,14 @@ internal static class ReplicaSet
     /// <exception cref="ProblemException">The recipe refuses a member.</exception>
     public static async Task<PlannedHandover[]> ArrangeAsync(PlannedHandover[] plans)
     {
-        PlannedHandover[] members = [.. plans.Where(plan => plan.AlreadyImported is not null || IsReplica(plan, "IMPORT_ROLE"))];
-        if (members.Length == 0)
+        // The last peer takes the primary's part, so it still does when a failed import is repeated.
+        PlannedHandover[] peers = [.. plans.Where(plan => Variable(plan, "IMPORT_ROLE") == "peer")];
+        PlannedHandover[] members =
+        [
+            .. plans.Where(plan => plan.AlreadyImported is not null || IsReplica(plan, "IMPORT_ROLE")),
+            .. peers.SkipLast(1),
+        ];
+        if (members.Length == 0 && peers.Length == 0)
             return [.. plans.OrderBy(plan => IsReplica(plan, "EXPORT_ROLE"))];
         PlannedHandover found = FindPrimary([.. plans.Except(members)], members);
         Dictionary<string, string> variables = new()
@@ -46,7 +52,7 @@ internal static class ReplicaSet
     }
 
     private static bool IsPrimaryOf(PlannedHandover primary, PlannedHandover member) =>
-        Variable(primary, "IMPORT_ROLE") == "primary"
+        Variable(primary, "IMPORT_ROLE") is "primary" or "peer"
         && (
             member.AlreadyImported is null
                 ? Variable(primary, "IMPORT_SYSTEM") == Variable(member, "IMPORT_SYSTEM")

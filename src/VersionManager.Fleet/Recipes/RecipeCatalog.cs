@@ -17,7 +17,11 @@ internal sealed class RecipeCatalog(string folder, string programs)
         Include = "source ";
 
     // Hook scripts have the same names in all recipes. These files identify the copies that earlier modules made.
-    private static readonly Dictionary<string, string> FormerFiles = new() { ["redis"] = "lib/replay.awk", ["etcd"] = "pause.sh" };
+    private static readonly Dictionary<string, string> FormerFiles = new()
+    {
+        ["redis"] = "lib/replay.awk",
+        ["etcd"] = "pause.sh",
+    };
 
     /// <summary>The module's own recipes.</summary>
     public static RecipeCatalog BuiltIn { get; } = new(InModule("recipes"), InModule("bin"));

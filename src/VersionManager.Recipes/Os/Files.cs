@@ -7,10 +7,14 @@ namespace VersionManager.Recipes.Os;
 internal static class Files
 {
     /// <summary>Flushes a file, or a folder's list of names.</summary>
-    public static void Sync(string path)
+    public static void Sync(string path) => Flush(path, Libc.Fsync);
+
+    public static void SyncFileSystem(string path) => Flush(path, Libc.SyncFileSystem);
+
+    private static void Flush(string path, Func<SafeFileHandle, int> flush)
     {
         using SafeFileHandle handle = Libc.OpenForReading(path);
-        if (handle.IsInvalid || Libc.Fsync(handle) != 0)
+        if (handle.IsInvalid || flush(handle) != 0)
             throw new IOException($"Cannot flush {path}: {Marshal.GetLastPInvokeErrorMessage()}.");
     }
 

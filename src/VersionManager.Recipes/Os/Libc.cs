@@ -9,6 +9,7 @@ internal static partial class Libc
     public const int Hangup = 1;
     public const int Interrupt = 2;
     public const int Quit = 3;
+    public const int Terminate = 15;
     public const int Suspend = 19;
 
     private const string Library = "libc";
@@ -41,6 +42,26 @@ internal static partial class Libc
         throw new IOException($"{path} has too many levels of symbolic links.");
     }
 
+    /// <summary>Matches a file name as a shell does, so a wildcard does not match a leading period.</summary>
+    public static bool MatchesGlob(string pattern, string name) => FnMatch(pattern, name, flags: 4) == 0;
+
+    /// <summary>When a file was created, or the Unix epoch if that is unknown. .NET reports another time instead.</summary>
+    public static unsafe DateTime BirthTime(string path)
+    {
+        const int CurrentFolder = -100,
+            Birth = 0x800;
+        long* status = stackalloc long[32];
+        return Statx(CurrentFolder, path, 0, Birth, status) == 0
+            ? DateTime.UnixEpoch.AddSeconds(status[10]).AddTicks((uint)status[11] / 100)
+            : DateTime.UnixEpoch;
+    }
+
+    [LibraryImport(Library, EntryPoint = "link", StringMarshalling = StringMarshalling.Utf8)]
+    public static partial int Link(string existing, string added);
+
+    [LibraryImport(Library, EntryPoint = "syncfs", SetLastError = true)]
+    public static partial int SyncFileSystem(SafeFileHandle file);
+
     [LibraryImport(Library, EntryPoint = "umask")]
     public static partial void SetUmask(uint mask);
 
@@ -58,6 +79,12 @@ internal static partial class Libc
 
     [LibraryImport(Library, EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int Open(string path, int flags);
+
+    [LibraryImport(Library, EntryPoint = "fnmatch", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int FnMatch(string pattern, string name, int flags);
+
+    [LibraryImport(Library, EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static unsafe partial int Statx(int folder, string path, int flags, int mask, long* status);
 
     [LibraryImport(Library, EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Access(string path, int mode);

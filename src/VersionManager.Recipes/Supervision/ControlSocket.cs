@@ -15,11 +15,11 @@ internal static class ControlSocket
     public static bool Exists => File.Exists(Path);
 
     /// <summary>Serves one request at a time. The token is cancelled if the hook is killed.</summary>
-    public static void Serve(Action<string, Hook, CancellationToken> handle)
+    public static void Serve(Action<string, Hook, CancellationToken> handle, string path = Path)
     {
-        File.Delete(Path);
+        File.Delete(path);
         var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        listener.Bind(new UnixDomainSocketEndPoint(Path));
+        listener.Bind(new UnixDomainSocketEndPoint(path));
         listener.Listen();
         new Thread(() =>
         {
@@ -43,14 +43,14 @@ internal static class ControlSocket
 
     /// <summary>Returns false if the release has its own start command, and so no supervising process.</summary>
     /// <exception cref="HookException">The command failed.</exception>
-    public static bool TrySend(string command, Hook hook)
+    public static bool TrySend(string command, Hook hook, string path = Path)
     {
-        if (!Exists)
+        if (!File.Exists(path))
             return false;
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            socket.Connect(new UnixDomainSocketEndPoint(Path));
+            socket.Connect(new UnixDomainSocketEndPoint(path));
         }
         catch (SocketException error)
         {

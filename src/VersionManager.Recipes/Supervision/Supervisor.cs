@@ -7,12 +7,11 @@ namespace VersionManager.Recipes.Supervision;
 
 /// <summary>Runs a guest's server, passes signals on, and can stop it for a moment without ending the guest.</summary>
 /// <param name="start">Starts the server.</param>
-internal sealed class Supervisor(Func<Process> start)
+/// <param name="stopOnSignal">Takes the place of the signals that stop the server, and runs once.</param>
+internal sealed class Supervisor(Func<Process> start, Action<Process>? stopOnSignal = null)
 {
-    private const int Terminate = 15;
-
     // Hang up, interrupt, quit, the two for users, and terminate.
-    private static readonly int[] Forwarded = [1, 2, 3, 10, 12, Terminate];
+    private static readonly int[] Forwarded = [1, 2, 3, 10, 12, Libc.Terminate];
 
     private readonly Lock _maintenance = new();
     private volatile Process? _server;
@@ -73,10 +72,14 @@ internal sealed class Supervisor(Func<Process> start)
             context =>
             {
                 context.Cancel = true;
-                if (signal is Libc.Interrupt or Libc.Quit or Terminate)
-                    _stopSignal = signal;
-                if (_server is { HasExited: false } server)
+                bool stops = signal is Libc.Interrupt or Libc.Quit or Libc.Terminate;
+                bool isFirstStop = stops && Interlocked.Exchange(ref _stopSignal, signal) == 0;
+                if (_server is not { HasExited: false } server)
+                    return;
+                if (stopOnSignal is null)
                     Libc.Kill(server.Id, signal);
+                else if (isFirstStop)
+                    stopOnSignal(server);
             }
         );
 }

@@ -170,8 +170,7 @@ Describe 'A Redis with a password and a socket, and without persistence' -Tag Da
 
 Describe 'The import of a Redis' -Tag DataSafety {
     It 'is refused with <Config>' -ForEach @(
-        @{ Config = 'cluster-enabled yes'; Reason = 'Cluster is not supported' }
-        @{ Config = 'replicaof 127.0.0.1 6499'; Reason = 'Replicas are not supported' }
+        @{ Config = 'replicaof 127.0.0.1 6499'; Reason = 'not in sync with its primary' }
     ) {
         $app = New-RedisApplication
         Start-HostServer $app $Config

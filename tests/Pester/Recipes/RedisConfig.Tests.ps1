@@ -60,7 +60,7 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         { Invoke-Phase $cutover check -Limit 10 } | Should -Throw "*$Reason*"
     }
 
-    It 'refuses cluster mode' {
+    It 'refuses cluster mode in only one version' {
         $cutover = Start-Pair (New-Server -Config 'cluster-enabled yes', "cluster-port $(Get-FreePort)") (New-Server)
 
         { Invoke-Phase $cutover check } | Should -Throw '*Cluster mode*'

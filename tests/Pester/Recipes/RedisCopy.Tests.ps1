@@ -131,24 +131,6 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag DataSaf
         Get-Info $source aof_rewrites | Should -Be 1
     }
 
-    It 'keeps the expiry times of many keys that differ after a NUL, with <_>' -ForEach mawk, gawk {
-        if (-not (Get-Command $_ -ErrorAction Ignore)) { Set-ItResult -Skipped -Because "$_ is not installed" }
-        $null = New-Item -ItemType SymbolicLink "$($source.Folder)/bin/awk" -Target (Get-Command $_)[0].Source -Force
-        $source.Environment.PATH = "$($source.Folder)/bin:$env:PATH"
-        $fill = "for i = 1, 200000 do redis.call('SET', 'k\\0' .. string.format('%06x', i * 7919 % 16777216), 1, 'EX', 900) end"
-        $null = Send-Command $source "EVAL `"$fill`" 0"
-        # The copy postpones only the expiry times before its horizon.
-        $checkpoint = Get-Item "$($source.Environment.VM_STATE)/cutover/checkpoint-*"
-        $horizon = [DateTimeOffset]::Now.AddHours(1).ToUnixTimeMilliseconds()
-        (Get-Content $checkpoint) -replace '^(\S+) \d+', "`$1 $horizon" | Set-Content $checkpoint
-
-        $null = Invoke-Phase $cutover final
-
-        $count = "local n = 0 for _, k in ipairs(redis.call('KEYS', 'k*')) do" +
-            " if redis.call('TTL', k) <= 900 then n = n + 1 end end"
-        Send-Command $target "EVAL `"$count return n`" 0" | Should -Be 200000
-    }
-
     It 'reads every incremental file while a rewrite is running' {
         $null = Send-Command $source 'RPUSH list a', 'CONFIG SET rdb-key-save-delay 100000000', BGREWRITEAOF, 'RPUSH list b'
 
@@ -158,7 +140,7 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag DataSaf
         Get-Info $source aof_rewrite_in_progress | Should -Be 1
     }
 
-    It 'copies large values, and those that end where lines are folded' {
+    It 'copies large values, and those that end where a buffer does' {
         $null = Send-Command $source (65533..65537 + 20MB | ForEach-Object { "SETRANGE a$_ $_ x", "APPEND b$_ `"\n\n`"" })
 
         $null = Invoke-Phase $cutover
@@ -201,12 +183,80 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag DataSaf
     It 'refuses hash-field TTLs in the phase <_>' -ForEach check, final {
         $null = Send-Command $source 'HSETEX hash EX 900 FIELDS 1 a 1'
 
-        { Invoke-Phase $cutover $_ } | Should -Throw '*Database 0 has hash-field TTLs*'
+        { Invoke-Phase $cutover $_ } | Should -Throw '*Database 0 has hash-field TTLs*"hash"*'
     }
 
     It 'refuses ACL rules that the target lacks in the phase <_>' -ForEach check, precopy {
         $null = Send-Command $source 'ACL SETUSER modern +hexpire'
 
         { Invoke-Phase $cutover $_ } | Should -Throw "*ACL user 'modern'*hexpire*"
+    }
+}
+
+Describe 'The logical copy between Redis 8 and Valkey (needs micromamba)' -Tag DataSafety -Skip:$noValkey {
+    AfterEach { Stop-Background }
+
+    It 'keeps hash-field TTLs from release <From> to <To>' -ForEach @{ From = '3.0'; To = '2.0' }, @{ From = '2.0'; To = '3.0' } {
+        $source, $target = (New-Server $From), (New-Server $To)
+        $cutover = Start-Pair $source $target
+        $null = Send-Command $source 'HSET h a 1 b 2 c 3 d 4 e 5', 'HEXPIRE h 25 FIELDS 1 a', 'HEXPIRE h 9000 FIELDS 1 b'
+        $null = Invoke-Phase $cutover check, precopy
+        $null = Send-Command $source 'MULTI', 'HPEXPIRE h 200 FIELDS 2 c d', 'HPERSIST h FIELDS 1 c', 'HINCRBYFLOAT h a 0.5',
+            'HSETEX h EX 25 FIELDS 1 f 6', 'HGETEX h EX 25 FIELDS 1 e', 'RENAME h g', 'EXEC'
+        Wait-Until { (Send-Command $source 'HEXISTS g d') -eq '0' } -Because 'the first TTL runs out'
+
+        $null = Invoke-Phase $cutover final
+
+        Start-Server $target
+        $read = 'HMGET g a b c d e f', 'HPEXPIRETIME g FIELDS 6 a b c d e f'
+        Send-Command $target $read | Should -Be (Send-Command $source $read)
+        Send-Command $target 'HMGET g b c' | Should -Be 2, 3
+        Get-Info $source aof_rewrites | Should -BeLessOrEqual 1 -Because 'the final copy is incremental'
+    }
+
+    It 'does not revive an expired field, and follows a condition after the fields' {
+        $source, $target = (New-Server 3.0 'enable-debug-command yes'), (New-Server 2.0)
+        $cutover = Start-Pair $source $target
+        $null = Send-Command $source 'DEBUG SET-ACTIVE-EXPIRE 0', 'HSET h a 1 b 2 c 3', 'HEXPIRE h 25 FIELDS 2 b c'
+        $null = Invoke-Phase $cutover precopy
+        $null = Send-Command $source 'HPEXPIRE h 5 FIELDS 1 a', 'DEBUG SLEEP 0.02', 'HPERSIST h FIELDS 2 a b',
+            'HEXPIRE h 9000 FIELDS 1 c GT'
+
+        $null = Invoke-Phase $cutover final
+
+        Send-Command $target 'HPEXPIRETIME h FIELDS 3 a b c' |
+            Should -Be @(-2, -1, (Send-Command $source 'HPEXPIRETIME h FIELDS 1 c'))
+    }
+
+    It 'keeps the lag of a trimmed stream, in a target that hides FLUSHALL' {
+        $source, $target = (New-Server 2.0), (New-Server 3.0 'rename-command FLUSHALL ""')
+        $cutover = Start-Pair $source $target
+        $null = Send-Command $target 'SELECT 3', 'SET old 1'
+        $null = Send-Command $source ((1..100 -replace '.+', 'XADD s $0 a 1') + 'XGROUP CREATE s g 0',
+            'XREADGROUP GROUP g c COUNT 95 NOACK STREAMS s >', 'XTRIM s MAXLEN 10')
+        $null = Invoke-Phase $cutover check, precopy
+        $null = Send-Command $source 'XADD s MAXLEN ~ 50 LIMIT 1000 101 limit 1'
+
+        $null = Invoke-Phase $cutover final
+
+        Assert-Copied $cutover
+        "$(Send-Command $target 'XINFO GROUPS s')" | Should -BeLike '*entries-read 95 lag 6'
+        Get-Info $source aof_rewrites | Should -Be 1
+    }
+
+    It 'refuses a target that would skip transactions at its restart' {
+        $source, $target = '3.0', '2.0' | ForEach-Object { New-Server $_ 'user default on >a +ping' -Secret a }
+        $source.Environment.REDIS_USER = $target.Environment.REDIS_USER = 'admin'
+
+        { Invoke-Phase (Start-Pair $source $target) check } | Should -Throw '*would lose the writes of transactions*'
+    }
+
+    It 'names a key that would crash the rewrite, in the phase <_>' -ForEach check, precopy {
+        $cutover = Start-Pair (New-Server 3.0) (New-Server 2.0)
+        Send-Command $cutover.Source 'SELECT 2', 'VADD "near\x1b" VALUES 2 1 2 a' | Should -Be OK, 1
+
+        { Invoke-Phase $cutover $_ } | Should -Throw '*"near\x1b" in database 2 has the type vectorset*'
+
+        Get-Info $cutover.Source aof_last_bgrewrite_status | Should -Be ok
     }
 }

@@ -9,11 +9,7 @@ BeforeAll {
     $earlier.Remove('Port')
     Publish-Cache $app 1.0 'user app on >old ~* +get' $earlier
     $null = Send-Cache $app 'SET key old', 'CONFIG SET notify-keyspace-events Ex', 'ACL SETUSER app resetpass >new'
-    # With BREAK, the hook's awk fails after half of the snapshot.
-    $null = New-Item "$TestDrive/$($app.Name)-2.0/broken/awk" -Force -Value "#!/bin/sh`nhead -c 3000 | /usr/bin/awk `"`$@`"`n"
-    & chmod +x "$TestDrive/$($app.Name)-2.0/broken/awk"
-    $hook = '/bin/sh', '-c', '[ "$BREAK" != yes ] || PATH=$PWD/broken:$PATH; exec recipe/copy.sh'
-    Publish-Cache $app 2.0 'user app on >old ~* +get' @{ ReverseHook = $hook }
+    Publish-Cache $app 2.0 'user app on >old ~* +get', 'proto-max-bulk-len 8mb'
 
     function Wait-ReadOnly {
         $null = Wait-Until { Send-RedisGuest $app 1.0 ROLE } -Is { $_ -contains 'slave' } -Because 'the cleanup locks 1.0'
@@ -36,7 +32,9 @@ Describe 'A Redis release of 0.2.0' -Tag DataSafety {
     It 'keeps its data when a logical copy breaks off' {
         $null = Send-Cache $app (@('SET key new') + (1..300 | ForEach-Object { "SET key$_ 1" }))
         Set-RedisCopy $app logical
-        $null = Set-AppSetting $app.Name BREAK yes -Node $Node 3>$null
+        # The target rejects this value in the middle of the snapshot.
+        $null = Send-Cache $app 'SETRANGE large 2000000 x'
+        $null = Send-RedisGuest $app 1.0 'CONFIG SET proto-max-bulk-len 1mb'
 
         { Switch-Cache $app 1.0 } | Should -Throw '*reverse hook*'
 
@@ -45,7 +43,7 @@ Describe 'A Redis release of 0.2.0' -Tag DataSafety {
     }
 
     It 'gets the data back, and takes writes again' {
-        $null = Set-AppSetting $app.Name BREAK no -Node $Node 3>$null
+        $null = Send-Cache $app 'DEL large'
 
         $null = Switch-Cache $app 1.0
 

@@ -46,13 +46,13 @@ Describe 'A primary with a replica, bound to the only address of its host' -Tag 
         Invoke-Host 'ss -Hltn sport = :6401' | Should -BeLike "*$($Machine.Address):6401*"
     }
 
-    It 'is refused once Sentinel monitors it' {
+    It 'is refused once a Sentinel of another user monitors it' {
         $null = Invoke-Host "printf '%s\n' 'port 26401' 'sentinel monitor m $($Machine.Address) 6401 1' >/run/sentinel.conf
             systemd-run --unit sentinel redis-sentinel /run/sentinel.conf"
         Wait-Until { redis-cli -h $Machine.Address -p 6401 PUBSUB CHANNELS } -Because 'Sentinel subscribes'
 
-        { Import-Unit watched redis redis-server@primary } | Should -Throw '*one monitors the server*'
-        { Import-Unit sentinel redis sentinel } | Should -Throw '*Sentinel is not supported*'
+        { Import-Unit watched redis redis-server@primary } | Should -Throw '*must run as redis*'
+        { Import-Unit sentinel redis sentinel } | Should -Throw '*Name the server*'
     }
 }
 
@@ -71,6 +71,27 @@ Describe 'A server with a TLS port beside its plain one' -Tag Recipes {
 
         Invoke-Host "$client LRANGE written 0 -1; redis-cli -p 6404 CONFIG GET tls-replication" |
             Should -Be imported, upgraded, tls-replication, yes
+    }
+}
+
+Describe 'A server with only a TLS port, and client certificates' -Tag Recipes {
+    It 'is imported, switched in both directions and exported' {
+        $null = Invoke-Host 'cd /etc/redis; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cache -keyout rsa.key -out rsa.crt
+            chown redis rsa.key'
+        Start-Instance onlytls 0 'tls-port 6406', 'tls-cert-file /etc/redis/rsa.crt', 'tls-key-file /etc/redis/rsa.key',
+            'tls-ca-cert-file /etc/redis/rsa.crt', 'requirepass secret'
+        $client = 'cd /etc/redis; REDISCLI_AUTH=secret redis-cli --tls --cacert rsa.crt --cert rsa.crt --key rsa.key -p 6406'
+        $null = Import-Instance onlytls
+        $null = Set-AppFolder onlytls Disk /var/lib/disk -Node $Node
+        $null = Publish-Successor onlytls redis @{ User = 'redis'; Port = 'tcp/6406' }
+
+        foreach ($version in '2.0', '1.0', '2.0') {
+            $null = Invoke-Host "$client RPUSH written $version"
+            Switch-Version onlytls $version
+        }
+        $null = Export-AppVersion onlytls @On 6>$null
+
+        Invoke-Host "$client LRANGE written 0 -1; $client CONFIG GET port" | Should -Be '2.0', '1.0', '2.0', port, 0
     }
 }
 
@@ -102,7 +123,6 @@ Describe 'A later release without -User' -Tag Recipes {
 
 Describe 'The import of a Redis' -Tag Recipes {
     It 'is refused with <Name>' -ForEach @(
-        @{ Name = 'onlytls'; Port = 0; Config = 'tls-port 6406'; Reason = 'port without TLS' }
         @{ Name = 'oneaddress'; Port = 6407; Config = 'bind 127.0.0.2'; Reason = 'either 127.0.0.1 or every address' }
         @{
             Name = 'closedfolder'; Port = 6408; Reason = 'keeps other users from'

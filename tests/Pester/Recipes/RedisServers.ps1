@@ -2,7 +2,9 @@
 
 Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
-$script:Recipe = Convert-Path "$PSScriptRoot/../../../module/recipes/redis"
+$script:Recipe = "$TestDrive/recipe"
+Copy-Item "$PSScriptRoot/../../../module/recipes/redis" $script:Recipe -Recurse
+$null = New-Item -ItemType SymbolicLink "$script:Recipe/bin/$(uname -m)/vmrecipe" -Target (Get-BuiltFile vmproxy/vmrecipe) -Force
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
 $script:AwkwardSecret = 'a "b\c'' $(d) &' + "`u{e9}"
 $script:LastPort = 20000

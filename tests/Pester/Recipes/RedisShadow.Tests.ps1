@@ -48,13 +48,9 @@ Describe 'A Redis shadow, <Method>' -Tag Recipes -ForEach @(
     It 'finds a single lost key while keys come and go' -Skip:$Skip {
         $null = Send-Command $source 'SELECT 15', 'SET "lost \x00\n" 1 EX 9000'
         $null = Start-Writer $source $churn
-        # The hook's client deletes the key in the target when the comparison starts.
-        $real = Get-ProgramFolder redis 1.0
-        $delete = "printf '%s\n' 'DEL `"lost \x00\n`"' | $real/redis-cli -p $($target.Port) -n 15 >/dev/null"
-        $client = New-Item "$($target.Folder)/bin/redis-cli" -Force -Value (
-            "#!/bin/sh`ncase `$* in *--scan*) $delete ;; esac`nexec $real/redis-cli `"`$@`"`n")
-        & chmod +x $client
-        $target.Environment.REDIS_BIN = $client.DirectoryName
+        # Deletes the key in the target as soon as it arrives.
+        $delete = "redis.call('SELECT', 15); return redis.call('DEL', 'lost \0\n')"
+        $null = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $target) + '-r', -1, 'EVAL', $delete, 0)
 
         { Invoke-Phase $cutover precopy } | Should -Throw '*Keys of database 15 are missing*"lost \x00\n"*'
     }
@@ -70,7 +66,7 @@ Describe 'A Redis shadow, <Method>' -Tag Recipes -ForEach @(
 Describe 'A Redis shadow with a logical copy (needs micromamba)' -Tag Recipes -Skip:$noValkey {
     AfterEach { Stop-Background }
 
-    It 'restores a source with <_> after the shadow and its state are gone' -ForEach 'appendonly no', 'masteruser "a b"' {
+    It 'restores a source with <_> after the shadow and its state are gone' -ForEach 'appendonly no', 'proc-title-template "a b"' {
         $cutover = Start-ShadowPair 2.0 1.0 $_
         $null = Send-Command $cutover.Source 'SET a 1'
         $before = Send-Command $cutover.Source 'CONFIG GET *' | Sort-Object

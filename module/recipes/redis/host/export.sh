@@ -6,16 +6,20 @@ is_origin() { [[ -e ${ORIGIN_CONFIG:-} && $VM_VERSION == "${VM_ORIGIN_VERSION:-}
 
 # Describes the host's service that gets the version.
 use_export() {
-    local prefix=${REDIS_BIN:+$REDIS_BIN/}
-    name=$VM_APPLICATION-$VM_VERSION
+    local prefix=${REDIS_BIN:+$REDIS_BIN/} folders
+    name=$VM_APPLICATION-$VM_VERSION$(suffix -)
+    VM_ORIGIN_UNIT=${ORIGIN_UNIT:-${VM_ORIGIN_UNIT:-}}
+    ((index == 0)) || REDIS_SOCKET='' REDIS_PORT='' REDIS_CONFIG=redis.$index.conf
     if is_origin; then
         use_origin
         unit=${VM_ORIGIN_UNIT:-}
         return
     fi
     use_account "${VM_USER:-root}"
-    data=${VM_HOST_STATE%%:*} config=/etc/$name/redis.conf socket=${REDIS_SOCKET:-}
+    IFS=: read -r -a folders <<<"$VM_HOST_STATE"
+    data=${folders[index]} config=/etc/$name/redis.conf socket=${REDIS_SOCKET:-}
     ! has_systemd || unit=$name.service
+    [[ $unit ]] || ((index == 0)) || fail "Several servers on a host need systemd."
     program=$(command -v "${prefix}redis-server" || command -v "${prefix}valkey-server") ||
         fail "The host has no redis-server or valkey-server in ${REDIS_BIN:-PATH}. Install it there, outside the release."
     require_plain "$program" "$config" ${socket:+"$socket"}
@@ -30,7 +34,7 @@ read_guest() {
         for file in "${REDIS_CONFIG:-}" redis.conf valkey.conf; do [[ ! -e $file ]] || { read_config "$file" && break; }; done
         cd /
         mapfile -t -O "${#directives[@]}" directives <<<"${REDIS_SECRET_CONFIG:-}"
-        port=${REDIS_PORT:-$(unquote "${stated[port]:-6379}")}
+        port=${REDIS_PORT:-$(stated_port)}
         password=${REDIS_PASSWORD:-$(unquote "${stated[requirepass]:-}")}
     fi
     read_server
@@ -45,6 +49,7 @@ plan_export() {
     local mount
     use_export
     read_guest
+    find_guest_sentinel
     if is_origin; then
         find_changes
         plan_service
@@ -63,7 +68,7 @@ plan_export() {
         "${as_user[@]}" test -x "${data%/*}/" || fail "The data must stay on its disk, but $owner cannot enter ${data%/*}."
         require_plain "$data"
         print_config >/dev/null
-        plan[state]=$(json_list "$data")
+        state+=("$data")
         plan_service --logfile "$data/server.log"
         changes+=("$program runs as $owner, with its data in $data, and its present settings and users in ${config%/*}.")
         [[ ! $unit ]] || changes+=("The unit $unit is written and enabled.")
@@ -72,10 +77,12 @@ plan_export() {
         [[ ${ORIGIN_DATA:-$data} == "$data" ]] ||
             changes+=("${VM_ORIGIN_UNIT:-The server of $ORIGIN_CONFIG} can no longer start. Stale data stays in $ORIGIN_DATA.")
     fi
-    plan[variables]=$(json_object EXPORT_SNAPSHOT "$(! is_volatile || value dbfilename)")
-    print_plan
+    [[ ! $sentinel_unit ]] || units+=("$sentinel_unit")
+    [[ $(value min-replicas-to-write) == 0 ]] || warnings+=("A primary rejects writes until its replicas are in sync again.")
+    add_variables EXPORT_SNAPSHOT "$(! is_volatile || value dbfilename)" EXPORT_ROLE "$(print_role)"
 }
 
+# write_unit [OPTION]
 write_unit() {
     cat >"/etc/systemd/system/$unit" <<UNIT
 [Unit]
@@ -84,7 +91,7 @@ After=network.target
 RequiresMountsFor=$data
 
 [Service]
-ExecStart=$program $config
+ExecStart=$program $config${1:+ $1}
 User=$owner
 Group=$group
 Restart=always
@@ -116,15 +123,19 @@ prepare_export() {
     install -d -o "$owner" -g "$group" -m 750 "$folder"
     "${as_user[@]}" touch "$folder/exporting"
     "${as_user[@]}" tee "$folder/users.acl" <<<"$users" >/dev/null
-    printf '%s\n' "port $port" "dir $data" "aclfile $folder/users.acl" ${socket:+"unixsocket $socket"} "$text" |
+    printf '%s\n' "port $(value port)" "dir $data" "aclfile $folder/users.acl" ${socket:+"unixsocket $socket"} "$text" |
         "${as_user[@]}" tee "$config" >/dev/null
     [[ ! $unit ]] || write_unit
+    find_guest_sentinel
+    [[ ! $sentinel_unit ]] || unit=$sentinel_unit config=$sentinel_config socket='' write_unit --sentinel
     sync -f /etc
     [[ ! $unit ]] || systemctl daemon-reload
 }
 
 adopt() {
     use_export
+    export_role
+    export_sentinel
     ! is_origin || set_guard off
     [[ $unit ]] || make_runtime_folder
 }
@@ -133,7 +144,7 @@ revert_export() {
     use_export
     set_guard on
     ! is_origin && [[ -e ${config%/*}/exporting ]] || return 0
-    rm -f "/etc/systemd/system/$name.service"
+    rm -f "/etc/systemd/system/$name"{,-sentinel}.service
     rm -rf "${config%/*}"
     [[ ! $unit ]] || systemctl daemon-reload
 }
@@ -146,5 +157,7 @@ finish_export() {
     ! is_origin || return 0
     rm -f "${config%/*}/exporting"
     [[ ! $unit ]] || systemctl enable --quiet -- "$unit"
+    [[ ! -e ${config%/*}/sentinel.conf ]] || systemctl enable --quiet -- "$name-sentinel.service"
+    [[ ! -e ${ORIGIN_SENTINEL_CONFIG:-} ]] || systemctl disable --quiet -- "$ORIGIN_SENTINEL_UNIT"
     [[ ! ${VM_ORIGIN_UNIT:-} ]] || systemctl disable --quiet -- "$VM_ORIGIN_UNIT" || [[ ! -e $ORIGIN_CONFIG ]]
 }

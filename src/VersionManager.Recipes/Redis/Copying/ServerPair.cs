@@ -1,0 +1,49 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Copying;
+
+/// <summary>The source and the target of a copy.</summary>
+internal sealed record ServerPair(Server Source, Server Target)
+{
+    public Options Options => Source.Options;
+
+    public Hook Hook => Options.Hook;
+
+    public bool IsShadow => Options.IsShadow;
+
+    public int MaxPause => Hook.Number("VM_MAX_PAUSE_MS", 10_000);
+
+    /// <summary>Each program reads the snapshots of its earlier versions. Valkey was forked from Redis 7.2.</summary>
+    public bool TargetReadsSnapshot =>
+        Source.Info.IsValkey == Target.Info.IsValkey
+            ? Target.Info.Series >= Source.Info.Series
+            : Target.Info.IsValkey && Source.Info.Series <= 702;
+
+    /// <summary>Changes when either server restarts.</summary>
+    public string Runs => Source.Info["run_id"] + Target.Info["run_id"];
+
+    public static ServerPair Connect(Options options)
+    {
+        Cutover cutover = options.Cutover;
+        return new(Open(!cutover.IsForward, cutover.From), Open(cutover.IsForward, cutover.To));
+
+        Server Open(bool isOwn, string version)
+        {
+            Server server = new Server(options, isOwn) { Label = $"version {version}" }.Connect();
+            server.Label += $" ({(server.Info.IsValkey ? "Valkey" : "Redis")} {RawText.Decode(server.Info.Release)})";
+            server.WaitWhile(info => info.IsLoading);
+            return server;
+        }
+    }
+
+    /// <summary>
+    /// The target must not be a replica beside real ones: it would count for WAIT and min-replicas-to-write, and Sentinel would
+    /// offer it to clients. A Cluster node cannot replicate from another cluster.
+    /// </summary>
+    public bool NeedsLogicalCopy(bool isReplicated) =>
+        Hook.Choice("REDIS_COPY", "auto", "auto", "logical") == "logical" || isReplicated || !TargetReadsSnapshot;
+
+    public void Report(double fraction, string message, long lagBytes) => Hook.Progress(fraction, message, Math.Max(0, lagBytes));
+}

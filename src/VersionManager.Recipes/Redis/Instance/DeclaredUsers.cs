@@ -1,0 +1,78 @@
+using System.Security.Cryptography;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Instance;
+
+/// <summary>Merges the users that a release declares into the server's ACL file.</summary>
+internal sealed class DeclaredUsers(Options options)
+{
+    private readonly Dictionary<string, string> _unchanged = [];
+
+    public static string HashOf(string declaration) => Hash($"user {declaration}\n");
+
+    public static bool IsOpen(string rules) => rules.Split(' ').Contains("nopass");
+
+    public static bool Admits(string rules, string password) =>
+        rules.Split(' ') is var words && words.Contains("on") && (IsOpen(rules) || words.Contains($"#{Hash(password)}"));
+
+    /// <summary>The name and rules of each user in an ACL file.</summary>
+    public static Dictionary<string, string> ReadFile(string path) =>
+        ConfigFile
+            .Lines(Files.ReadOrEmpty(path))
+            .GroupBy(line => line.Text.Split(' ')[0])
+            .ToDictionary(lines => lines.Key, lines => lines.Last().Text);
+
+    /// <summary>The default user and the hooks' one get all permissions, unless the configuration declares them.</summary>
+    public Dictionary<string, string> All()
+    {
+        Dictionary<string, string> users = new(options.Config.Users);
+        string required = options.User == "default" ? options.Password : options.Config["requirepass"] ?? "";
+        if (required.Length > 0 && IsOpen(users.GetValueOrDefault("default", "")))
+            throw new HookException(
+                "A password is set, but 'user default' has 'nopass' in the configuration. Remove one of them."
+            );
+        // Creating the hooks' user must not leave a server open that looks password-protected.
+        Add("default", required.Length > 0 ? required : options.Password);
+        Add(options.User, options.Password);
+        return users;
+
+        void Add(string name, string password) =>
+            users.TryAdd(name, $"{name} on {(password.Length > 0 ? $"#{Hash(password)}" : "nopass")} ~* &* +@all");
+    }
+
+    /// <summary>A new or changed declaration replaces the saved user. Saved changes stay unless they lock the hooks out.</summary>
+    public void Write()
+    {
+        string file = options.Config.AclFile;
+        Dictionary<string, string> saved = ReadFile(file);
+        Dictionary<string, string> known = File.Exists(file) ? StateFolder.ReadPairs(options.Own.DeclaredUsers) : [];
+        Dictionary<string, string> declared = All();
+        _unchanged.Clear();
+        foreach ((string name, string declaration) in declared)
+        {
+            bool isUsable = name != options.User || Admits(saved.GetValueOrDefault(name, ""), options.Password);
+            if (isUsable && known.TryGetValue(name, out string? origin) && origin.Split(' ')[0] == HashOf(declaration))
+                _unchanged[name] = origin;
+            else
+                saved[name] = declaration;
+        }
+        // A file that the server has saved stays as it is, so that a start needs no free space.
+        if (_unchanged.Count < declared.Count)
+            StateFolder.Write(file, string.Concat(saved.Values.Order(StringComparer.Ordinal).Select(user => $"user {user}\n")));
+    }
+
+    /// <summary>Notes what the declarations have resulted in, so that hooks can tell that from changes at run time.</summary>
+    public void Describe(Dictionary<string, string> rules) =>
+        StateFolder.WritePairs(
+            options.Own.DeclaredUsers,
+            All()
+                .ToDictionary(
+                    user => user.Key,
+                    user => _unchanged.GetValueOrDefault(user.Key) ?? $"{HashOf(user.Value)} {rules.GetValueOrDefault(user.Key)}"
+                )
+        );
+
+    private static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
+}

@@ -1,0 +1,197 @@
+using System.Diagnostics;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Supervision;
+
+namespace VersionManager.Recipes.Redis.Instance;
+
+/// <summary>Runs one server of the guest, and carries out the hooks' requests one at a time.</summary>
+internal sealed class InstanceManager
+{
+    private readonly Options _options;
+    private readonly StateFolder _state;
+    private readonly DataFiles _files;
+    private readonly DeclaredUsers _users;
+    private readonly Role _role;
+    private readonly Sentinel _sentinel;
+    private readonly IdlePorts _idle;
+    private readonly Supervisor _supervisor;
+    private readonly TaskCompletionSource _started = new();
+    private Process? _process;
+    private bool _startsLocked;
+
+    public InstanceManager(Options options)
+    {
+        (_options, _state) = (options, options.Own);
+        (_files, _users, _role, _sentinel) = (new(options), new(options), new(options), new(options));
+        _idle = new IdlePorts(options);
+        _supervisor = new Supervisor(Launch, Stop);
+    }
+
+    /// <summary>Returns the server's exit status.</summary>
+    public int Run()
+    {
+        bool isFirstStart = !Directory.Exists(_state.Control);
+        bool hasPredecessor = _options.Hook["VM_PREDECESSOR_VERSION"] is not null;
+        if (_state.HasPartialCopy)
+            _files.Restore();
+        new DataImport(_options, isFirstStart).Run();
+        if (isFirstStart && hasPredecessor && _options.IsCluster && !_options.IsShadow)
+            _files.SetIsolated(true);
+        if (!File.Exists(_state.Sentinel) && !_options.IsShadow && Sentinel.Seed(_options) is string seed)
+            _sentinel.Replace(seed);
+        // Only the activate hook knows that a version is active, but an application's first start has no other one to protect.
+        _startsLocked = _options.MayLock && (hasPredecessor || !isFirstStart);
+        _idle.Open();
+        _state.Serve(Handle);
+        int status = _supervisor.Run(() =>
+        {
+            Attempt(AwaitStart);
+            _started.SetResult();
+            new Thread(_role.Watch) { IsBackground = true }.Start();
+            new Thread(WatchSentinel) { IsBackground = true }.Start();
+        });
+        _sentinel.Stop();
+        return status;
+    }
+
+    // A child that is saving would replace restored files.
+    private static void Kill(Process server) => server.Kill(entireProcessTree: true);
+
+    private void Handle(Request request, string argument)
+    {
+        _started.Task.Wait();
+        if (request is Request.Join or Request.Rejoin or Request.TrySentinel or Request.StartSentinel)
+            _idle.Close();
+        Action? action = request switch
+        {
+            Request.Keep => () => _files.Keep(argument),
+            Request.Complete => _files.Complete,
+            Request.Revert when _state.HasPartialCopy || _files.IsCopyOf(argument) => Revert,
+            Request.Forget when !_state.HasPartialCopy => _files.Forget,
+            Request.Carry => () => _files.Carry(argument.Split(' ')[0], argument.Split(' ', 2)[1]),
+            Request.Transient => () => File.WriteAllText(_state.Transient, ""),
+            Request.Lock => () => WithServer(WriteLock.Lock),
+            Request.Unlock => () => WithServer(WriteLock.Unlock),
+            Request.TrackRole => () => WithServer(server => _role.Save(server, startsTracking: true)),
+            Request.Join => () => Restart(Kill, () => _files.Join(argument)),
+            Request.Isolate when !File.Exists(_state.Isolated) => () => Restart(StopOrFail, () => _files.SetIsolated(true)),
+            Request.Rejoin when File.Exists(_state.Isolated) => () => Restart(StopOrFail, () => _files.SetIsolated(false)),
+            Request.SetSentinel => () => _sentinel.Replace(argument),
+            Request.TrySentinel => () => TrySentinel(argument),
+            Request.StartSentinel => _sentinel.Start,
+            Request.StopSentinel => _sentinel.Stop,
+            _ => null,
+        };
+        action?.Invoke();
+    }
+
+    private Process Launch()
+    {
+        _users.Write();
+        Attempt(() => File.WriteAllText(_state.Restarted, ""));
+        return _process = new Launcher(_options).Start(_startsLocked);
+    }
+
+    private void AwaitStart()
+    {
+        using var server = new Server(_options, isOwn: true);
+        while (!server.TryOpen())
+        {
+            if (_process!.WaitForExit(5))
+                throw new HookException($"The server of version {_options.Hook["VM_VERSION"]} has exited. See Get-VmLog.");
+        }
+        if (server.LogIn() is null && server.HasConfig)
+            Attempt(() => Describe(server));
+        else if (_startsLocked)
+        {
+            _options.Hook.Print("The hooks cannot use CONFIG, so this server accepts writes even while it is not active.");
+            _supervisor.WhileStopped(Kill, () => _startsLocked = false);
+        }
+    }
+
+    // Notes what the release itself configures, so that hooks can tell it from changes made at run time.
+    private void Describe(Server server)
+    {
+        if (server.IsVolatile())
+            new Shutdown(server).TryMakeItSave();
+        StateFolder.WriteSettings(_state.Initial, server.Settings(), isDurable: false);
+        StateFolder.WritePairs(_state.Stated, _options.Config.Stated(), isDurable: false);
+        _users.Describe(server.Users());
+    }
+
+    private void Revert()
+    {
+        _options.Hook.Print("Restoring the data from before the unfinished copy.");
+        lock (_role.Saving)
+            Restart(Kill, _files.Restore);
+    }
+
+    private void Restart(Action<Process> stop, Action change)
+    {
+        _startsLocked = _options.MayLock;
+        _supervisor.WhileStopped(stop, change);
+        AwaitStart();
+    }
+
+    private void Stop(Process process)
+    {
+        _sentinel.Stop();
+        Attempt(() => WithServer(server => _role.Save(server)));
+        Attempt(() => WithServer(server => new Shutdown(server).Prepare()));
+        Libc.Kill(process.Id, Libc.Terminate);
+        // Its success is a lost connection.
+        Attempt(() => WithServer(server => new Shutdown(server).Hasten()), isQuiet: true);
+    }
+
+    // A server that cannot save refuses to stop.
+    private void StopOrFail(Process process)
+    {
+        Stop(process);
+        if (!process.WaitForExit(TimeSpan.FromSeconds(30)))
+            throw new HookException($"The server of version {_options.Hook["VM_VERSION"]} does not stop. See Get-VmLog.");
+    }
+
+    private void TrySentinel(string state)
+    {
+        _sentinel.Stop();
+        _sentinel.Replace(state);
+        try
+        {
+            _sentinel.Start();
+        }
+        finally
+        {
+            _sentinel.Stop();
+        }
+        // Unless the state changes, the pause then writes nothing.
+        _sentinel.Replace(state);
+    }
+
+    private void WatchSentinel()
+    {
+        for (; ; Thread.Sleep(1000))
+            Attempt(_sentinel.RestartAfterCrash);
+    }
+
+    private void WithServer(Action<Server> action)
+    {
+        using var server = new Server(_options, isOwn: true);
+        action(server.Connect());
+    }
+
+    // A failure here must not take the server down. After the server's exit, its own last line is the reason.
+    private void Attempt(Action action, bool isQuiet = false)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            if (!isQuiet && _process is { HasExited: false })
+                _options.Hook.Warn(error.Message);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Diagnostics;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Instance;
+
+/// <summary>Starts the server with the recipe's defaults, the release's configuration, and what a guest requires.</summary>
+internal sealed class Launcher(Options options)
+{
+    /// <summary>A server opens some of these paths as soon as it reads them, so overriding them is not enough.</summary>
+    public static bool IsForHosts(string directive) =>
+        directive is "dir" or "logfile" or "pidfile" or "unixsocket" or "daemonize" or "supervised";
+
+    /// <summary>The configuration has secrets, and goes to standard input. So CONFIG REWRITE fails instead of being ignored.</summary>
+    public Process Start(bool isLocked)
+    {
+        byte[] config = RawText.Encoding.GetBytes(string.Join('\n', Lines(isLocked)) + "\n");
+        if (options.Socket is string socket)
+            Directory.CreateDirectory(Path.GetDirectoryName(socket)!);
+        Process server = Process.Start(
+            new ProcessStartInfo(options.Program, "-") { RedirectStandardInput = true, WorkingDirectory = options.Release }
+        )!;
+        using Stream input = server.StandardInput.BaseStream;
+        input.Write(config);
+        return server;
+    }
+
+    // Some settings take several arguments.
+    private static IEnumerable<string> Format(string name, string value) =>
+        name switch
+        {
+            _ when value.Length == 0 => [$"{name} \"\""],
+            "save" => ["save \"\"", .. value.Split(' ').Chunk(2).Select(point => $"save {string.Join(' ', point)}")],
+            "client-output-buffer-limit" => value.Split(' ').Chunk(4).Select(limit => $"{name} {string.Join(' ', limit)}"),
+            "oom-score-adj-values" or "latency-tracking-info-percentiles" or "shutdown-on-sigint" or "shutdown-on-sigterm" =>
+            [
+                $"{name} {value}",
+            ],
+            _ => [$"{name} {Words.Quote(value)}"],
+        };
+
+    private static string FormatPath(string name, string path) => $"{name} {Words.Quote(RawText.From(path))}";
+
+    private List<string> Lines(bool isLocked)
+    {
+        ConfigFile config = options.Config;
+        Dictionary<string, string> carried = StateFolder.ReadSettings(options.Own.Carried);
+        var bind = new Bind(options);
+        List<string> lines = ["appendonly yes", "appendfsync always"];
+        if (config["save"] is null && config.IsOn("appendonly", true))
+            lines.Add("save \"\"");
+        // A server that was meant for localhost must not become public without a password.
+        if (!bind.IsLoopback)
+            lines.Add("protected-mode no");
+        lines.AddRange(
+            config
+                .Directives.Where(line => !IsForHosts(line.Name) && line.Name is not ("requirepass" or "replicaof" or "slaveof"))
+                .Select(line => $"{line.Name} {line.Text}")
+        );
+        lines.AddRange(carried.SelectMany(setting => Format(setting.Key, setting.Value)));
+        if (isLocked && WriteLock.Of(name => carried.GetValueOrDefault(name) ?? config[name]).Locked is var locked)
+            lines.AddRange($"{WriteLock.CountName} {locked.Count}", $"{WriteLock.LagName} {locked.Lag}");
+        lines.AddRange(bind.Directives());
+        if (options.IsShadow || File.Exists(options.Own.Isolated))
+            lines.Add("cluster-enabled no");
+        else if (new Role(options).Primary() is string primary)
+            lines.Add($"replicaof {primary}");
+        if (options.Socket is string socket)
+            lines.Add(FormatPath("unixsocket", socket));
+        return
+        [
+            .. lines,
+            $"port {(options.IsTlsOnly ? 0 : options.Port)}",
+            FormatPath("dir", options.Own.Folder),
+            FormatPath("aclfile", config.AclFile),
+        ];
+    }
+}

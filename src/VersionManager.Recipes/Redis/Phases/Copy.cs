@@ -1,0 +1,102 @@
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Phases;
+
+/// <summary>The migrate and reverse hook. It makes the target equal to the source, in either direction.</summary>
+internal sealed class Copy
+{
+    private readonly ServerPair _servers;
+    private readonly Server _source;
+    private readonly Server _target;
+    private readonly Topology _topology;
+    private readonly TopologyCopy _place;
+    private readonly Limits _limits;
+    private readonly ICopyMethod _method;
+
+    public Copy(Options options)
+    {
+        _servers = ServerPair.Connect(options);
+        (_source, _target) = _servers;
+        _topology = new Topology(_servers);
+        _place = new TopologyCopy(_servers, _topology);
+        bool isLogical = _servers.NeedsLogicalCopy(_topology.IsReplicated);
+        _limits = new Limits(_servers, isLogical);
+        _method = isLogical ? new LogicalCopy(_servers, _topology) : new Replication(_servers);
+        Directory.CreateDirectory(options.Work());
+    }
+
+    /// <summary>Exists once a source without the lock has been paused instead.</summary>
+    public static string PausedFile(Options options) => options.Work("paused");
+
+    public void Precopy()
+    {
+        CheckLimits();
+        _topology.Record();
+        // The target may also have been a replica before the source lost all of its own.
+        if (_topology.IsRebuilt || (!_target.Info.IsPrimary && !_target.IsAttached))
+            _place.Run();
+        if (_topology.IsReplica)
+            return;
+        _method.Precopy();
+        if (!_servers.IsShadow)
+            return;
+        new KeyComparison(_servers, _method).CompareNames();
+        _method.Precopy();
+    }
+
+    public void Final()
+    {
+        _topology.AssertAsRecorded();
+        CheckLimits();
+        if (_topology.IsRebuilt)
+            _place.AssertKept();
+        if (!_servers.IsShadow)
+            StopWrites();
+        if (!_topology.IsReplica)
+        {
+            new KeyComparison(_servers, _method).CatchUpAndCount();
+            // The same data can take more memory in another version, which evicts keys once the copy is finished.
+            _limits.CheckMemory(_target);
+            _method.Finish();
+        }
+        new SettingsCopy(_servers).Run();
+        new UserCopy(_servers).Run();
+        if (_topology.IsRebuilt)
+            _place.Finish();
+
+        _target.Persist();
+        _target.RestoreSettings();
+        if (!_target.State.IsSupervised)
+            return;
+        _target.State.Send(Request.Complete);
+        if (
+            !_target.Info.Has("aof_enabled")
+            && _target.IsVolatile()
+            && !File.Exists(_source.State[RawText.Decode(_source["dbfilename"])])
+        )
+            _target.State.Send(Request.Transient);
+    }
+
+    private void CheckLimits()
+    {
+        _topology.Check();
+        // A replica of a cluster redirects other reads.
+        if (_topology.Nodes.Count > 0)
+            _source.Call("READONLY");
+        _limits.CheckDatabases();
+        _limits.CheckMemory(_source);
+    }
+
+    private void StopWrites()
+    {
+        // Discard commands that fenced clients have left in the source's buffers. None of them was acknowledged.
+        _source.Call("CLIENT", "KILL", "TYPE", "normal");
+        if (WriteLock.Of(_source).IsLocked)
+            return;
+        // The source's release cannot undo a lock, but this pause ends by itself.
+        File.WriteAllText(PausedFile(_servers.Options), "");
+        _source.Try("CLIENT", "PAUSE", $"{_servers.MaxPause}", "WRITE");
+    }
+}

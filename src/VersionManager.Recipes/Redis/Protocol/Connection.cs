@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Text;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Redis.Protocol;
+
+/// <summary>
+/// One connection to one server. It never reconnects, retries or follows a redirection, as an application's client would: that
+/// could hide a restart, or apply a copied command twice.
+/// </summary>
+internal sealed class Connection : IDisposable
+{
+    private readonly Socket _socket;
+    private readonly Stream _stream;
+    private readonly RespInput _input;
+    private readonly ArrayBufferWriter<byte> _output = new();
+    private readonly string _label;
+
+    private Connection(Socket socket, Stream stream, string label) =>
+        (_socket, _stream, _input, _label) = (socket, stream, new(stream), label);
+
+    public int QueuedBytes => _output.WrittenCount;
+
+    /// <summary>Returns null if nothing listens.</summary>
+    public static Connection? TryOpen(
+        string host,
+        int port,
+        string label,
+        Func<SslClientAuthenticationOptions>? tls = null,
+        int timeoutMilliseconds = 0
+    )
+    {
+        AddressFamily family = host.Contains(':', StringComparison.Ordinal)
+            ? AddressFamily.InterNetworkV6
+            : AddressFamily.InterNetwork;
+        // Linux applies the send timeout to connecting.
+        var socket = new Socket(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, SendTimeout = 5000 };
+        try
+        {
+            socket.Connect(host, port);
+            socket.SendTimeout = socket.ReceiveTimeout = timeoutMilliseconds;
+            var plain = new NetworkStream(socket, ownsSocket: true);
+            if (tls is null)
+                return new(socket, plain, label);
+            var secure = new SslStream(plain);
+            secure.AuthenticateAsClient(tls());
+            return new(socket, secure, label);
+        }
+        catch (Exception error) when (error is SocketException or IOException or AuthenticationException)
+        {
+            socket.Dispose();
+            return error is SocketException
+                ? null
+                : throw new HookException($"TLS with {label} failed: {error.GetBaseException().Message}");
+        }
+    }
+
+    /// <summary>Whether the server closes an idle connection within this time, or has closed it.</summary>
+    public bool Closes(TimeSpan within) => _socket.Poll(within, SelectMode.SelectRead);
+
+    public void Queue(params IReadOnlyList<string> command)
+    {
+        Append($"*{command.Count}");
+        foreach (string word in command)
+        {
+            Append($"${word.Length}");
+            Append(word);
+        }
+    }
+
+    /// <summary>Sends what is queued, and reads the next response.</summary>
+    public Reply Read()
+    {
+        try
+        {
+            if (QueuedBytes > 0)
+                _stream.Write(_output.WrittenSpan);
+            _output.ResetWrittenCount();
+            return _input.Read() ?? throw new HookException($"Lost the connection to {_label}.");
+        }
+        catch (IOException error)
+        {
+            throw new HookException($"Lost the connection to {_label}: {error.GetBaseException().Message}");
+        }
+    }
+
+    public Reply Try(params IReadOnlyList<string> command)
+    {
+        Queue(command);
+        return Read();
+    }
+
+    public void Dispose() => _stream.Dispose();
+
+    private void Append(string line)
+    {
+        RawText.Encoding.GetBytes(line, _output);
+        _output.Write("\r\n"u8);
+    }
+}

@@ -1,0 +1,50 @@
+using VersionManager.Recipes.Redis.Protocol;
+
+namespace VersionManager.Recipes.Redis.Servers;
+
+/// <summary>The response to INFO or CLUSTER INFO.</summary>
+internal sealed class Info(string text)
+{
+    private readonly ILookup<string, string> _fields = text.Split("\r\n")
+        .Select(line => line.Split(':', 2))
+        .ToLookup(parts => parts[0], parts => parts[^1]);
+
+    public bool IsPrimary => this["role"] == "master";
+
+    public bool IsLinked => this["master_link_status"] == "up";
+
+    public bool IsLoading => Has("loading") || Has("async_loading");
+
+    public bool IsValkey => this["server_name"] == "valkey";
+
+    public string Release => this[IsValkey ? "valkey_version" : "redis_version"];
+
+    /// <summary>702 for 7.2.x.</summary>
+    public long Series =>
+        Release.Split('.') is [string major, string minor, ..] ? 100 * Words.Number(major) + Words.Number(minor) : 0;
+
+    public IEnumerable<string> Modules => _fields["module"].Select(line => Parts(line)["name"]).Where(name => name != "lua");
+
+    /// <summary>Each has an ip, a port and a state.</summary>
+    public IEnumerable<Info> Replicas => Numbered("slave").Select(line => line.Parts);
+
+    /// <summary>Those that have keys.</summary>
+    public IEnumerable<(int Number, Info Parts)> Databases => Numbered("db");
+
+    /// <summary>A rough time for a logical copy: 100,000 keys or 20 MB per second.</summary>
+    public long CopyMilliseconds => Number("used_memory_dataset") / 20000 + Databases.Sum(db => db.Parts.Number("keys")) / 100;
+
+    /// <summary>Empty if absent.</summary>
+    public string this[string name] => _fields[name].LastOrDefault() ?? "";
+
+    public long Number(string name) => Words.Number(this[name]);
+
+    public bool Has(string name) => Number(name) != 0;
+
+    private static Info Parts(string line) => new(line.Replace(",", "\r\n").Replace('=', ':'));
+
+    private IEnumerable<(int Number, Info Parts)> Numbered(string prefix) =>
+        from field in _fields
+        where field.Key.StartsWith(prefix, StringComparison.Ordinal) && field.Key[prefix.Length..] is [>= '0' and <= '9', ..]
+        select ((int)Words.Number(field.Key[prefix.Length..]), Parts(field.Last()));
+}

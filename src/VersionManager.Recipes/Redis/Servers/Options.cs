@@ -1,0 +1,108 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
+
+namespace VersionManager.Recipes.Redis.Servers;
+
+/// <summary>The recipe's options for one server of the guest, from the environment and the release's configuration.</summary>
+internal sealed class Options
+{
+    private Options(Hook hook, int index, string data)
+    {
+        (Hook, Index, Own) = (hook, index, new StateFolder(data));
+        Other = new StateFolder(Path.Join(hook["VM_PREDECESSOR_STATE"] ?? "/nonexistent", $"{index}"));
+        Config = new ConfigFile(Release, data);
+        Config.Add(Raw("REDIS_SECRET_CONFIG") ?? "");
+        string[] files = ["redis.conf", "valkey.conf"];
+        files = (index > 0 ? FurtherFile(index) : hook["REDIS_CONFIG"]) is string chosen
+            ? [chosen]
+            : [.. files.Where(name => File.Exists(Path.Join(Release, name)))];
+        if (files.Length > 1)
+            throw new HookException("The release has both redis.conf and valkey.conf. Remove one, or choose with REDIS_CONFIG.");
+        Array.ForEach(files, file => Config.AddFile(file));
+        string plain = (index == 0 ? hook["REDIS_PORT"] : null) ?? Config["port"] ?? "6379";
+        IsTlsOnly = plain == "0";
+        string port = IsTlsOnly ? Config["tls-port"] ?? "0" : plain;
+        Port = Words.Number(port) is > 0 and < 65536 and long number
+            ? (int)number
+            : throw new HookException($"The port is '{port}', but the recipe needs a 'port' or a 'tls-port'.");
+    }
+
+    public Hook Hook { get; }
+
+    /// <summary>The server's place among those of the guest, and that of its state folder.</summary>
+    public int Index { get; }
+
+    public ConfigFile Config { get; }
+
+    public StateFolder Own { get; }
+
+    /// <summary>The older version's folder, which is read-only here.</summary>
+    public StateFolder Other { get; }
+
+    /// <summary>Where the hooks connect.</summary>
+    public int Port { get; }
+
+    public bool IsTlsOnly { get; }
+
+    public int OtherPort => Index == 0 ? Hook.Number("REDIS_PREDECESSOR_PORT", Port) : Port;
+
+    public string Release => Hook.Require("VM_PATH");
+
+    public Cutover Cutover => new(Hook);
+
+    public bool IsShadow => Cutover.IsShadow;
+
+    public bool IsCluster => Config.IsOn("cluster-enabled", false);
+
+    /// <summary>In either guest, this address leads to the other one.</summary>
+    public string Link => Hook["VM_PREDECESSOR_ADDRESS"] ?? "169.254.77.2";
+
+    public string User => Raw("REDIS_USER") ?? "default";
+
+    public string Password => Raw("REDIS_PASSWORD") ?? Config["requirepass"] ?? "";
+
+    public string OtherPassword => Raw("REDIS_PREDECESSOR_PASSWORD") ?? Password;
+
+    public string? Socket => IsShadow || Index > 0 ? null : Hook["REDIS_SOCKET"];
+
+    /// <summary>A release with an activate hook of its own might never be unlocked.</summary>
+    public bool MayLock =>
+        Hook.Variables.GetValueOrDefault("VM_ACTIVATE_HOOK")?.Contains("recipe/activate.sh", StringComparison.Ordinal) ?? true;
+
+    public string Program =>
+        (Hook["REDIS_BIN"] is string folder ? [folder] : (Hook["PATH"] ?? "").Split(':'))
+            .SelectMany(path =>
+                (string[])[Path.Combine(Release, path, "redis-server"), Path.Combine(Release, path, "valkey-server")]
+            )
+            .OrderBy(Path.GetFileName, StringComparer.Ordinal)
+            .FirstOrDefault(Libc.IsExecutable)
+        ?? throw new HookException(
+            $"Neither redis-server nor valkey-server is in {Hook["REDIS_BIN"] ?? "PATH"}. "
+                + "Install one, or set REDIS_BIN to its folder."
+        );
+
+    /// <summary>The first server, and one more for each of redis.1.conf, redis.2.conf and so on.</summary>
+    public static List<Options> OfAllServers(Hook hook)
+    {
+        string[] folders = hook["VM_STATE"]?.Split(':') ?? [];
+        List<Options> all = [];
+        for (int index = 0; index == 0 || File.Exists(Path.Join(hook["VM_PATH"], FurtherFile(index))); index++)
+        {
+            if (index == folders.Length)
+                throw new HookException("The redis recipe needs a state folder for each server. Name them with -State.");
+            all.Add(new Options(hook, index, folders[index]));
+        }
+        return all;
+    }
+
+    public string? Raw(string variable) => Hook[variable] is string value ? RawText.From(value) : null;
+
+    /// <summary>A file of the hooks, which lasts until the cleanup.</summary>
+    public string Work(string name = "") => Own[$"cutover/{name}"];
+
+    /// <summary>The path that a directive names.</summary>
+    public string PathOf(string directive, string fallback = "") => Own[RawText.Decode(Config[directive] ?? fallback)];
+
+    private static string FurtherFile(int index) => $"redis.{index}.conf";
+}

@@ -1,0 +1,75 @@
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Redis.Servers;
+
+/// <summary>
+/// Temporary changes to a server's settings. The original is saved first, since a hook can be killed, and under the server's run
+/// id, since a restart restores it too.
+/// </summary>
+internal static class Overrides
+{
+    public const string Preamble = "aof-use-rdb-preamble";
+    private const string Title = "proc-title-template";
+    private const string ShadowPrefix = " vmproxy-shadow:";
+
+    public static void Override(this Server server, string name, string value)
+    {
+        string present = server[name];
+        if (present == value)
+            return;
+        Dictionary<string, string> originals = StateFolder.ReadSettings(FileOf(server));
+        if (originals.TryAdd(name, present))
+            StateFolder.WriteSettings(FileOf(server), originals, isDurable: false);
+        server[name] = value;
+    }
+
+    public static string Original(this Server server, string name) =>
+        StateFolder.ReadSettings(FileOf(server)).GetValueOrDefault(name) ?? server[name];
+
+    public static void RestoreSettings(this Server server)
+    {
+        foreach ((string name, string value) in StateFolder.ReadSettings(FileOf(server)))
+            server[name] = value;
+        Files.Delete(FileOf(server));
+    }
+
+    /// <summary>All settings, without temporary changes and without the lock.</summary>
+    public static Dictionary<string, string> Settings(this Server server)
+    {
+        Dictionary<string, string> settings = [];
+        foreach (string[] pair in server.Call("CONFIG", "GET", "*").Chunk(2))
+            settings[pair[0]] = pair[1];
+        if (SavedForShadow(settings.GetValueOrDefault(Title, "")) is [string title, string preamble, string log, string sync])
+            (settings[Title], settings[Preamble], settings["appendonly"], settings["appendfsync"]) = (title, preamble, log, sync);
+        foreach ((string name, string value) in StateFolder.ReadSettings(FileOf(server)))
+            settings[name] = value;
+        WriteLock original = WriteLock.Of(settings.GetValueOrDefault).Unlocked;
+        (settings[WriteLock.CountName], settings[WriteLock.LagName]) = ($"{original.Count}", $"{original.Lag}");
+        return settings;
+    }
+
+    /// <summary>A failed shadow loses its files, so the source keeps the original values itself, in its process title.</summary>
+    public static void LogCommandsForShadow(this Server source)
+    {
+        string title = source[Title];
+        if (SavedForShadow(title) is null)
+            title += $"{ShadowPrefix}{source[Preamble]},{source["appendonly"]},{source["appendfsync"]}";
+        string sync = source["appendonly"] == "yes" ? source["appendfsync"] : "no";
+        source.Call("CONFIG", "SET", Title, title, Preamble, "no", "appendonly", "yes", "appendfsync", sync);
+    }
+
+    public static void RestoreAfterShadow(this Server source)
+    {
+        if (SavedForShadow(source[Title]) is not [string title, string preamble, string log, string sync])
+            return;
+        source.Call("CONFIG", "SET", Preamble, preamble, "appendonly", log, "appendfsync", sync);
+        if (log == "yes")
+            source.StartRewrite();
+        source[Title] = title;
+    }
+
+    private static string[]? SavedForShadow(string title) =>
+        title.Split(ShadowPrefix) is [string original, string saved] ? [original, .. saved.Split(',')] : null;
+
+    private static string FileOf(Server server) => server.Options.Work($"originals-{server.Info["run_id"]}");
+}

@@ -1,0 +1,105 @@
+using Microsoft.Win32.SafeHandles;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Supervision;
+
+namespace VersionManager.Recipes.Redis.Servers;
+
+/// <summary>The recipe's files in a server's state folder, and the socket of its supervising process.</summary>
+internal sealed class StateFolder(string folder)
+{
+    // A socket does not reach a process that runs on another kernel, as in user-mode Linux.
+    private static readonly string SocketName = $"supervisor-{File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()}";
+
+    public string Folder => folder;
+
+    public string Control => this["control"];
+
+    /// <summary>Settings from another version, or from the host.</summary>
+    public string Carried => this["carried-settings"];
+
+    /// <summary>The settings right after the start.</summary>
+    public string Initial => this["control/initial-settings"];
+
+    public string Stated => this["control/stated-settings"];
+
+    /// <summary>Exists from a server's start until its activation or a complete copy.</summary>
+    public string Restarted => this["control/restarted"];
+
+    /// <summary>For each declared user, a hash of the declaration and the rules that it resulted in.</summary>
+    public string DeclaredUsers => this["declared-users"];
+
+    /// <summary>The arguments of REPLICAOF.</summary>
+    public string Role => this["replication-role"];
+
+    /// <summary>While this exists, a Cluster node runs as a standalone server.</summary>
+    public string Isolated => this["cluster-isolated"];
+
+    public string Sentinel => this["sentinel-state.conf"];
+
+    public string Transient => this["transient-snapshot"];
+
+    public string Previous => this["previous"];
+
+    public string CopyId => this["previous/id"];
+
+    public string CopyComplete => this["previous/complete"];
+
+    public bool HasPartialCopy => Directory.Exists(Previous) && !File.Exists(CopyComplete);
+
+    /// <summary>Earlier recipes and other start commands have no supervising process. Another user's is closed.</summary>
+    public bool IsSupervised => Libc.IsWritable(Path.Join(Control, SocketName));
+
+    public string this[string name] => Path.Combine(folder, name);
+
+    /// <summary>Reads lines of a name and a text. A missing file has none.</summary>
+    public static Dictionary<string, string> ReadPairs(string path)
+    {
+        Dictionary<string, string> pairs = [];
+        foreach (string line in Files.ReadOrEmpty(path).Split('\n'))
+        {
+            if (line.Split(' ', 2) is [string name, string text])
+                pairs[name] = text;
+        }
+        return pairs;
+    }
+
+    public static Dictionary<string, string> ReadSettings(string path) =>
+        ReadPairs(path).ToDictionary(pair => pair.Key, pair => Words.Unquote(pair.Value));
+
+    public static void WritePairs(string path, Dictionary<string, string> pairs, bool isDurable = true) =>
+        Write(path, string.Concat(pairs.Select(pair => $"{pair.Key} {pair.Value}\n").Order(StringComparer.Ordinal)), isDurable);
+
+    public static void WriteSettings(string path, Dictionary<string, string> settings, bool isDurable = true) =>
+        WritePairs(path, settings.ToDictionary(pair => pair.Key, pair => Words.Quote(pair.Value)), isDurable);
+
+    /// <summary>An unchanged file needs no free space.</summary>
+    public static void Write(string path, string raw, bool isDurable = true)
+    {
+        if (!File.Exists(path) || RawText.ReadFile(path) != raw)
+            Files.Replace(path, raw, isDurable);
+    }
+
+    public void Serve(Action<Request, string> handle)
+    {
+        Array.ForEach(Directory.GetFiles(Directory.CreateDirectory(Control).FullName, "supervisor-*"), File.Delete);
+        using SafeFileHandle control = Libc.OpenForReading(Control);
+        ControlSocket.Serve(
+            (command, hook, _) => handle(Enum.Parse<Request>(command), hook["argument"] ?? ""),
+            SocketIn(control)
+        );
+    }
+
+    /// <summary>Returns when the request has been carried out.</summary>
+    public void Send(Request request, string argument = "")
+    {
+        using SafeFileHandle control = Libc.OpenForReading(Control);
+        var hook = new Hook(new Dictionary<string, string> { ["argument"] = argument }, Console.Out);
+        if (!ControlSocket.TrySend($"{request}", hook, SocketIn(control)))
+            throw new HookException("The recipe's supervising process is not running.");
+    }
+
+    // The folder's own path may be too long for a socket's address.
+    private static string SocketIn(SafeFileHandle control) => $"/proc/self/fd/{control.DangerousGetHandle()}/{SocketName}";
+}

@@ -1,0 +1,47 @@
+using System.Text;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Fuzzing;
+
+#pragma warning disable CA1416 // These use nothing of Linux.
+
+/// <summary>The parsers of the Redis recipe.</summary>
+internal static class RedisParsers
+{
+    public static void ReadText(byte[] input)
+    {
+        string raw = Encoding.Latin1.GetString(input);
+        if (Words.Unquote(Words.Quote(raw)) != raw)
+            throw new InvalidOperationException("A value is not read as it was written.");
+        _ = new Info(raw).CopyMilliseconds;
+        try
+        {
+            _ = ConfigFile.Lines(raw).Sum(line => Words.Split(line.Text).Count);
+            _ = ClusterNode.Parse(raw).ConvertAll(node => node.Format(hasShards: true));
+        }
+        catch (HookException)
+        {
+            // The operator gets this message.
+        }
+    }
+
+    public static void ReadLog(byte[] input)
+    {
+        var log = new RespInput(new MemoryStream(input));
+        var expiry = new Expiry(1000, targetHasFieldTtls: true);
+        try
+        {
+            while (log.Read() is { } command)
+                _ = expiry.Adapt(command.Values, forgetsDeleted: true);
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            // The copy fails with this message.
+        }
+        if (log.Consumed > input.Length)
+            throw new InvalidOperationException("The next replay would skip bytes.");
+    }
+}
