@@ -15,7 +15,7 @@ function Start-RedisReplicasHost {
     # A setting that differs between the servers, and that no file states.
     foreach ($server in Get-RedisServer -Demo $Demo) {
         Wait-Condition -Demo $Demo -What "$server has started" -Condition {
-            (Send-RedisCommand -Demo $Demo -Server $server -Command "CONFIG SET slowlog-max-len $($server -replace '\D')") -eq 'OK'
+            (Send-RedisCommand $Demo $server -Command "CONFIG SET slowlog-max-len $($server -replace '\D')") -eq 'OK'
         }
     }
     if ($Demo.Driver.Topology -eq 'cluster') {

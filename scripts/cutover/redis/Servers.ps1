@@ -29,7 +29,7 @@ function Get-RedisLayout {
     param([pscustomobject] $Demo)
     $fields = '^(role|master_(host|port|link_status)|connected_slaves|cluster_state):|^\w{40}$'
     $lines = foreach ($server in Get-RedisServer -Demo $Demo) {
-        @(Send-RedisCommand -Demo $Demo -Server $server -Command 'INFO replication', 'CLUSTER INFO', 'CLUSTER MYID') -match $fields
+        @(Send-RedisCommand $Demo $server -Command 'INFO replication', 'CLUSTER INFO', 'CLUSTER MYID') -match $fields
     }
     "$lines"
 }

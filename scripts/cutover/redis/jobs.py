@@ -3,6 +3,7 @@
 Usage: cutover.redis.jobs TOPOLOGY HOST PASSWORD
 """
 
+import logging
 import sys
 import time
 from collections import Counter
@@ -59,6 +60,8 @@ def repeat(step: Callable[[Any], None], server: Any, stop: Event) -> None:
 
 
 def main(*address: str) -> None:
+    # RedisCluster logs each closed connection.
+    logging.disable()
     jobs, stop, server = Jobs(), Event(), connect(*address)
     server.xgroup_create("events", "workers", mkstream=True)
     steps = [jobs.produce] + 3 * [jobs.pop, jobs.read]

@@ -35,7 +35,7 @@ Describe 'A primary with a replica, bound to the only address of its host' -Tag 
 
     It 'is imported, restarted and exported, and its replica follows' {
         Assert-Serving first
-        Import-Instance primary | Should -BeLike '*Replicas reconnect*Purging the package redis-tools*'
+        Import-Instance primary | Should -BeLike '*Purging the package redis-tools*Replicas reconnect*'
         Assert-Serving imported
         $null = Restart-AppVersion primary -ObserveSec 0 @On 6>$null
         Assert-Serving restarted

@@ -3,7 +3,7 @@
 Describe 'Redis with the topology <Topology>' -Tag Recipes -ForEach @{ Topology = 'sentinel' }, @{ Topology = 'cluster' } {
     BeforeAll {
         $root = Convert-Path "$PSScriptRoot/../../.."
-        Import-Module "$root/scripts/cutover/VersionManager.Cutover.psm1"
+        Import-Module "$root/scripts/cutover/VersionManager.Cutover.psm1", "$root/out/module/VersionManager"
         $demo = New-Demo -Application redis -Nodes 3 -TimeoutSeconds 120 -Artifacts "$root/out" -Testbed "roles-$PID"
         $demo.Driver.Topology, $demo.Driver.Imports = $Topology, $true
         Start-CutoverFleet -Demo $demo -With @{ Systemd = $true }
@@ -18,7 +18,8 @@ Describe 'Redis with the topology <Topology>' -Tag Recipes -ForEach @{ Topology 
             $client = "timeout 30 redis-cli --no-auth-warning -u redis://default:$($demo.Driver.Password)"
             $primary = @(Get-Primary)[0]
             $replica = (Send-RedisCommand $demo $primary ROLE)[2, 3] -join ':'
-            $command = $Topology -eq 'cluster' ? "$replica CLUSTER FAILOVER" : "$($primary -replace ':', ':2') SENTINEL FAILOVER cache"
+            $sentinel = $primary -replace ':', ':2'
+            $command = $Topology -eq 'cluster' ? "$replica CLUSTER FAILOVER" : "$sentinel SENTINEL FAILOVER cache"
             "$client@$command; for i in `$(seq 200); do $client@$primary ROLE | grep -qx slave && break; sleep 0.2; done"
         }
 

@@ -66,7 +66,7 @@ Describe 'A Redis shadow, <Method>' -Tag Recipes -ForEach @(
 Describe 'A Redis shadow with a logical copy (needs micromamba)' -Tag Recipes -Skip:$noValkey {
     AfterEach { Stop-Background }
 
-    It 'restores a source with <_> after the shadow and its state are gone' -ForEach 'appendonly no', 'proc-title-template "a b"' {
+    It 'restores a source with <_> after the shadow''s state is gone' -ForEach 'appendonly no', 'proc-title-template "a b"' {
         $cutover = Start-ShadowPair 2.0 1.0 $_
         $null = Send-Command $cutover.Source 'SET a 1'
         $before = Send-Command $cutover.Source 'CONFIG GET *' | Sort-Object

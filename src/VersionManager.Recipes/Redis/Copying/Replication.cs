@@ -59,7 +59,7 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
                 );
             if (source.Number("sync_full") - attempts > 3)
                 throw new HookException(
-                    $"Replication to {_target.Label} failed 3 times. Check its log, the disk space and client-output-buffer-limit."
+                    $"Replication to {_target.Label} failed 3 times. Check its log, disk space and client-output-buffer-limit."
                 );
             servers.Report(0.1, "copying the snapshot", source.Number("used_memory_dataset"));
         }

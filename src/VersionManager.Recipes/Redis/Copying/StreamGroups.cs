@@ -28,7 +28,7 @@ internal sealed class StreamGroups(Loader loader)
 
     private readonly List<List<string>> _held = [];
 
-    /// <summary>An approximate trim is logged as an exact one, but with its LIMIT, which only the server itself accepts.</summary>
+    /// <summary>An approximate trim is logged as an exact one, but with its LIMIT, which a client may not send.</summary>
     public static void RemoveTrimLimit(List<string> command)
     {
         for (int index = 2; command[0] is "XADD" or "XTRIM" && index + 1 < command.Count; index++)

@@ -8,8 +8,8 @@ using VersionManager.Recipes.Redis.Servers;
 namespace VersionManager.Recipes.Redis.Instance;
 
 /// <summary>
-/// Makes the server load the data files that were put into its folder, or refuses to start. Redis reads either its snapshot or its
-/// append-only file, and ignores the other one.
+/// Makes the server load the data files that were put into its folder, or refuses to start. Redis reads either its snapshot or
+/// its append-only file, and ignores the other one.
 /// </summary>
 internal sealed class DataImport(Options options, bool isFirstStart)
 {
@@ -144,7 +144,8 @@ internal sealed class DataImport(Options options, bool isFirstStart)
         // A server without persistence has no file of its own after a crash.
         if (ignored is not null && (isFirstStart || _files.StartsFromLog))
             throw new HookException(
-                $"The server would ignore {ignored} and start empty. Rename it, or set dbfilename, appendfilename or appenddirname."
+                $"The server would ignore {ignored} and start empty. "
+                    + "Rename it, or set dbfilename, appendfilename or appenddirname."
             );
 
         // Any later version gets its data from its predecessor.

@@ -42,7 +42,7 @@ internal sealed class DeclaredUsers(Options options)
             users.TryAdd(name, $"{name} on {(password.Length > 0 ? $"#{Hash(password)}" : "nopass")} ~* &* +@all");
     }
 
-    /// <summary>A new or changed declaration replaces the saved user. Saved changes stay unless they lock the hooks out.</summary>
+    /// <summary>A new or changed declaration replaces the saved user. Saved changes stay unless they bar the hooks.</summary>
     public void Write()
     {
         string file = options.Config.AclFile;

@@ -12,7 +12,7 @@ internal sealed class Launcher(Options options)
     public static bool IsForHosts(string directive) =>
         directive is "dir" or "logfile" or "pidfile" or "unixsocket" or "daemonize" or "supervised";
 
-    /// <summary>The configuration has secrets, and goes to standard input. So CONFIG REWRITE fails instead of being ignored.</summary>
+    /// <summary>The configuration goes to standard input, so CONFIG REWRITE fails instead of being ignored.</summary>
     public Process Start(bool isLocked)
     {
         byte[] config = RawText.Encoding.GetBytes(string.Join('\n', Lines(isLocked)) + "\n");

@@ -30,7 +30,7 @@ internal sealed class Shutdown(Server server)
             File.WriteAllText(_state.Transient, "");
     }
 
-    /// <summary>The server notices a signal only at its next timer, up to 100 ms later. This has the same effect at once.</summary>
+    /// <summary>The server notices a signal only at its next timer, up to 100 ms later. This works at once.</summary>
     public void Hasten()
     {
         if (server[Setting] is [_, ..] mode)

@@ -85,7 +85,7 @@ internal sealed class Activation(Options options)
     // During an import, a longer wait would make the Cluster nodes on other hosts fail over.
     private static bool HasRejoined(Server server) =>
         server.Refresh().Has("cluster_enabled")
-            ? server.ClusterInfo() is var cluster && (cluster["cluster_state"] == "ok" || !cluster.Has("cluster_size"))
+            ? server.ClusterInfo() is var cluster && (cluster["cluster_state"] == "ok" || !cluster.Has("cluster_slots_assigned"))
         : server.Info.IsPrimary ? server.Info.Number("min_slaves_good_slaves") >= WriteLock.Of(server).Required
         : server.Info.IsLinked;
 

@@ -6,8 +6,8 @@ using VersionManager.Recipes.Redis.Servers;
 namespace VersionManager.Recipes.Redis.Phases;
 
 /// <summary>
-/// Stops replication between the versions, and restores the settings that the copy has changed. After an abort, the target returns
-/// to the data that it had before.
+/// Stops replication between the versions, and restores the settings that the copy has changed. After an abort, the target
+/// returns to the data that it had before.
 /// </summary>
 internal sealed class Cleanup(Options options)
 {
