@@ -1,8 +1,5 @@
 # The topologies 'replicas' and 'sentinel', with the primary on n1, and 'cluster', with a primary and a replica on each node.
 
-# Hash tags in the first, second and last third of the slots.
-$script:RedisShards = 'b', 'c', 'a'
-
 function Start-RedisReplicasHost {
     param([pscustomobject] $Demo)
     $Demo.Driver.Live = $Demo.Hosts
@@ -52,9 +49,12 @@ function Get-RedisReplicasRelease {
 function Get-RedisReplicasEndpoint {
     param([pscustomobject] $Demo)
     $options = @{ password = $Demo.Driver.Password; topology = $Demo.Driver.Topology; adapter = 'redis_replicated.Store' }
-    foreach ($tag in $Demo.Driver.Topology -eq 'cluster' ? $script:RedisShards : 'all') {
-        @{ address = ($Demo.Hosts[1, 2, 0] | ForEach-Object Address) -join ','; port = 6379; store = $tag; options = $options }
-    }
+    $n1, $n2, $n3 = $Demo.Hosts | ForEach-Object Address
+    # The stores' names are hash tags in each third of the slots. The history tells clients apart by address and port.
+    @{ address = "$n2,$n3,$n1"; port = 6379; store = 'a'; options = $options }
+    if ($Demo.Driver.Topology -ne 'cluster') { return }
+    @{ address = "$n3,$n2,$n1"; port = 6379; store = 'b'; options = $options }
+    @{ address = "$n2,$n3,$n1"; port = 6380; store = 'c'; options = $options }
 }
 
 function Get-RedisReplicasInode {
