@@ -21,6 +21,8 @@ internal sealed class Topology
         // Other versions and shadows on this node.
         string local = _options.Link[..(_options.Link.LastIndexOf('.') + 1)];
         _replicas = [.. _info.Replicas.Where(replica => !replica["ip"].StartsWith(local, StringComparison.Ordinal))];
+        // A primary lists a replica without power until repl-timeout.
+        _replicas.RemoveAll(replica => replica.Number("lag") > 1 && Members.IsExcluded(_options, replica["ip"]));
         Nodes = NodesOf(_source);
         SentinelState = Files.ReadOrEmpty(_source.State.Sentinel);
     }

@@ -37,8 +37,8 @@ internal sealed class InstanceManager
         if (_state.HasPartialCopy)
             _files.Restore();
         new DataImport(_options, isFirstStart).Run();
-        if (isFirstStart && hasPredecessor && _options.IsCluster && !_options.IsShadow)
-            _files.SetIsolated(true);
+        if (isFirstStart && hasPredecessor && !_options.IsShadow)
+            InheritPlace();
         if (!File.Exists(_state.Sentinel) && !_options.IsShadow && Sentinel.Seed(_options) is string seed)
             _sentinel.Replace(seed);
         // Only the activate hook knows that a version is active, but an application's first start has no other one to protect.
@@ -85,6 +85,16 @@ internal sealed class InstanceManager
             _ => null,
         };
         action?.Invoke();
+    }
+
+    // A member that is excluded from the switch gets no copy, and must not come back as a second primary.
+    private void InheritPlace()
+    {
+        _files.SetIsolated(_options.IsCluster);
+        if (Files.ReadOrEmpty(_options.Other.Role) is [_, ..] role)
+            StateFolder.Write(_state.Role, role);
+        if (Files.ReadOrEmpty(_options.Other.Sentinel) is [_, ..] state)
+            _sentinel.Replace(state);
     }
 
     private Process Launch()

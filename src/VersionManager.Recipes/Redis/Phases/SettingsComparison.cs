@@ -13,6 +13,9 @@ internal sealed partial class SettingsComparison(ServerPair servers)
     private readonly Server _target = servers.Target;
     private readonly List<string> _defaults = [];
 
+    // The coordinator shows the warnings of all members as its own.
+    private string Where => servers.Options.Cutover.Members.Length > 1 ? $" at {servers.Hook["VM_ADDRESS"]}:{_target.Port}" : "";
+
     public void Run()
     {
         foreach (string warning in _settings.Names.Select(Compare).OfType<string>())
@@ -39,7 +42,7 @@ internal sealed partial class SettingsComparison(ServerPair servers)
         string next = Show(name, value);
         if (_settings.IsCarried(name))
             return _target.State.IsSupervised
-                ? $"{name} stays {old}, although {_target.Label} has {next}. The value is copied."
+                ? $"{name} stays {old}, although {_target.Label} has {next}. The value is copied{Where}."
                 : $"{name} stays {old}, but only until {_target.Label} restarts with {next}: "
                     + "its release cannot keep copied settings.";
         // Going back is not refused for what the older release configures.
