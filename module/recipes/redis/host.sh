@@ -13,7 +13,7 @@ own_settings='^(dir|port|bind|protected-mode|aclfile|pidfile|logfile|unixsocket|
 own_settings+='|.*slave.*|.*ziplist.*|.*_.*|lua-time-limit|commandlog-(execution-slower-than|slow-execution-max-len)'
 own_settings+='|primary(auth|user))$'
 recipe_files=(control cutover previous carried-settings declared-users imported import-refused users.acl replication-role
-    sentinel-state.conf cluster-isolated)
+    sentinel-state.conf cluster-isolated cluster-nodes-flushed)
 # Without a unit to hold back, an unknown directive keeps an init script from starting a second server on the data.
 guard='taken-over-by-versionmanager "This server must not start. See Export-AppVersion."'
 

@@ -31,8 +31,10 @@ internal sealed class DataFiles(Options options)
 
     private string Nodes => options.PathOf("cluster-config-file", "nodes.conf");
 
+    private string FlushedNodes => _state["cluster-nodes-flushed"];
+
     private string[] Kept =>
-        [Snapshot, OldLog, LogFolder, options.Config.AclFile, Nodes, _state.Carried, _state.Role, _state.Sentinel];
+        [Snapshot, OldLog, LogFolder, options.Config.AclFile, Nodes, FlushedNodes, _state.Carried, _state.Role, _state.Sentinel];
 
     public bool IsCopyOf(string cutover) => cutover.Length > 0 && Files.ReadOrEmpty(_state.CopyId) == cutover;
 
@@ -127,7 +129,26 @@ internal sealed class DataFiles(Options options)
             throw new IOException("The server has restarted during the copy. Switch again.");
         Array.ForEach([Snapshot, OldLog, LogFolder], Remove);
         Files.Replace(Nodes, nodes);
+        FlushNodes();
         SetIsolated(false);
+    }
+
+    /// <summary>Since 7.2, the server does not flush minor changes of nodes.conf, so a power cut can empty it.</summary>
+    public void FlushNodes()
+    {
+        string nodes = Files.ReadOrEmpty(Nodes);
+        // During resharding, an outdated copy would make the server delete the keys of a new slot.
+        if (nodes.Contains('[', StringComparison.Ordinal))
+            File.Delete(FlushedNodes);
+        else if (nodes.Contains("vars currentEpoch", StringComparison.Ordinal))
+            StateFolder.Write(FlushedNodes, nodes);
+    }
+
+    /// <summary>With an empty file, the server would start as a new node that knows no cluster.</summary>
+    public void RecoverNodes()
+    {
+        if (File.Exists(Nodes) && File.Exists(FlushedNodes) && RawText.ReadFile(Nodes) is [] or ['\0', ..])
+            Files.Replace(Nodes, RawText.ReadFile(FlushedNodes));
     }
 
     public void SetIsolated(bool isIsolated)

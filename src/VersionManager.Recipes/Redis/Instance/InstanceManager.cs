@@ -18,6 +18,7 @@ internal sealed class InstanceManager
     private readonly IdlePorts _idle;
     private readonly Supervisor _supervisor;
     private readonly TaskCompletionSource _started = new();
+    private readonly Lock _handling = new();
     private Process? _process;
     private bool _startsLocked;
 
@@ -36,6 +37,7 @@ internal sealed class InstanceManager
         bool hasPredecessor = _options.Hook["VM_PREDECESSOR_VERSION"] is not null;
         if (_state.HasPartialCopy)
             _files.Restore();
+        _files.RecoverNodes();
         new DataImport(_options, isFirstStart).Run();
         if (isFirstStart && hasPredecessor && !_options.IsShadow)
             InheritPlace();
@@ -50,7 +52,7 @@ internal sealed class InstanceManager
             Attempt(AwaitStart);
             _started.SetResult();
             new Thread(_role.Watch) { IsBackground = true }.Start();
-            new Thread(WatchSentinel) { IsBackground = true }.Start();
+            new Thread(Maintain) { IsBackground = true }.Start();
         });
         _sentinel.Stop();
         return status;
@@ -84,7 +86,8 @@ internal sealed class InstanceManager
             Request.StopSentinel => _sentinel.Stop,
             _ => null,
         };
-        action?.Invoke();
+        lock (_handling)
+            action?.Invoke();
     }
 
     // A member that is excluded from the switch gets no copy, and must not come back as a second primary.
@@ -179,10 +182,13 @@ internal sealed class InstanceManager
         _sentinel.Replace(state);
     }
 
-    private void WatchSentinel()
+    private void Maintain()
     {
-        for (; ; Thread.Sleep(1000))
-            Attempt(_sentinel.RestartAfterCrash);
+        for (; ; Thread.Sleep(250))
+        {
+            lock (_handling)
+                Attempt(_options.IsCluster ? _files.FlushNodes : _sentinel.RestartAfterCrash, isQuiet: true);
+        }
     }
 
     private void WithServer(Action<Server> action)
