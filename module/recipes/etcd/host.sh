@@ -6,9 +6,7 @@ shopt -s inherit_errexit
 export LC_ALL=C
 umask 077
 source ../host-plan.sh
-source lib/api.sh
-source lib/settings.sh
-source lib/support.sh
+source host/client.sh
 source host/member.sh
 source host/import.sh
 source host/export.sh

@@ -61,8 +61,11 @@ Describe 'The etcd recipe on one node' -Tag Recipes {
 
     It 'never restores into the active version' {
         Switch-Etcd 2.0
-        $request = '. recipe/lib/common.sh; . recipe/lib/control.sh; request $state restore 10 1 1'
-        Invoke-EtcdGuest 2.0 "! bash -c '$request' recipe/- 2>&1" | Should -BeLike '*active and must not be overwritten*'
+        foreach ($command in 'restore', 'load') {
+            $request = "cd `$VM_STATE/control; echo $command $command 10 1 1 1 >requests"
+            Invoke-EtcdGuest 2.0 "$request; timeout 30 sh -c 'until cat $command.failed 2>/dev/null; do sleep 0.1; done'" |
+                Should -BeLike '*active and must not be overwritten*'
+        }
         Assert-EtcdValue key value
     }
 

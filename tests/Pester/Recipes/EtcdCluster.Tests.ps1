@@ -13,8 +13,7 @@ Describe 'The etcd recipe in a cluster' -Tag Recipes {
         # Runs a shell command on the last node, once the second node has restored its snapshot.
         function Set-CopyFault {
             param([string] $Command)
-            $wait = 'id() { bash -c ''. recipe/lib/common.sh; . recipe/lib/members.sh; cluster_id $1'' recipe/- $1; }; ' +
-                "until id $($demo.Hosts[1].Address); do sleep 0.1; done"
+            $wait = "until curl -fsm 5 --noproxy '*' $($demo.Hosts[1].Address):2380/members; do sleep 0.1; done"
             $null = Set-AppSetting etcd BEFORE_COPY "$wait; $Command" -Node $demo.VmNodes[2]
         }
     }

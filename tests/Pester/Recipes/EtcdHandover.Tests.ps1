@@ -117,6 +117,7 @@ Describe 'A single member' -Tag Recipes {
 
     It 'is refused with <Line>' -ForEach @(
         @{ Line = 'ETCD_PEER_AUTO_TLS=true'; Reason = 'does not support TLS' }
+        @{ Line = 'ETCD_TRUSTED_CA_FILE=ca.crt'; Reason = 'absolute path' }
         @{ Line = 'ETCD_WAL_DIR=/var/lib/etcd/wal'; Reason = 'separate WAL folder' }
         @{ Line = 'ETCD_FORCE_NEW_CLUSTER=true'; Reason = 'without --force-new-cluster' }
         @{ Line = 'ETCD_HOST_WHITELIST=example.org'; Reason = 'Add localhost' }

@@ -72,12 +72,11 @@ plan_export() {
 # Members on hosts cannot connect to a leader whose ports are held, so their writes would fail until the leader had stopped.
 move_leader() {
     local status own is_leader other
-    local -a etcdctl=("${as_user[@]}" env -i ETCDCTL_API=3 "${program}ctl" --endpoints "127.0.0.1:$client_port")
-    status=$("${etcdctl[@]}" endpoint status) || return 0
+    status=$(ask_as_root endpoint status) || return 0
     IFS=, read -r _ own _ _ is_leader _ <<<"${status// /}"
     [[ $is_leader == true ]] || return 0
-    other=$("${etcdctl[@]}" member list | awk -F , -v own="$own" '$1 != own "" { other = $1 } END { print other }') || return 0
-    [[ ! $other ]] || "${etcdctl[@]}" move-leader "$other" >&2 || true
+    other=$(ask_as_root member list | awk -F , -v own="$own" '$1 != own "" { other = $1 } END { print other }') || return 0
+    [[ ! $other ]] || ask_as_root move-leader "$other" >&2 || true
 }
 
 prepare_export() {

@@ -36,17 +36,18 @@ find_data() {
 
 # A guest listens either on 127.0.0.1 or on every address of its node.
 adapt_listener() {
-    local urls=${options[$1]} url port=$2 host=127.0.0.1 address
+    local urls=${options[$1]} url port=$2 host=127.0.0.1 address scheme=${options[$1]%%:*}
     for url in ${urls//,/ }; do
-        [[ $url == http://*:$port ]] || fail "The member must listen on one TCP port for each purpose, but has $1=$urls."
-        [[ $url =~ ^http://(localhost|127\.[0-9.]+|\[::1\]): ]] || host=0.0.0.0
+        [[ $url == http*://*:$port ]] || fail "The member must listen on one TCP port for each purpose, but has $1=$urls."
+        [[ $url == "$scheme":* ]] || fail "A guest cannot serve one port both with and without TLS, but the member has $1=$urls."
+        [[ $url =~ ://(localhost|127\.[0-9.]+|\[::1\]): ]] || host=0.0.0.0
     done
-    options[$1]=http://$host:$port
+    options[$1]=$scheme://$host:$port
     [[ $host == 0.0.0.0 && ! $urls =~ //(0\.0\.0\.0|\[::\]): ]] || return 0
     for address in $(ip -o address show scope global | awk '$4 !~ /^169\.254\./ { sub("/.*", "", $4); print $4 }'); do
         [[ ${urls//[][]/} == *"//$address:"* ]] ||
             fail "The member has $1=$urls, but a guest would also be reachable at $address." \
-                "Restrict port $port in the host's firewall, and restart the member with http://0.0.0.0:$port."
+                "Restrict port $port in the host's firewall, and restart the member with $scheme://0.0.0.0:$port."
     done
     changes+=("Port $port is open at every address of the node, also at those that it gets later.")
 }
@@ -59,11 +60,11 @@ adapt_options() {
         fail "Add localhost to --host-whitelist, and restart the member: the recipe's hooks use it."
     adapt_listener ETCD_LISTEN_CLIENT_URLS "$client_port"
     adapt_listener ETCD_LISTEN_PEER_URLS "${peer##*:}"
-    [[ ${options[ETCD_ENABLE_GRPC_GATEWAY]:-} != [0fF]* ]] ||
-        warnings+=("The recipe turns on --enable-grpc-gateway, so the client port also serves the v3 API as JSON.")
+    [[ ! ${options[ETCD_CERT_FILE]:-}${options[ETCD_PEER_CERT_FILE]:-} ]] ||
+        warnings+=("A guest may not see renewed certificates. Share their folder with Set-AppFolder, or use Restart-AppVersion.")
     [[ ! ${options[ETCD_LISTEN_METRICS_URLS]:-} ]] ||
         warnings+=("--listen-metrics-urls is dropped. The client port serves /metrics and /health.")
-    unset 'options[ETCD_ENABLE_GRPC_GATEWAY]' 'options[ETCD_LISTEN_METRICS_URLS]' 'options[ETCD_LOG_OUTPUT]'
+    unset 'options[ETCD_LISTEN_METRICS_URLS]' 'options[ETCD_LOG_OUTPUT]'
     [[ ! ${options[ETCD_LOG_OUTPUTS]:-} ]] || options[ETCD_LOG_OUTPUTS]=stderr
     # The recipe's defaults for these differ from etcd's.
     : "${options[ETCD_NAME]:=default}" "${options[ETCD_HEARTBEAT_INTERVAL]:=100}" \
@@ -71,6 +72,7 @@ adapt_options() {
     [[ $config ]] || return 0
     changes+=("The settings are those that $config has now.")
     help=$("${as_user[@]}" env -i "$program" --help 2>&1 | tr 'a-z-' 'A-Z_') || true
+    help+=' __ENABLE_GRPC_GATEWAY '
     for name in "${!options[@]}"; do
         [[ $name != ETCD_* || $help == *" __${name#ETCD_} "* ]] || warnings+=("etcd has no flag for $name, so it may be lost.")
     done
@@ -95,13 +97,15 @@ discover() {
     plan[state]=$(json_list "$state") plan[folders]="[$(json_object kind State hostPath "$data" guestPath "$state")]"
     plan[settings]=$(json_object "${settings[@]}")
     plan[variables]=$(json_object ORIGIN_ACCOUNT "$account" ORIGIN_PROGRAM "$program" ORIGIN_DATA "$data" ORIGIN_PEER "$peer" \
-        ORIGIN_PORT "$client_port" ORIGIN_OPTIONS "$(list_options)" ORIGIN_START "${plan[start]:-}")
+        ORIGIN_HOST "$client_host" ORIGIN_PORT "$client_port" ORIGIN_OPTIONS "$(list_options)" ORIGIN_START "${plan[start]:-}")
     print_plan
 }
 
 prepare() {
+    local line
     use_account "$ORIGIN_ACCOUNT"
-    program=$ORIGIN_PROGRAM peer=$ORIGIN_PEER client_port=$ORIGIN_PORT
+    program=$ORIGIN_PROGRAM peer=$ORIGIN_PEER client_host=$ORIGIN_HOST client_port=$ORIGIN_PORT
+    while IFS= read -r line; do options[${line%%=*}]=${line#*=}; done <<<"$ORIGIN_OPTIONS"
     check_cluster
     "${as_user[@]}" touch "$ORIGIN_DATA"/{imported,initialized}
     sync "$ORIGIN_DATA"

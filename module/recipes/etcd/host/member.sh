@@ -2,12 +2,12 @@
 # Reads the settings and the cluster of a running etcd, on the host or in a guest.
 # shellcheck disable=SC2016,SC2034,SC2154 # Some strings are scripts, and host.sh joins the files.
 
-# What lib/data.sh and the hooks keep in a state folder, beside etcd's data.
+# What the hooks keep in a state folder, beside etcd's data.
 recipe_files=(control active initialized members restored bootstrap-cluster auth-changes join previous trash
     incoming{,.db,.db.part} imported)
 # Options that matter only to a member without data, and variables of the recipe.
 ignored='^ETCD_(CONFIG_FILE|DATA_DIR|WAL_DIR|INITIAL_(ADVERTISE|CLUSTER).*|DISCOVERY.*'
-ignored+='|BIN|MEMBERS|ROOT_PASSWORD|(CLIENT|PEER)_PORT)$'
+ignored+='|BIN|MEMBERS|ROOT_.*|(CLIENT|PEER)_PORT)$'
 # For a plan's commands. $1 is the client port.
 find_server='pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"etcd\",pid=([0-9]+).*/\1/p" | head -n 1)'
 stop_script=$find_server'; [ -z "$pid" ] || { kill "$pid"; while [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done; }'
@@ -31,6 +31,33 @@ list_options() { printf '%s\n' "${!options[@]}" | sort | while read -r name; do 
 set_option() {
     local name=ETCD_${1^^}
     [[ ! $2 || ! $1 =~ ^[a-z0-9-]+$ ]] || options[${name//-/_}]=$2
+}
+
+# read_flags ARGUMENT...
+read_flags() {
+    local name value
+    while (($#)); do
+        name=${1#-} value=true
+        name=${name#-}
+        if [[ $name == *=* ]]; then
+            value=${name#*=} name=${name%%=*}
+        elif [[ $# -gt 1 && $2 != -[-a-z]* ]]; then
+            value=$2
+            shift
+        fi
+        set_option "$name" "${value//[[:cntrl:]]/ }"
+        shift
+    done
+}
+
+is_tls_file() { [[ $1 =~ _(CERT|KEY|CA|CRL)_FILE$ ]]; }
+
+# check_tls_option NAME VALUE: the host and a guest have different working directories, and only a guest has the release's files.
+check_tls_option() {
+    [[ ! $1=$2 =~ AUTO_TLS=[1tT] ]] || fail "The etcd recipe does not support TLS with $1. Use certificate files."
+    [[ ! $1 =~ ^ETCD_(PEER_)?ALLOWED_ ]] || fail "No flag matches $1 in $config. Configure the member with flags or variables."
+    ! is_tls_file "$1" || { [[ $2 == /* ]] && "${as_user[@]}" test -r "$2"; } ||
+        fail "$1=$2 must be the absolute path of a file on the host that $owner can read. Restart the member with one."
 }
 
 # Accepts YAML like that of etcd's sample: one value per line, and the two sections for TLS.
@@ -61,7 +88,7 @@ read_process() {
     mapfile -d '' environment < <(grep -zE '^(ETCD_[A-Z0-9_]+|GO(GC|MAXPROCS|MEMLIMIT|DEBUG))=.' "/proc/$pid/environ" |
         grep -zv ^ETCD_ROOT_PASSWORD=)
     for value in "${environment[@]//[[:cntrl:]]/ }"; do options[${value%%=*}]=${value#*=}; done
-    while IFS=$'\t' read -r name _ value; do set_option "$name" "$value"; done < <(describe_flags "${arguments[@]}")
+    read_flags "${arguments[@]}"
     config=${options[ETCD_CONFIG_FILE]:-}
     if [[ $config ]]; then
         for name in "${!options[@]}"; do [[ $name != ETCD_* ]] || unset "options[$name]"; done
@@ -69,51 +96,40 @@ read_process() {
         read_config
     fi
     for name in "${!options[@]}"; do
-        [[ ! $name=${options[$name]} =~ _URLS=.*(https|unixs):|CERT_FILE=|AUTO_TLS=[1tT] ]] ||
-            fail "The etcd recipe does not support TLS, and the member has $name."
+        check_tls_option "$name" "${options[$name]}"
         [[ ! $name =~ $ignored ]] || unset "options[$name]"
     done
     : "${options[ETCD_LISTEN_CLIENT_URLS]:=http://localhost:2379}" "${options[ETCD_LISTEN_PEER_URLS]:=http://localhost:2380}"
-    value=${options[ETCD_LISTEN_CLIENT_URLS]%%,*} && client_port=${value##*:}
-    value=${options[ETCD_LISTEN_PEER_URLS]%%,*} && peer=${value#http://}
+    value=${options[ETCD_LISTEN_CLIENT_URLS]%%,*} && value=${value#http*://} && client_host=${value%:*} client_port=${value##*:}
+    value=${options[ETCD_LISTEN_PEER_URLS]%%,*} && peer=${value#http*://}
     [[ $client_port:${peer##*:} =~ ^[0-9]+:[0-9]+$ ]] || fail "The member must listen on URLs like http://ADDRESS:PORT."
-}
-
-ask_member() {
-    local host=${peer%:*}
-    http GET "${host//[][]/}" "${peer##*:}" "$1" || fail "The member does not respond at $peer."
 }
 
 read_version() {
     ask_member /version
-    version=$(field etcdserver)
-    require_supported_version "$version"
+    version=$(fields etcdserver)
+    [[ $version == 3.[345].* ]] || fail "The etcd recipe supports etcd 3.3 to 3.5, not etcd $version."
     require_plain "$program"
     [[ $program == */etcd && -x $program && -x ${program}ctl ]] || fail "The host needs etcd and etcdctl in ${program%/*}."
     [[ $("${as_user[@]}" env -i "$program" --version) == "etcd Version: $version"$'\n'* ]] ||
         fail "The member runs version $version, but the host's $program is another one. Restart the member first."
 }
 
-# A linearizable read needs a quorum and the whole log, also if it is then denied.
-is_healthy() {
-    local output
-    output=$("${as_user[@]}" env -i ETCDCTL_API=3 "${program}ctl" --endpoints "$1" --command-timeout 3s get health 2>&1) ||
-        [[ $output == *"$login_error"* ]]
-}
-
 # Refuses to take this member down unless all are healthy. The one that was handed over before it gets some time to rejoin.
 check_cluster() {
     local url host address urls own='' deadline=$((SECONDS + 15))
+    find_identity
     ask_member /members
-    [[ $response != *https://* ]] || fail "The etcd recipe does not support TLS, and a member has an https URL."
     [[ $response != *'"isLearner":true'* ]] || fail "The cluster has a learner. Promote or remove it with 'etcdctl member'."
     mapfile -t urls < <(fields peerURLs)
     for url in "${urls[@]}"; do
         [[ ${url##*:} == "${peer##*:}" ]] || fail "All members need the peer port ${peer##*:}, but one has $url."
+        [[ ${url%%:*} == "${options[ETCD_LISTEN_PEER_URLS]%%:*}" ]] || fail "All peers must use TLS, or none, but one has $url."
         host=${url#*://} && host=${host%:*}
         address=$(getent ahostsv4 -- "$host") || fail "The member $url has no IPv4 address."
-        [[ ${address%% *} != 127.* && ${address%% *} != "$VM_ADVERTISED_ADDRESS" ]] || own=$url url=http://$peer host=${peer%:*}
-        until is_healthy "$url" || is_healthy "http://$host:$client_port"; do
+        [[ ${address%% *} != 127.* && ${address%% *} != "$VM_ADVERTISED_ADDRESS" ]] ||
+            own=$url url=${url%%:*}://$peer host=$client_host
+        until { ! has_tls PEER && is_healthy "$url"; } || is_healthy "$(client_url "$host")"; do
             ((SECONDS < deadline)) || fail "The member $url is not healthy, so stopping this one could cost the quorum." \
                 "Repair it, or remove it with 'etcdctl member remove'."
             sleep 0.2

@@ -1,0 +1,51 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Etcd.Configuration;
+
+/// <summary>Finds etcd's programs and those of the system. They start with an empty environment.</summary>
+internal sealed class Programs(Hook hook)
+{
+    public Tool Etcd => Find("etcd", hook["ETCD_BIN"]);
+
+    public Tool Etcdctl => Find("etcdctl", hook["ETCD_BIN"]).WithVariable("ETCDCTL_API", "3");
+
+    public static void RequireSupported(string version)
+    {
+        if (version is not ['3', '.', '3' or '4' or '5', '.', ..])
+            throw new HookException($"The etcd recipe supports etcd 3.3 to 3.5, not etcd {version}.");
+    }
+
+    public Tool System(string name) => Find(name, $"/usr/bin:/bin:{hook["PATH"]}");
+
+    public string ReadVersion()
+    {
+        const string Label = "etcd Version: ";
+        string[] lines = Etcd.With("--version").Run().Split('\n');
+        return lines.FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal))?[Label.Length..] ?? "(unknown)";
+    }
+
+    /// <summary>The stream and the exit status depend on etcd's version.</summary>
+    public string ReadHelp()
+    {
+        using Process process = Etcd.With("--help").Spawn(hasPipes: true);
+        Task<string> errors = process.StandardError.ReadToEndAsync();
+        return process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
+    }
+
+    private Tool Find(string name, string? folders)
+    {
+        string path =
+            (folders ?? hook["PATH"] ?? "/usr/bin")
+                .Split(':')
+                .Select(folder => Path.GetFullPath(Path.Join(folder, name)))
+                .FirstOrDefault(file => File.Exists(file) && Libc.IsExecutable(file))
+            ?? throw new HookException(
+                $"The user {Environment.UserName} cannot run {Path.Join(folders, name)}. "
+                    + "Install it, or set ETCD_BIN to etcd's folder."
+            );
+        return new(path, [], ImmutableDictionary<string, string>.Empty, lines => lines.LastOrDefault(line => line != ""));
+    }
+}

@@ -1,0 +1,40 @@
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Instance;
+using VersionManager.Recipes.Etcd.Phases;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Etcd;
+
+/// <summary>The commands behind the scripts in module/recipes/etcd.</summary>
+internal static class EtcdRecipe
+{
+    /// <summary>Returns the exit status.</summary>
+    public static int Run(Hook hook, string command, string[] arguments)
+    {
+        if (command == "start")
+        {
+            using var manager = new InstanceManager(hook, arguments);
+            return manager.Run();
+        }
+        var options = Options.OfHook(hook);
+        using var pair = new VersionPair(options);
+        Action action = command switch
+        {
+            "health" => () => Activation.CheckHealth(options),
+            "activate" => () => Activation.Activate(hook),
+            "deactivate" => () => Activation.Deactivate(options),
+            "rejoin" => () => Rejoin.Run(options),
+            "check" => new Check(pair).Run,
+            "pause" => new Pause(pair).Begin,
+            "copy" when options.IsShadow => new ShadowCopy(pair).Run,
+            "copy" => new FinalCopy(pair).Run,
+            "verify" when options.IsShadow => new ShadowCopy(pair).Verify,
+            "verify" => new FinalCopy(pair).Verify,
+            "resume" => new Pause(pair).End,
+            "cleanup" => new Pause(pair).CleanUp,
+            _ => throw new HookException($"The etcd recipe has no command '{command}'."),
+        };
+        action();
+        return 0;
+    }
+}

@@ -1,0 +1,163 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Etcd.Instance;
+
+/// <summary>Starts and stops the etcd process.</summary>
+internal sealed class Launcher(Options options, StateFolder state, string[] arguments, Action onExit)
+{
+    public const int Kill = 9;
+    public const int Terminate = 15;
+
+    // etcd logs unknown variables with their values, and refuses a variable whose flag is given.
+    private static readonly string[] Hidden =
+    [
+        .. Options.Credentials,
+        "ETCD_SERVER_CA_FILE",
+        "ETCD_BIN",
+        "ETCD_MEMBERS",
+        "ETCD_CLIENT_PORT",
+        "ETCD_PEER_PORT",
+        "ETCD_NAME",
+        "ETCD_LISTEN_CLIENT_URLS",
+        "ETCD_LISTEN_PEER_URLS",
+        "ETCD_ADVERTISE_CLIENT_URLS",
+    ];
+
+    private readonly Hook _hook = options.Hook;
+    private readonly List<TcpListener> _heldPorts = [];
+    private Process? _process;
+
+    /// <summary>Null unless etcd has exited without being stopped.</summary>
+    public int? ExitStatus => _process is { HasExited: true } ? _process.ExitCode : null;
+
+    /// <summary>The members with which a version starts for the first time.</summary>
+    public static Membership FindMembers(Options options)
+    {
+        Hook hook = options.Hook;
+        string file = $"{hook["VM_PATH"]}/hosts";
+        if (Membership.Split(hook["ETCD_MEMBERS"] ?? (File.Exists(file) ? RawText.ReadFile(file) : "")) is [_, ..] hosts)
+            return new(options, hosts);
+        // A shadow does not reach the older version yet. It gets the members with the copy.
+        if (options.IsShadow)
+            return new(options, [options.OwnAddress]);
+        string[] stored = Membership.Split(new StateFolder(options.OlderState).Read("members"));
+        using var older = new Server(options, options.OtherGuest);
+        Membership? members = null;
+        string? cause = null;
+        if (hook["VM_PREDECESSOR_ADDRESS"] is not null)
+            Attempt.Until(() => (cause = Attempt.Failure(() => members = older.ReadMembership())) is null, stored is [] ? 10 : 0);
+        if (members is not null || stored is not [])
+            return members ?? new(options, stored);
+        throw new HookException(
+            $"Set ETCD_MEMBERS to the addresses of all etcd members, such as '{options.OwnAddress}' for a single one. {cause}"
+        );
+    }
+
+    /// <summary>Does nothing if etcd runs.</summary>
+    public void Start(string? address = null)
+    {
+        if (_process is not null)
+            return;
+        StartChecks.RequireDataInState(_hook, state);
+        string Listener(string flag, Func<string, string> url) =>
+            $"--{flag}={(address is null ? options[flag] ?? url("0.0.0.0") : url(address))}";
+        Tool etcd = new Programs(_hook)
+            .Etcd.With([.. IdentityFlags(), "--data-dir", state.Data, "--initial-cluster-token", _hook.Require("VM_APPLICATION")])
+            .With(Listener("listen-client-urls", options.ClientUrl), Listener("listen-peer-urls", options.PeerUrl))
+            .With("--advertise-client-urls", options["advertise-client-urls"] ?? options.ClientUrl(options.OwnAddress))
+            // Members that restart together vote after two heartbeats, at the earliest.
+            .With(options["heartbeat-interval"] is null ? ["--heartbeat-interval=50", .. arguments] : arguments);
+        _heldPorts.ForEach(port => port.Dispose());
+        _heldPorts.Clear();
+        _process = (etcd with { Variables = _hook.Variables.ToImmutableDictionary().RemoveRange(Hidden) }).Spawn(hasPipes: false);
+        _process.Exited += (_, _) => onExit();
+        _process.EnableRaisingEvents = true;
+        state.WriteNote("control/pid", $"{_process.Id}");
+    }
+
+    /// <summary>A graceful stop would spend a pause on a leadership transfer.</summary>
+    public void Stop(int signal = Kill)
+    {
+        if (_process is null)
+            return;
+        if (!_process.HasExited)
+            Libc.Kill(_process.Id, signal);
+        _process.WaitForExit();
+        _process.Dispose();
+        _process = null;
+        state.Remove("control/pid");
+    }
+
+    public void RestartAround(Action action)
+    {
+        Stop();
+        action();
+        Start();
+    }
+
+    /// <summary>Returns the cluster id once the peer port responds.</summary>
+    public string WaitForStart(int seconds, string address = Options.Loopback)
+    {
+        using var server = new Server(options, address);
+        string? id = null;
+        Attempt.Require(() => id = ExitStatus is null ? server.ReadClusterId() : null, "etcd did not start.", seconds);
+        return id ?? throw new HookException("etcd exited during its start. See its log.");
+    }
+
+    /// <summary>
+    /// Creates the data directory at an address that no client uses. This reports a wrong option before any cutover, and records
+    /// the id of the cluster that members form when they start without data.
+    /// </summary>
+    public void Bootstrap()
+    {
+        const string Address = "127.77.0.1";
+        Start(Address);
+        string id = WaitForStart(seconds: 120, Address);
+        Stop();
+        if ((state.ReadNote("bootstrap-cluster") ?? state.ReadNote("restored")) is null)
+            state.WriteNote("bootstrap-cluster", id);
+        Files.Sync(state.Root);
+    }
+
+    /// <summary>The daemon waits until a version listens. While etcd does not run, its ports close every connection.</summary>
+    public void HoldPorts()
+    {
+        if (_process is not null || _heldPorts.Count > 0)
+            return;
+        foreach (int port in new[] { options.ClientPort, options.PeerPort })
+        {
+            var listener = new TcpListener(IPAddress.Any, port);
+            listener.Start();
+            _heldPorts.Add(listener);
+            _ = Task.Run(async () =>
+            {
+                while (true)
+                    (await listener.AcceptSocketAsync()).Dispose();
+            });
+        }
+    }
+
+    private string[] IdentityFlags()
+    {
+        string own = options.OwnAddress;
+        // etcd ignores the --initial flags once it has a write-ahead log.
+        if (state.Logs is not [])
+        {
+            state.Remove("join");
+            return ["--name", options["name"] ?? own, .. new Membership(options, [own]).Flags];
+        }
+        if (Membership.Split(state.Read("join")) is [_, ..] hosts)
+            return ["--name", own, "--initial-cluster-state=existing", .. new Membership(options, hosts).Flags];
+        Membership members = FindMembers(options);
+        string[] flags = ["--name", own, .. members.Flags];
+        state.Write("members", $"{members}\n");
+        return flags;
+    }
+}

@@ -1,0 +1,125 @@
+using Microsoft.Win32.SafeHandles;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Etcd.Instance;
+
+/// <summary>Refuses options that the recipe cannot honour, and data that etcd would lose or ignore.</summary>
+internal static class StartChecks
+{
+    public static void RequireOptions(Options options, string[] arguments)
+    {
+        foreach (string flag in new[] { "auto-tls", "peer-auto-tls" })
+        {
+            if (options[flag] is not (null or ['0' or 'f' or 'F', ..]))
+                throw new HookException($"The etcd recipe does not support TLS with --{flag}. Use certificate files.");
+        }
+        Settings flags = new Settings().AddFlags(arguments);
+        string[] variablesOnly = ["name", "listen-client-urls", "advertise-client-urls"];
+        string[] reserved =
+        [
+            "config-file",
+            "data-dir",
+            "wal-dir",
+            "discovery",
+            "discovery-srv",
+            "force-new-cluster",
+            "initial-advertise-peer-urls",
+            "initial-cluster",
+            "initial-cluster-state",
+            "initial-cluster-token",
+        ];
+        string? conflict =
+            reserved.FirstOrDefault(flag => options[flag] is not null)
+            ?? variablesOnly.FirstOrDefault(flag => flags[flag] is not null);
+        if (conflict is not null)
+            throw new HookException($"Remove etcd's option --{conflict}: the recipe sets the members, URLs and directories.");
+        if (options["host-whitelist"] is not "*" and string hosts && !hosts.Split(',').Contains("localhost"))
+            throw new HookException("Add localhost to --host-whitelist: the recipe's hooks use it.");
+        RequireListener(options, "listen-client-urls", options.ClientUrl);
+        RequireListener(options, "listen-peer-urls", options.PeerUrl);
+    }
+
+    public static void RequireDataInState(Hook hook, StateFolder state)
+    {
+        string[] folders = [.. hook.Require("VM_STATE").Split(':').Select(Libc.Resolve)];
+        string member = $"{state.Data}/member";
+        string[] paths = [state.Data, member, $"{member}/wal", .. state.Logs, $"{member}/snap", state.Database];
+        foreach (string path in paths)
+        {
+            string real = Libc.Resolve(path);
+            if (folders.Any(folder => $"{real}/".StartsWith($"{folder}/", StringComparison.Ordinal)))
+                continue;
+            throw new HookException(
+                $"{path} leads to {real}, outside the state folders, where writes are lost when the guest stops. "
+                    + "Copy the data instead of linking it."
+            );
+        }
+    }
+
+    /// <summary>Runs once, before etcd creates an empty database.</summary>
+    public static void RequireNoIgnoredData(Hook hook, StateFolder state)
+    {
+        if (state.Has("initialized"))
+            return;
+        List<string> folders = [.. hook.Require("VM_STATE").Split(':')];
+        // A later version gets its data from the cutover.
+        if ((hook["VM_PREDECESSOR_ADDRESS"] ?? hook["VM_SHADOW"]) is null)
+            folders.Add(hook.Require("VM_PATH"));
+        if (state.Logs is [] && folders.SelectMany(folder => FindDatabases(folder, [])).FirstOrDefault() is string file)
+        {
+            throw new HookException(
+                $"etcd would start empty and ignore {file}. Let the start script put a whole data directory at "
+                    + $"{state["data"]}, for example with 'etcdctl snapshot restore', or remove the file."
+            );
+        }
+        // Data that a start script has copied in is not on disk yet.
+        new Programs(hook)
+            .System("sync")
+            .With("-f", state.Root)
+            .Run();
+        state.Write("initialized", "");
+    }
+
+    // The other version reaches 127.0.0.1 only in a release with loopbackClients.
+    private static void RequireListener(Options options, string flag, Func<string, string> url)
+    {
+        (string all, string local) = (url("0.0.0.0"), url(Options.Loopback));
+        if ((options[flag] ?? all) == all || (options[flag] == local && options.Hook["VM_LOOPBACK_CLIENTS"] is not null))
+            return;
+        throw new HookException(
+            $"Remove etcd's option --{flag}: the recipe listens on {all}, or with -LoopbackClients on {local}."
+        );
+    }
+
+    private static IEnumerable<string> FindDatabases(string path, HashSet<string> seen)
+    {
+        if (!Libc.IsReadable(path) || !seen.Add(Libc.Resolve(path)))
+            return [];
+        if (Directory.Exists(path))
+            return Directory.GetFileSystemEntries(path).SelectMany(entry => FindDatabases(entry, seen));
+        return new FileInfo(Libc.Resolve(path)).Length > 15 << 10 && IsDatabase(path) ? [path] : [];
+    }
+
+    // A snapshot or etcd's database is a bbolt file with etcd's buckets.
+    private static bool IsDatabase(string path)
+    {
+        using SafeFileHandle file = Libc.OpenForReading(path);
+        byte[] buffer = new byte[1 << 16];
+        ReadOnlySpan<byte> bucket = "members_removed"u8;
+        for (
+            long offset = 0;
+            RandomAccess.Read(file, buffer, offset) is > 0 and int count;
+            offset += buffer.Length - bucket.Length
+        )
+        {
+            if (offset == 0 && Snapshots.ParseHeader(buffer) is null)
+                return false;
+            if (buffer.AsSpan(0, count).IndexOf(bucket) >= 0)
+                return true;
+        }
+        return false;
+    }
+}

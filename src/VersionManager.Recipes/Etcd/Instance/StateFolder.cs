@@ -1,0 +1,123 @@
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Etcd.Instance;
+
+/// <summary>
+/// A version's state folder. etcd's data is replaced by renames, so that a crash at any point leaves a complete directory.
+/// Releases with earlier recipes use the same names.
+/// </summary>
+/// <remarks><code>
+/// data         the directory that etcd uses
+/// imported     exists if the state folder is itself that directory; then "member" is renamed in place of "data"
+/// incoming     a restore in progress
+/// previous     the directory from before a restore, until the cutover is decided
+/// restored     the id of the cutover that made the last restore
+/// active       exists while this version has the clients
+/// members      the cluster's members, for a newer version that starts while this one's etcd does not run
+/// initialized  exists once the initial content has been accepted
+/// seed*        in a shadow, the snapshot that all members restore, and its description
+/// </code></remarks>
+internal sealed class StateFolder(string root)
+{
+    private static readonly string[] Leftovers = ["trash", "incoming", "incoming.db", "incoming.db.part"];
+
+    public string Root => root;
+
+    public ControlPipe Control { get; } = new($"{root}/control");
+
+    public string Data => Has("imported") ? root : this["data"];
+
+    public string Database => $"{Data}/member/snap/db";
+
+    public string[] Logs => Directory.Exists($"{Data}/member/wal") ? Directory.GetFiles($"{Data}/member/wal", "*.wal") : [];
+
+    public bool IsActive => Has("active");
+
+    /// <summary>
+    /// Whether the version's recipe removes the alarm on activation, and stops etcd on request. That of 0.2.0 does neither.
+    /// Unlike the control folder, the marker is visible to a release with another user.
+    /// </summary>
+    public bool ManagesWrites => Has("initialized");
+
+    private string Live => Has("imported") ? "member" : "data";
+
+    public string this[string name] => Path.Join(root, name);
+
+    public bool Has(string name) => Path.Exists(this[name]);
+
+    public string Read(string name) => Files.ReadOrEmpty(this[name]);
+
+    public void Write(string name, string text)
+    {
+        File.WriteAllText(this[name], text);
+        Files.Sync(this[name]);
+        Files.Sync(root);
+    }
+
+    /// <summary>Short notes are symbolic links, which also fit on a full disk.</summary>
+    public string? ReadNote(string name) => new FileInfo(this[name]).LinkTarget;
+
+    public void WriteNote(string name, string text)
+    {
+        File.Delete(this[name]);
+        File.CreateSymbolicLink(this[name], text);
+    }
+
+    public void Remove(string name)
+    {
+        Files.DeleteFolder(this[name]);
+        Files.Delete(this[name]);
+    }
+
+    public void RemoveLeftovers() => Array.ForEach(Leftovers, Remove);
+
+    public void Recover()
+    {
+        if (!Has(Live) && Has("previous"))
+            Move("previous", Live);
+    }
+
+    public void InstallIncoming()
+    {
+        Directory.CreateDirectory(this[Live]);
+        if (Has("previous"))
+            Discard(Live);
+        else
+            Move(Live, "previous");
+        Move(Has("imported") ? "incoming/member" : "incoming", Live);
+    }
+
+    public void Revert(string cutover)
+    {
+        if (IsActive || !Has("previous") || ReadNote("restored") != cutover)
+            return;
+        Discard(Live);
+        Recover();
+    }
+
+    public void Commit()
+    {
+        if (Has("previous"))
+        {
+            // The supervisor may have been killed before it had flushed the rename that replaced this copy.
+            Files.Sync(root);
+            Discard("previous");
+        }
+        Write("active", "");
+    }
+
+    /// <summary>Prepares to join these members with an empty directory.</summary>
+    public void SetAside(string members)
+    {
+        Write("join", $"{members}\n");
+        Move(Live, $"replaced-{Guid.NewGuid():N}");
+    }
+
+    private void Discard(string name)
+    {
+        Remove("trash");
+        Move(name, "trash");
+    }
+
+    private void Move(string from, string to) => Files.MoveFolder(this[from], this[to]);
+}

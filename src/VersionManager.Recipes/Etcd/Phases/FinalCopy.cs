@@ -1,0 +1,73 @@
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Instance;
+using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Etcd.Phases;
+
+/// <summary>Copies and verifies. Only a snapshot preserves revisions and leases, so nothing is copied before the pause.</summary>
+internal sealed class FinalCopy(VersionPair pair)
+{
+    private readonly Server _source = pair.Source;
+    private readonly Server _target = pair.Target;
+
+    public void Run()
+    {
+        if (pair.Hook["VM_PHASE"] != "final")
+            return;
+        Membership members = SourceCheck.Run(pair);
+        string cluster = $"{_source.ReadStatus().Header.ClusterId}";
+        int limit = (pair.Hook.Number("VM_MAX_PAUSE_MS", 0) / 1000) + 1;
+        pair.Hook.Progress(0, "restoring a snapshot");
+        // The snapshot carries the alarm, so the target also rejects writes until it is activated.
+        if (pair.SourceState.ManagesWrites)
+            Attempt.Require(_source.BlockWrites, $"Cannot block writes to version {pair.From}.");
+        pair.OwnState.WriteNote("auth-changes", $"{Metrics.Of(_source).AuthChanges}");
+
+        ControlPipe control = pair.TargetState.Control;
+        if (new SnapshotSocket(pair.TargetState) is { Exists: true } socket)
+        {
+            long length = 0;
+            string contents = Restore.Capture(_source, () => length = Send(socket));
+            control.Request("load", $"{limit}", pair.Cutover.Id, $"{length}", $"{members}".Replace(' ', ','), cluster, contents);
+            return;
+        }
+        control.Request("restore", $"{limit}", pair.Cutover.Id, cluster, pair.Options.EncodeCredentials()[0]);
+        Attempt.Require(_target.RequireRunning, $"Version {pair.To} did not start with the restored data. See its log.", limit);
+    }
+
+    /// <summary>Only members with equal contents form a cluster, so if each has a quorum, all have the same contents.</summary>
+    public void Verify()
+    {
+        pair.StartElection();
+        Attempt.Require(
+            _target.BlockWrites,
+            "The restored member has no quorum: its peers are unreachable, or the source changed between their snapshots.",
+            seconds: 15
+        );
+        // After a restart, etcd replays the end of its log. It would then accept a write that precedes the alarm in that log.
+        if (Metrics.Of(_target).Writes != 0)
+            throw new HookException($"A command in the guest of version {pair.To} tried to write before the switch. Stop it.");
+        if (!pair.TargetState.ManagesWrites)
+            _target.AllowWrites();
+        (string expected, string actual) = (_source.ReadFingerprint(), _target.ReadFingerprint());
+        if (actual != expected)
+            throw new HookException($"The copy ({actual}) differs from the source ({expected}).");
+        if ($"{Metrics.Of(_source).AuthChanges}" != pair.OwnState.ReadNote("auth-changes"))
+            throw new HookException($"Users or roles of version {pair.From} changed during the copy. Try again.");
+    }
+
+    private long Send(SnapshotSocket socket)
+    {
+        if (pair.SourceState.Control.Exists)
+        {
+            byte[] start = Snapshots.Begin(_source);
+            bool isValid = false;
+            long length = socket.Send(output => isValid = Snapshots.TryCopy(start, pair.SourceState.Database, output));
+            if (isValid)
+                return length;
+        }
+        pair.Hook.Print("The database's file is changing or unreadable, so etcd sends the snapshot.");
+        return socket.Send(output => Snapshots.Save(_source, output));
+    }
+}

@@ -1,0 +1,99 @@
+using Etcdserverpb;
+using Google.Protobuf;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Etcd.Servers;
+
+/// <summary>A running etcd member. Nothing connects before the first request.</summary>
+internal sealed class Server : IDisposable
+{
+    private readonly Options _options;
+    private readonly string _host;
+
+    public Server(Options options, string host = Options.Loopback)
+    {
+        (_options, _host) = (options, host);
+        (Clients, Peers) = (new(options, host, isPeer: false), new(options, host, isPeer: true));
+        Session = new(Clients, options.Hook["ETCD_ROOT_PASSWORD"]);
+    }
+
+    public Port Clients { get; }
+
+    /// <summary>Responds even without a quorum.</summary>
+    public Port Peers { get; }
+
+    public Session Session { get; }
+
+    public bool IsRunning => Attempt.Succeeds(RequireRunning);
+
+    public void RequireRunning()
+    {
+        int before = Peers.Handshakes;
+        // The other guest sees an address that no peer certificate has, and disconnects after the handshake.
+        if (Attempt.Failure(() => Peers.Get("/version")) is string cause)
+        {
+            if (_host != _options.OtherGuest || Peers.Handshakes == before)
+                throw new HookException(cause);
+        }
+    }
+
+    /// <summary>In hexadecimal. Works without a quorum.</summary>
+    public string ReadClusterId()
+    {
+        using HttpResponseMessage response = Peers.Send("/members");
+        return response.Headers.TryGetValues("X-Etcd-Cluster-Id", out IEnumerable<string>? values)
+            ? values.First()
+            : throw new HookException($"{Peers.Url} has no cluster id.");
+    }
+
+    public StatusResponse ReadStatus() =>
+        Session.Call((channel, call) => new Maintenance.MaintenanceClient(channel).Status(new(), call));
+
+    public IReadOnlyList<Member> ListMembers() =>
+        Session.Call((channel, call) => new Cluster.ClusterClient(channel).MemberList(new(), call)).Members;
+
+    /// <summary>Works without a quorum.</summary>
+    public (ulong Id, string Host)[] ListPeers() =>
+        Peers.GetJson<(ulong, string)[]>(
+            "/members",
+            json =>
+                [
+                    .. (json?.AsArray() ?? []).Select(peer =>
+                        ((ulong?)peer?["id"] ?? 0, Membership.HostOf($"{peer?["peerURLs"]?[0]}"))
+                    ),
+                ]
+        );
+
+    public Membership ReadMembership()
+    {
+        IEnumerable<string> hosts = [];
+        if (!Attempt.Succeeds(() => hosts = ListPeers().Select(peer => peer.Host)))
+            hosts = ListMembers().Select(member => Membership.HostOf(member.PeerURLs[0]));
+        return new(_options, hosts);
+    }
+
+    /// <summary>The current revision, and the number of keys at the given one.</summary>
+    public (long Revision, long Keys) CountKeys(long revision, int seconds)
+    {
+        var all = ByteString.CopyFrom(0);
+        var request = new RangeRequest
+        {
+            Key = all,
+            RangeEnd = all,
+            Revision = revision,
+            CountOnly = true,
+        };
+        RangeResponse response = Session.Call((channel, call) => new KV.KVClient(channel).Range(request, call), seconds);
+        return (response.Header.Revision, response.Count);
+    }
+
+    public void RequireRoot() => Session.Call((channel, call) => new Auth.AuthClient(channel).UserList(new(), call));
+
+    public void Dispose()
+    {
+        Session.Dispose();
+        Clients.Dispose();
+        Peers.Dispose();
+    }
+}

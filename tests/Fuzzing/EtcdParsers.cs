@@ -1,0 +1,34 @@
+using System.Text;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Fuzzing;
+
+#pragma warning disable CA1416 // These use nothing of Linux.
+
+/// <summary>The parsers of the etcd recipe: settings, help, flags, members, the database's header and metrics.</summary>
+internal static class EtcdParsers
+{
+    public static void Read(byte[] input)
+    {
+        string text = Encoding.Latin1.GetString(input);
+        Settings[] all = [Settings.Parse(text), Settings.FromHelp(text), new Settings().AddFlags(text.Split(' '))];
+        if (all.Any(settings => $"{Settings.Parse($"{settings}")}" != $"{settings}"))
+            throw new InvalidOperationException("Settings are not read as they were written.");
+        string[] hosts = Membership.Split(text);
+        if (!Membership.Split(string.Join(' ', hosts)).SequenceEqual(hosts))
+            throw new InvalidOperationException("Members are not read as they were written.");
+        if (Snapshots.ParseHeader(input) is { } header && header.Bytes < 2L * header.PageBytes)
+            throw new InvalidOperationException("A database is smaller than its meta pages.");
+        try
+        {
+            var metrics = new Metrics(text);
+            _ = (metrics.Writes, metrics.AuthChanges, metrics.Quota);
+        }
+        catch (HookException)
+        {
+            // A value is not a number.
+        }
+    }
+}
