@@ -13,11 +13,17 @@ LEASE = 0x1EA5E
 CHANNEL_OPTIONS = [("grpc.use_local_subchannel_pool", 1), ("grpc.enable_retries", 0), ("grpc.enable_http_proxy", 0)]
 
 
+def tls_files(folder: str) -> dict[str, str]:
+    """The client's arguments for a folder from make-certificates.sh. Without one, it uses no TLS."""
+    return {"ca_cert": f"{folder}/ca.crt", "cert_cert": f"{folder}/root.crt", "cert_key": f"{folder}/root.key"} if folder else {}
+
+
 class Store(StoreClient):
     def __init__(self, endpoint: Endpoint, timeout: float) -> None:
         # Despite its name, this is gRPC's connect timeout. The default of 20 seconds may end before a pause does.
         options = [*CHANNEL_OPTIONS, ("grpc.min_reconnect_backoff_ms", int(1000 * timeout))]
-        self._etcd = etcd3.client(endpoint.address, endpoint.port, timeout=timeout, grpc_options=options)
+        tls = tls_files(endpoint.options.get("certificates", ""))
+        self._etcd = etcd3.client(endpoint.address, endpoint.port, timeout=timeout, grpc_options=options, **tls)
 
     def put(self, key: str, value: int) -> None:
         self.revision = self._etcd.put(key, str(value)).header.revision

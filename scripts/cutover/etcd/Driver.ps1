@@ -13,25 +13,27 @@ function Get-EtcdRelease {
 
 function Get-EtcdEndpoint {
     param([pscustomobject] $Demo)
-    $Demo.Hosts | ForEach-Object { @{ address = $_.Address; port = 2379; store = 'cluster' } }
+    $options = @{ certificates = "$($Demo.Driver['Certificates'])" }
+    $Demo.Hosts | ForEach-Object { @{ address = $_.Address; port = 2379; store = 'cluster'; options = $options } }
 }
 
 function Set-EtcdData {
     param([pscustomobject] $Demo, [int] $Megabytes)
-    Invoke-DemoPython cutover.etcd.load $Demo.Hosts[0].Address $Megabytes
-    $Demo.Driver.Digest = Get-EtcdDigest -Address $Demo.Hosts[0].Address
+    Invoke-DemoPython cutover.etcd.load $Demo.Hosts[0].Address $Megabytes "$($Demo.Driver['Certificates'])"
+    $Demo.Driver.Digest = Get-EtcdDigest -Demo $Demo -Address $Demo.Hosts[0].Address
 }
 
 function Assert-EtcdData {
     param([pscustomobject] $Demo)
     foreach ($node in $Demo.Hosts) {
-        if ((Get-EtcdDigest -Address $node.Address) -ne $Demo.Driver.Digest) {
+        if ((Get-EtcdDigest -Demo $Demo -Address $node.Address) -ne $Demo.Driver.Digest) {
             throw "The sample data on $($node.Name) differs in its keys, values, revisions or leases."
         }
     }
 }
 
 function Get-EtcdDigest {
-    param([string] $Address)
-    "$(Invoke-Tool (Join-Path $PSScriptRoot 'digest.sh') $Address)"
+    param([pscustomobject] $Demo, [string] $Address)
+    $flags = @(Get-EtcdTlsFlag -Demo $Demo)
+    "$(Invoke-Tool (Join-Path $PSScriptRoot 'digest.sh') $Address @flags)"
 }
