@@ -107,6 +107,7 @@ function Format-CutoverSummary {
     $writes = ($Summary.Stages | Measure-Object Writes -Sum).Sum
     "None of $writes acknowledged writes was lost or applied twice. No read was stale, and no lock had two holders."
     $outages = $Summary.Stages.Stage -contains 'failover' ? 'failover' : 'reboots'
+    if ($Summary.Stages.Stage -contains 'leader changes') { $outages += " and the import's leader changes" }
     "$($Summary.Handovers ? "Outside the $outages, new" : 'New') connections saw no error. " +
     "Each pooled connection reconnected at most once per switch$($Summary.Handovers ? ' or handover' : '')."
 }

@@ -36,6 +36,7 @@ public static class Parsers
             ["datagram-header"] = ReadDatagramHeader,
             ["dump"] = RecipeParsers.ReadDump,
             ["elf"] = ReadElf,
+            ["etcd"] = EtcdParsers.Read,
             ["http-message"] = ReadHttpMessage,
             ["ignore-pattern"] = ReadIgnorePattern,
             ["ignore-rule"] = ReadIgnoreRule,
