@@ -1,0 +1,4 @@
+#!/bin/bash
+# The verify hook.
+# shellcheck source=mysql.sh
+. "${0%/*}/mysql.sh" verify "$@"

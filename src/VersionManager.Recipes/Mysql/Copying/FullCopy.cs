@@ -1,0 +1,131 @@
+using MySqlConnector;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+
+namespace VersionManager.Recipes.Mysql.Copying;
+
+/// <summary>Fills a new server from one snapshot of the source. It runs in the target's guest, in either direction.</summary>
+internal sealed class FullCopy(Options options, Hook request, Server from, Server to) : IDisposable
+{
+    private readonly Session _source = from.Open();
+    private readonly Session _target = to.Open();
+
+    public void Run(Hook progress, CancellationToken killed)
+    {
+        string id = _source.Value("SELECT CONNECTION_ID()");
+        using CancellationTokenRegistration kill = killed.Register(() => EndSnapshot(id));
+        string gtids = TakeSnapshot();
+        long rate = (long)request.Number("MYSQL_COPY_RATE_MB", 0) << 20;
+        var meter = new CopyMeter(
+            progress,
+            Catalog.Size(_source),
+            rate,
+            killed.ThrowIfCancellationRequested,
+            TimeProvider.System
+        );
+
+        // The accounts come first, because views need their definers.
+        CopyTables(Catalog.SystemTables, meter);
+        Privileges.Translate(_source, _target);
+        _target.Execute($"SET GLOBAL partial_revokes = {_source.Global("partial_revokes")}; FLUSH PRIVILEGES");
+        CopyDefinitions("--skip-triggers", "--routines", "--events");
+        foreach (string[] table in CopyTables(Catalog.UserTables, meter))
+            _target.Execute($"ANALYZE TABLE {Session.Identifier(table)}");
+        CopyDefinitions("--triggers", "--no-create-info", "--no-create-db");
+        const string Histograms = """
+            SELECT schema_name, table_name, column_name, histogram->>'$."number-of-buckets-specified"'
+            FROM information_schema.column_statistics
+            """;
+        foreach (string[] row in _source.Rows(Histograms))
+            _target.Execute(
+                $"ANALYZE TABLE {Session.Identifier(row[..2])} "
+                    + $"UPDATE HISTOGRAM ON {Session.Identifier(row[2])} WITH {row[3]} BUCKETS"
+            );
+        foreach (
+            string schema in _source.Column("SELECT schema_name FROM information_schema.schemata_extensions WHERE options <> ''")
+        )
+            _target.Execute($"ALTER SCHEMA {Session.Identifier(schema)} READ ONLY = 1");
+        _target.Execute("SET GLOBAL gtid_purged = ?", gtids);
+    }
+
+    public void Dispose()
+    {
+        _source.Dispose();
+        _target.Dispose();
+    }
+
+    // The backup lock delays DDL until the session ends. The read lock delays commits for a moment.
+    private string TakeSnapshot()
+    {
+        // A flush that waits for a long statement blocks that statement's tables, even after its own timeout.
+        const string Slow = """
+            SELECT 1 FROM information_schema.processlist WHERE command IN ('Query', 'Execute') AND time > 1 AND info IS NOT NULL
+                AND state <> 'User lock'
+            """;
+        _source.Execute("SET lock_wait_timeout = 1");
+        Waiting.Until(
+            () => _source.Value(Slow) == "" && _source.TryExecute(MySqlErrorCode.LockWaitTimeout, "FLUSH TABLES WITH READ LOCK"),
+            TimeSpan.FromMinutes(5),
+            "Long statements or table locks still prevent a snapshot"
+        );
+        _source.Execute("LOCK INSTANCE FOR BACKUP; START TRANSACTION WITH CONSISTENT SNAPSHOT");
+        string gtids = _source.Executed;
+        if (_source.Rows("XA RECOVER").Count > 0)
+            throw new HookException("A prepared XA transaction cannot be copied. Commit it or roll it back: see XA RECOVER.");
+        _source.Execute("UNLOCK TABLES; SET lock_wait_timeout = 3600");
+        return gtids;
+    }
+
+    // Closing a reader would first fetch the rest of its table.
+    private void EndSnapshot(string id)
+    {
+        try
+        {
+            using Session other = from.Open();
+            other.Execute($"KILL {id}");
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            // The session or its server is gone already.
+        }
+    }
+
+    private List<string[]> CopyTables(string query, CopyMeter meter)
+    {
+        List<string[]> tables = _source.Rows(query);
+        foreach (string[] table in tables)
+        {
+            request.Activity = $"Table {Session.Identifier(table)}";
+            var copy = new TableCopy(_source, _target, table[0], table[1]);
+            if (request["MYSQL_CONVERT_JSON"] != "yes" && copy.FindTypedJson() is string column)
+            {
+                throw new HookException(
+                    $"{column} has JSON values that a copy changes: dates become strings, and decimals become doubles. "
+                        + "Set MYSQL_CONVERT_JSON to yes to accept that."
+                );
+            }
+            copy.Run(bytes =>
+            {
+                if (meter.Add(bytes) is { TotalMilliseconds: > 10 } delay)
+                    Thread.Sleep(delay);
+            });
+        }
+        request.Activity = null;
+        return tables;
+    }
+
+    private void CopyDefinitions(params string[] selection)
+    {
+        List<string> schemas = _source.Column(
+            $"SELECT schema_name FROM information_schema.schemata WHERE schema_name {Catalog.OfUsers}"
+        );
+        if (schemas.Count == 0)
+            return;
+        string script = options
+            .Client("mysqldump", from)
+            .With("--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0")
+            .With([.. selection, "--databases", "--", .. schemas])
+            .Run();
+        options.Client("mysql", to).With("--binary-mode", "--comments").Run(script);
+    }
+}

@@ -1,0 +1,74 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Instance;
+
+/// <summary>The server's option file: the recipe's defaults, the release's my.cnf and the node's lines.</summary>
+internal static class Configuration
+{
+    // Each copy of the data needs its own files, so these must be plain names in the data directory.
+    private static readonly string[] FileNames =
+    [
+        "log_bin",
+        "log_bin_index",
+        "relay_log",
+        "relay_log_index",
+        "innodb_data_home_dir",
+        "innodb_data_file_path",
+        "innodb_directories",
+        "innodb_doublewrite_dir",
+        "innodb_log_group_home_dir",
+        "innodb_undo_directory",
+        "innodb_temp_data_file_path",
+        "innodb_temp_tablespaces_dir",
+    ];
+
+    public static string Argument => $"--defaults-file={Options.Temporary("vmproxy.cnf")}";
+
+    /// <summary>Writes the file, and returns the options in it as MySQL reads them.</summary>
+    public static Dictionary<string, string> Write(Options options, string series)
+    {
+        string release = Path.Join(options.Hook.Require("VM_PATH"), "my.cnf");
+        // MySQL ignores an included file that it cannot parse, and does not know byte order marks.
+        File.WriteAllText(
+            Options.Temporary("vmproxy.cnf"),
+            $"""
+            [mysqld]
+            gtid_mode = ON
+            enforce_gtid_consistency = ON
+            relay_log = relay-bin
+            loose_mysqlx = OFF
+            tmpdir = "{options.State["tmp"]}"
+            {(File.Exists(release) ? File.ReadAllText(release).ReplaceLineEndings("\n") : "")}
+            [mysqld]
+            {options.Hook["MYSQL_NODE_CONFIG"]}
+
+            """
+        );
+        string printed = options.Program("my_print_defaults", Argument, "mysqld", "server", $"mysqld-{series}").Run();
+        Dictionary<string, string> stated = Parse(RawText.Decode(printed).Split('\n'));
+        return FindUnsupported(stated).FirstOrDefault() is string problem ? throw new HookException(problem) : stated;
+    }
+
+    /// <summary>Returns the last value of each option such as --loose-some-name=value, by the name of its variable.</summary>
+    public static Dictionary<string, string> Parse(IEnumerable<string> arguments)
+    {
+        Dictionary<string, string> options = [];
+        foreach (string argument in arguments.Where(argument => argument.StartsWith("--", StringComparison.Ordinal)))
+        {
+            string[] parts = argument[2..].Split('=', 2);
+            string name = parts[0].Replace('-', '_');
+            options[name.StartsWith("loose_", StringComparison.Ordinal) ? name[6..] : name] = parts.ElementAtOrDefault(1) ?? "";
+        }
+        return options;
+    }
+
+    public static IEnumerable<string> FindUnsupported(Dictionary<string, string> options) =>
+        FileNames
+            .Where(name => options.GetValueOrDefault(name, "").Contains('/'))
+            .Select(name => $"The option {name} must not name a folder: each version keeps those files in its data directory.")
+            .Concat(
+                options.ContainsKey("init_file") ? ["The option init_file is not supported, because the recipe uses it."] : []
+            );
+}

@@ -1,0 +1,61 @@
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Instance;
+
+/// <summary>
+/// Replaces a stopped server's data with a complete copy. The data directory is a mount point, so its entries move one by one.
+/// The name of the copy's folder records the step, and the next start completes an interrupted exchange.
+/// </summary>
+internal sealed class DataExchange(StateFolder state)
+{
+    public string Build => state["build"];
+
+    /// <summary>Has the previous data until the next exchange.</summary>
+    public string Replaced => state["replaced"];
+
+    /// <summary>What an exchange replaces: everything but hidden files, keys and certificates.</summary>
+    public string[] Entries =>
+        [
+            .. Directory
+                .GetFileSystemEntries(state.Data)
+                .Where(path => Path.GetFileName(path) is not (['.', ..] or "lost+found") && Path.GetExtension(path) != ".pem"),
+        ];
+
+    public void Install()
+    {
+        foreach (string path in Directory.GetFileSystemEntries(Build, "*", SearchOption.AllDirectories).Append(Build))
+            Files.Sync(path);
+        Files.DeleteFolder(Replaced);
+        Files.MoveFolder(Build, state["complete"]);
+        Recover();
+    }
+
+    /// <summary>Deletes an incomplete copy, and installs a complete one.</summary>
+    public void Recover()
+    {
+        Files.DeleteFolder(Build);
+        if (Directory.Exists(state["complete"]))
+        {
+            Move(Entries, Directory.CreateDirectory(Replaced).FullName);
+            Files.MoveFolder(state["complete"], state["installing"]);
+        }
+        if (!Directory.Exists(state["installing"]))
+            return;
+        Move(Directory.GetFileSystemEntries(state["installing"]), state.Data);
+        Directory.Delete(state["installing"]);
+        Files.Sync(state[""]);
+    }
+
+    private void Move(string[] paths, string folder)
+    {
+        foreach (string path in paths)
+        {
+            string moved = Path.Join(folder, Path.GetFileName(path));
+            Files.Delete(moved);
+            Directory.Move(path, moved);
+        }
+        Files.Sync(folder);
+        Files.Sync(state.Data);
+    }
+}

@@ -1,0 +1,46 @@
+using MySqlConnector;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Instance;
+
+/// <summary>Stops the writes that bypass the node's network fence: those on the socket and loopback, and of events.</summary>
+internal static class Fence
+{
+    /// <summary>A role that is given replaces the one that the server will get back.</summary>
+    public static void Raise(StateFolder state, Session server, Role? role = null)
+    {
+        if (role is not null || !File.Exists(state.Fence))
+            StateFolder.Save(state.Fence, (role ?? Role.Of(server)).Values);
+        if (server.Global("event_scheduler") == "ON")
+            server.Execute("SET GLOBAL event_scheduler = OFF");
+        // A session with a table lock would block the change, which also waits for commits in progress.
+        EndSessions(server);
+        server.Execute("SET GLOBAL super_read_only = ON");
+        EndSessions(server);
+    }
+
+    public static void Lift(StateFolder state, Session server)
+    {
+        if (!File.Exists(state.Fence))
+            return;
+        var role = Role.Load(state);
+        Channel.ToOtherVersion(server).Remove();
+        role.Apply(server, Role.Switches);
+        if (role.IsReplica)
+            Channel.ToPrimary(server).Start();
+        File.Delete(state.Fence);
+        Files.Sync(state[""]);
+    }
+
+    private static void EndSessions(Session server)
+    {
+        const string Clients = $"""
+            SELECT id FROM information_schema.processlist
+            WHERE user NOT IN ('{Server.Account}', 'system user', 'unauthenticated user')
+                AND command NOT IN ('Daemon', 'Killed', 'Binlog Dump', 'Binlog Dump GTID')
+            """;
+        foreach (string id in server.Column(Clients))
+            server.TryExecute(MySqlErrorCode.NoSuchThread, $"KILL {id}");
+    }
+}

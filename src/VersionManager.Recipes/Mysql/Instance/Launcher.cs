@@ -1,0 +1,178 @@
+using System.Diagnostics;
+using System.Security.Cryptography;
+using MySqlConnector;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Instance;
+
+/// <summary>Creates data directories, and starts servers on them.</summary>
+internal sealed class Launcher(Options options)
+{
+    public const int Terminate = 15;
+
+    // For a server without clients. Its directory is flushed after a clean stop, and otherwise discarded.
+    private static readonly string[] Private =
+    [
+        "--skip-networking",
+        "--loose-mysqlx=OFF",
+        "--skip-log-bin",
+        "--event-scheduler=OFF",
+        "--read-only=OFF",
+        "--super-read-only=OFF",
+        "--general-log=OFF",
+        "--slow-query-log=OFF",
+        "--innodb-buffer-pool-size=256M",
+        "--innodb-doublewrite=OFF",
+        "--innodb-flush-method=nosync",
+        "--performance-schema=OFF",
+        "--innodb-flush-log-at-trx-commit=0",
+        "--innodb-fast-shutdown=1",
+        "--max-allowed-packet=1G",
+        "--auto-generate-certs=OFF",
+        "--sha256-password-auto-generate-rsa-keys=OFF",
+        "--caching-sha2-password-auto-generate-rsa-keys=OFF",
+        "--require-secure-transport=OFF",
+        "--sql-require-primary-key=OFF",
+        "--sql-generate-invisible-primary-key=OFF",
+        "--loose-restrict-fk-on-non-standard-key=OFF",
+        "--automatic-sp-privileges=OFF",
+    ];
+
+    private readonly StateFolder _state = options.State;
+
+    /// <summary>Waits for as long as recovery takes. If the server exits, so does the guest.</summary>
+    public static void AwaitReady(Server server)
+    {
+        for (; ; Thread.Sleep(20))
+        {
+            try
+            {
+                server.Open().Dispose();
+                return;
+            }
+            catch (HookException error) when (error.InnerException is not MySqlException { SqlState: not null })
+            {
+                // The server has not responded yet.
+            }
+        }
+    }
+
+    /// <summary>Checks the program and its configuration, and makes sure that there is a data directory.</summary>
+    public void Prepare()
+    {
+        string version = options.Program("mysqld", "--no-defaults", "--version").Run().Trim();
+        if (version.Contains("MariaDB", StringComparison.OrdinalIgnoreCase))
+            throw new HookException($"MariaDB is not supported: {version}");
+        string series =
+            Version.TryParse(version.Split(" Ver ")[^1].Split(' ', '-')[0], out Version? number)
+            && number is { Major: 8, Minor: 4 } or { Major: 8, Minor: 0, Build: >= 30 }
+                ? number.ToString(2)
+                : throw new HookException($"The recipe needs MySQL 8.0.30 or a later 8.0, or 8.4: {version}");
+        Dictionary<string, string> stated = Configuration.Write(options, series);
+        string port = stated.GetValueOrDefault("port", "3306");
+        if (!options.Hook.Require("VM_PORTS").Split(' ').Contains($"tcp/{port}"))
+            throw new HookException($"The server's port is {port}, so the release needs -Port tcp/{port}.");
+        Directory.CreateDirectory(_state["tmp"]);
+        Files.Sync(_state.Data);
+        StateFolder.Save(_state.Stated, stated);
+        // Replication allows 32 characters, and validate_password wants several kinds.
+        string password = File.Exists(_state.Login) ? options.Server.Password : $"aZ1-{RandomNumberGenerator.GetHexString(28)}";
+        StateFolder.Save(_state.Login, new Dictionary<string, string> { ["port"] = port, ["password"] = password });
+
+        var exchange = new DataExchange(_state);
+        exchange.Recover();
+        if (!File.Exists(Path.Join(_state.Data, "mysql.ibd")))
+        {
+            if (exchange.Entries is [string file, ..])
+                throw new HookException($"{_state.Data} is neither empty nor a data directory of MySQL 8: it has {file}.");
+            Initialize(exchange.Build, RootAccounts());
+            exchange.Install();
+        }
+        if (!File.Exists(_state.Lineage))
+            Files.Replace(_state.Lineage, Guid.NewGuid().ToString());
+    }
+
+    public Process Start()
+    {
+        new DataExchange(_state).Recover();
+        File.Delete(_state.Started);
+        bool isFenced = File.Exists(_state.Fence);
+        // Both versions have the node's server_id. GTIDs already keep a transaction from being applied twice.
+        return Mysqld(_state.Data, options.Socket, OwnAccount(isFenced))
+            .With("--replicate-same-server-id")
+            .With(isFenced ? ["--super-read-only", "--event-scheduler=OFF", "--skip-replica-start"] : [])
+            .Spawn(hasPipes: false);
+    }
+
+    /// <summary>Creates a data directory, and runs a private server on it while the action fills it.</summary>
+    public void Build(string folder, Action<Server> fill, CancellationToken killed)
+    {
+        Initialize(folder, "");
+        Server server = options.Server with { Address = Options.Temporary("vmproxy-copy.sock") };
+        using RunningTool running = Mysqld(folder, server.Address, OwnAccount(isFenced: false)).With(Private).Start();
+        using CancellationTokenRegistration kill = killed.Register(running.Kill);
+        Waiting.Until(
+            () => running.HasExited || File.Exists(PidFile(server.Address)),
+            TimeSpan.FromMinutes(10),
+            "No server for the copy"
+        );
+        if (running.HasExited)
+            running.Wait();
+        // On a socket, MySqlConnector can use caching_sha2_password only after another client has filled the server's cache.
+        options.Client("mysql", server).Run();
+        fill(server);
+        running.Signal(Terminate);
+        running.Wait();
+    }
+
+    private static string PidFile(string socket) => Options.Temporary($"{Path.GetFileName(socket)}.pid");
+
+    private void Initialize(string folder, string statements) =>
+        Mysqld(folder, Options.Temporary("vmproxy-copy.sock"), statements).With([.. Private, "--initialize-insecure"]).Run();
+
+    private Tool Mysqld(string data, string socket, string statements)
+    {
+        string script = Options.Temporary($"{Path.GetFileName(socket)}.sql");
+        File.WriteAllText(script, $"SET sql_log_bin = 0, sql_mode = '';\n{statements}\n");
+        // After a crash, the process id in the lock file can belong to another process.
+        Files.Delete($"{socket}.lock");
+        Files.Delete(PidFile(socket));
+        return options
+            .Program("mysqld", [Configuration.Argument, $"--datadir={data}", $"--socket={socket}"])
+            .With($"--init-file={script}", $"--pid-file={PidFile(socket)}", "--skip-log-error");
+    }
+
+    // Persisted variables override the command line, so the fence is repeated here, before the first client.
+    private string OwnAccount(bool isFenced)
+    {
+        string[] accounts = [$"{Server.Account}@localhost", $"{Server.Account}@'127.0.0.1'", $"{Server.Account}@'169.254.77.1'"];
+        string login = $"IDENTIFIED WITH caching_sha2_password BY '{options.Server.Password}'";
+        return $"""
+            {(isFenced ? "SET GLOBAL event_scheduler = OFF;" : "")}
+            SET @was = @@super_read_only, GLOBAL super_read_only = OFF;
+            DROP USER IF EXISTS {string.Join(", ", accounts)};
+            CREATE USER {string.Join(", ", accounts.Select(account => $"{account} {login}"))}
+                PASSWORD EXPIRE NEVER COMMENT 'VersionManager';
+            GRANT ALL ON *.* TO {string.Join(", ", accounts)};
+            SET GLOBAL super_read_only = {(isFenced ? "ON" : "@was")};
+            """;
+    }
+
+    private string RootAccounts()
+    {
+        if (options.Hook["VM_PREDECESSOR_VERSION"] is not null)
+            return "ALTER USER root@localhost ACCOUNT LOCK;";
+        string password =
+            options.Hook["MYSQL_ROOT_PASSWORD"]
+            ?? throw new HookException("A new server needs the secret MYSQL_ROOT_PASSWORD. Set it with Set-AppSetting.");
+        string login = $"IDENTIFIED BY {Session.Literal(password).Replace("\n", "\\n")}";
+        return $"""
+            SET NAMES utf8mb4;
+            ALTER USER root@localhost {login};
+            CREATE USER root@'%' {login};
+            GRANT ALL ON *.* TO root@'%' WITH GRANT OPTION;
+            """;
+    }
+}

@@ -1,0 +1,153 @@
+using System.Globalization;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Instance;
+using VersionManager.Recipes.Mysql.Phases;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Supervision;
+
+namespace VersionManager.Recipes.Mysql;
+
+/// <summary>The guest's main process. It runs the server, replaces its data, and keeps connections open for the pause.</summary>
+internal sealed class InstanceManager(Options options, Launcher launcher)
+{
+    private readonly Supervisor _supervisor = new(launcher.Start);
+    private readonly StateFolder _state = options.State;
+    private Session? _readyLock;
+
+    /// <summary>Exists while the recipe itself restarts the server of a version that is not active.</summary>
+    public static string MaintenanceFile => Options.Temporary("vmproxy-maintenance");
+
+    private Server Own => options.Server with { IsPooled = true };
+
+    public int Run()
+    {
+        Files.Delete(_state.Control);
+        launcher.Prepare();
+        return _supervisor.Run(() =>
+        {
+            // Not on this thread, which must notice if the server exits.
+            var started = Task.Run(AwaitStart);
+            ControlSocket.Serve(
+                (command, hook, killed) =>
+                {
+                    Task.WaitAny([started], killed);
+                    if (!File.Exists(_state.Started))
+                        AwaitStart();
+                    Handle(command, hook, killed);
+                },
+                _state.Control
+            );
+        });
+    }
+
+    private void AwaitStart()
+    {
+        Launcher.AwaitReady(Own);
+        Use(server => Settings.RecordStart(_state, server));
+    }
+
+    private void Handle(string command, Hook hook, CancellationToken killed)
+    {
+        using var servers = new ServerPair(hook, isPooled: true);
+        Action action = command switch
+        {
+            "activate" => () => Use(server => Fence.Lift(_state, server)),
+            "deactivate" => () => Use(server => Fence.Raise(_state, server)),
+            "verify" => new FinalCopy(servers, killed).Verify,
+            "cleanup" => Cleanup,
+            ManagerCommands.Assign => () => Use(server => Fence.Raise(_state, server, RoleIn(hook))),
+            ManagerCommands.Rebuild => () => Rebuild(hook, killed),
+            ManagerCommands.Restart => () => WhileStopped(() => { }),
+            ManagerCommands.Prepare => () => Prepare(servers, killed),
+            ManagerCommands.Final => new FinalCopy(servers, killed).Run,
+            _ => throw new HookException($"The recipe of version {options.Hook["VM_VERSION"]} has no command '{command}'."),
+        };
+        action();
+    }
+
+    private static Role RoleIn(Hook hook) =>
+        new(
+            hook.Variables.Where(pair => pair.Key.StartsWith(ManagerCommands.RolePrefix, StringComparison.Ordinal))
+                .ToDictionary(pair => pair.Key[ManagerCommands.RolePrefix.Length..], pair => pair.Value)
+        );
+
+    private void Use(Action<Session> action)
+    {
+        using Session server = Own.Open();
+        action(server);
+    }
+
+    private void Prepare(ServerPair servers, CancellationToken killed)
+    {
+        new FinalCopy(servers, killed).Prepare();
+        _readyLock?.Dispose();
+        _readyLock = options.Server.Open();
+        _readyLock.Execute("DO GET_LOCK(?, -1)", servers.ReadyLock);
+    }
+
+    // The copy of an aborted cutover stays, so the next one only catches up.
+    private void Cleanup()
+    {
+        _readyLock?.Dispose();
+        _readyLock = null;
+        Use(server => Channel.ToOtherVersion(server).Remove());
+    }
+
+    private void Rebuild(Hook request, CancellationToken killed)
+    {
+        var exchange = new DataExchange(_state);
+        var source = new Server(
+            $"Version {request["VM_MIGRATE_FROM"]}",
+            request.Require("VM_PREDECESSOR_ADDRESS"),
+            uint.Parse(request.Require(ManagerCommands.Port), CultureInfo.InvariantCulture),
+            request.Require(ManagerCommands.Password)
+        );
+        bool hasData = false;
+        Use(server => hasData = server.Executed != "" || server.Rows(Catalog.UserTables).Count > 0);
+        try
+        {
+            using var progress = new StreamWriter(_state.Progress) { AutoFlush = true };
+            launcher.Build(
+                exchange.Build,
+                target =>
+                {
+                    using var copy = new FullCopy(options, request, source, target);
+                    copy.Run(new Hook(request.Variables, progress) { Activity = "Copying the data" }, killed);
+                },
+                killed
+            );
+            File.WriteAllText(new StateFolder(exchange.Build).Lineage, request.Require(ManagerCommands.Lineage));
+            // Clients may have pinned the certificates and keys that the server generated.
+            using var servers = new ServerPair(request);
+            foreach (string file in servers.Cutover.IsForward ? Directory.GetFiles(servers.SourceState.Data, "*.pem") : [])
+                File.Copy(file, Path.Join(exchange.Build, Path.GetFileName(file)), overwrite: true);
+            WhileStopped(exchange.Install);
+        }
+        finally
+        {
+            Files.DeleteFolder(exchange.Build);
+        }
+        if (hasData)
+            request.Warn($"The previous data of version {options.Hook["VM_VERSION"]} is in {exchange.Replaced}.");
+        else
+            Files.DeleteFolder(exchange.Replaced);
+    }
+
+    private void WhileStopped(Action action)
+    {
+        if (!File.Exists(_state.Fence))
+            throw new HookException($"Version {options.Hook["VM_VERSION"]} is active, so the recipe does not stop it.");
+        File.WriteAllText(MaintenanceFile, "");
+        try
+        {
+            _supervisor.WhileStopped(server => Libc.Kill(server.Id, Launcher.Terminate), action);
+            AwaitStart();
+        }
+        finally
+        {
+            File.Delete(MaintenanceFile);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Servers;
+
+namespace VersionManager.Recipes.Mysql.Phases;
+
+/// <summary>The work in the pause. It runs in the supervising process, whose connections are already open.</summary>
+internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
+{
+    private readonly bool _isReplica = Role.Load(servers.TargetState).IsReplica;
+
+    /// <summary>Fails unless the source still has the role that the target got at the start of the pre-copy.</summary>
+    public static void AssertRole(ServerPair servers)
+    {
+        Dictionary<string, string> now = new(servers.SourceRole.Values) { ["primary"] = Channel.ToPrimary(servers.Source).Peer };
+        string[] changes =
+        [
+            .. now.Except(Role.Load(servers.TargetState).Values).Select(pair => $"{pair.Key} is now '{pair.Value}'"),
+        ];
+        if (changes.Length > 0)
+            throw new HookException($"The server's role has changed during the copy: {string.Join(", ", changes)}.");
+    }
+
+    /// <summary>Does beforehand what would otherwise take long in the pause.</summary>
+    public void Prepare()
+    {
+        const string Plugins =
+            "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' AND plugin_library <> ''";
+        if (servers.Source.Column(Plugins).Except(servers.Target.Column(Plugins)).ToList() is [_, ..] missing)
+            throw new HookException($"{servers.Target.Name} could not load these plugins: {Check.List(missing)}.");
+        Unreplicated.Copy(servers.Source, servers.Target);
+        Flush();
+        if (_isReplica)
+            OpenPrimary().Dispose();
+    }
+
+    public void Run()
+    {
+        AssertRole(servers);
+        new Settings(servers).Carry();
+        Channel channel = _isReplica ? Channel.ToPrimary(servers.Target) : Channel.ToOtherVersion(servers.Target);
+        channel.Await(servers.Source.Executed, killed);
+        Unreplicated.Copy(servers.Source, servers.Target);
+    }
+
+    /// <summary>Runs when every member has completed the final copy, so the primaries of both versions are equal.</summary>
+    public void Verify()
+    {
+        if (servers.Cutover.IsShadow)
+            return;
+        if (_isReplica)
+        {
+            using Session primary = OpenPrimary();
+            var channel = Channel.ToPrimary(servers.Target);
+            channel.Await(primary.Executed, killed);
+            channel.AssertRunning();
+        }
+        else if (servers.Source.Lacks(servers.Target.Executed) is [_, ..] extra)
+            throw new HookException($"{servers.Target.Name} has transactions of its own: {extra}.");
+        if (servers.Source.Global("super_read_only") != "1" || servers.Target.Lacks(servers.Source.Executed) != "")
+            throw new HookException($"{servers.Source.Name} still accepts writes. Has another program changed super_read_only?");
+        Flush();
+    }
+
+    private Session OpenPrimary() => Channel.OpenPrimary(servers.Source, servers.SourceState.Data, isPooled: true);
+
+    private void Flush()
+    {
+        if (servers.Target.Value("SELECT @@sync_binlog = 1 AND @@innodb_flush_log_at_trx_commit = 1") != "1")
+            servers.Target.Execute("FLUSH LOCAL ENGINE LOGS, BINARY LOGS");
+    }
+}

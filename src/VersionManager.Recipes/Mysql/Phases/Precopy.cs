@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Phases;
+
+/// <summary>
+/// Each node's target copies and follows the source on the same node, so a replica keeps its own settings and needs no login to
+/// another node but the one that it has. A replica's target then changes over to the target's primary.
+/// </summary>
+internal sealed class Precopy(ServerPair servers)
+{
+    private readonly Hook _hook = servers.Hook;
+
+    /// <summary>Why everything must be copied, or null if replication is enough.</summary>
+    public static string? FindReasonToCopy(ServerPair servers) =>
+        servers.Hook.Choice("MYSQL_FULL_COPY", "no", "yes", "no") == "yes" && !File.Exists(Done(servers))
+            ? "MYSQL_FULL_COPY is set."
+            : servers.FindGap() ?? (Channel.ToOtherVersion(servers.Target).ApplierError is [_, ..] error ? error : null);
+
+    public void Run()
+    {
+        Role role = servers.SourceRole;
+        bool isRepeated = File.Exists(Done(servers));
+        if (isRepeated)
+            FinalCopy.AssertRole(servers);
+        servers.TargetState.Send(
+            ManagerCommands.Assign,
+            role.Values.Aggregate(_hook, (hook, pair) => hook.With(ManagerCommands.RolePrefix + pair.Key, pair.Value))
+        );
+        if ((FindReasonToCopy(servers) ?? Synchronize()) is string reason)
+        {
+            // The replicas may already follow this copy.
+            if (isRepeated)
+                throw new HookException(reason);
+            _hook.Print(reason);
+            Rebuild();
+            if (Synchronize() is string problem)
+                throw new HookException(problem);
+        }
+        File.WriteAllText(Done(servers), "");
+        if (role.IsReplica)
+            JoinPrimary(role);
+        else
+            Channel.ToPrimary(servers.Target).Remove();
+        Channel.ToOtherVersion(servers.Target).Rotate();
+        new Options(_hook).State.Send(ManagerCommands.Prepare, _hook);
+        CatchUp(role.IsReplica ? Channel.ToPrimary(servers.Target) : Channel.ToOtherVersion(servers.Target));
+        _hook.Progress(1, "The copy is in sync", 0);
+    }
+
+    private static string Done(ServerPair servers) => Options.Temporary($"vmproxy-copied-{servers.Hook["VM_CUTOVER_ID"]}");
+
+    private void Rebuild()
+    {
+        _hook.Begin(0.02, "Copying the data");
+        Server source = servers.SourceForTarget;
+        Hook request = _hook
+            .With(ManagerCommands.Port, $"{source.Port}")
+            .With(ManagerCommands.Password, source.Password)
+            .With(ManagerCommands.Lineage, File.ReadAllText(servers.SourceState.Lineage));
+        servers.Dispose();
+        var copy = Task.Run(() => servers.TargetState.Send(ManagerCommands.Rebuild, request));
+        while (Task.WaitAny([copy], TimeSpan.FromSeconds(2)) < 0)
+        {
+            if (Files.ReadOrEmpty(servers.TargetState.Progress).Split('\n') is [.., string line, _])
+                _hook.Print(line);
+        }
+        copy.GetAwaiter().GetResult();
+    }
+
+    // Returns what keeps the target from becoming equal to the source, or null.
+    private string? Synchronize()
+    {
+        _hook.Begin(0.8, "Catching up");
+        if (new Settings(servers).Carry().Count > 0)
+        {
+            servers.Dispose();
+            servers.TargetState.Send(ManagerCommands.Restart, _hook);
+            new Settings(servers).Carry();
+        }
+        var channel = Channel.FollowSource(servers);
+        List<string>? different = null;
+        try
+        {
+            // An object that a client is changing differs for a moment.
+            for (int round = 0; round < 5 && different is not []; round++)
+            {
+                CatchUp(channel);
+                List<string> found = Catalog.Compare(servers.Source, servers.Target);
+                different = [.. found.Intersect(different ?? found)];
+            }
+        }
+        catch (HookException error)
+        {
+            return channel.ApplierError == "" ? throw new HookException(error.Message) : error.Message;
+        }
+        return different is [_, ..] ? $"These differ between the versions: {Check.List(different)}." : null;
+    }
+
+    // Ends when a round is short, or no longer gets shorter and would fit into the pause.
+    private void CatchUp(Channel channel)
+    {
+        for (double previous = double.MaxValue; ; )
+        {
+            long start = Stopwatch.GetTimestamp();
+            channel.Await(servers.Source.Executed);
+            double lag = Stopwatch.GetElapsedTime(start).TotalMilliseconds;
+            if (lag < 50 || servers.Cutover.IsShadow || (lag >= previous && lag < _hook.Number("VM_MAX_PAUSE_MS", 5000) / 4d))
+                return;
+            _hook.Progress(0.9, $"Catching up: {lag:0} ms behind");
+            previous = lag;
+        }
+    }
+
+    private void JoinPrimary(Role role)
+    {
+        _hook.Begin(0.92, "Waiting for the primary's copy");
+        // The primary's binary log starts at its own snapshot, which can be later than this node's.
+        var local = Channel.ToOtherVersion(servers.Target);
+        local.Await(AwaitPrimary());
+        local.Remove();
+        _hook.Begin(0.96, "Connecting to the primary");
+        role.Apply(servers.Target, Role.Acknowledging);
+        var channel = Channel.ToPrimary(servers.Target);
+        channel.CreateLike(servers.Source);
+        channel.AssertRunning();
+    }
+
+    // Until the primary has the accounts, the login fails. If its own pre-copy fails, the cutover aborts.
+    private string AwaitPrimary()
+    {
+        for (; ; Thread.Sleep(250))
+        {
+            FinalCopy.AssertRole(servers);
+            try
+            {
+                using Session primary = Channel.OpenPrimary(servers.Source, servers.SourceState.Data, isPooled: false);
+                if (primary.Value("SELECT IS_USED_LOCK(?)", servers.ReadyLock) != "")
+                    return primary.Executed;
+            }
+            catch (HookException error)
+            {
+                _hook.Progress(0.92, $"{_hook.Activity} ({error.Message})");
+            }
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using System.Globalization;
+using MySqlConnector;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>One of a server's replication channels.</summary>
+internal sealed class Channel(Session server, string name)
+{
+    // The column of mysql.slave_master_info for each option of CHANGE REPLICATION SOURCE.
+    private const string Connection = """
+        SELECT Host SOURCE_HOST, Port SOURCE_PORT, User_name SOURCE_USER, User_password SOURCE_PASSWORD, Bind SOURCE_BIND,
+            Connect_retry SOURCE_CONNECT_RETRY, Retry_count SOURCE_RETRY_COUNT, Heartbeat SOURCE_HEARTBEAT_PERIOD,
+            Enabled_ssl SOURCE_SSL, Ssl_ca SOURCE_SSL_CA, Ssl_capath SOURCE_SSL_CAPATH, Ssl_cert SOURCE_SSL_CERT,
+            Ssl_key SOURCE_SSL_KEY, Ssl_cipher SOURCE_SSL_CIPHER, Ssl_crl SOURCE_SSL_CRL, Ssl_crlpath SOURCE_SSL_CRLPATH,
+            Ssl_verify_server_cert SOURCE_SSL_VERIFY_SERVER_CERT, Tls_version SOURCE_TLS_VERSION,
+            Tls_ciphersuites SOURCE_TLS_CIPHERSUITES, Public_key_path SOURCE_PUBLIC_KEY_PATH,
+            Get_public_key GET_SOURCE_PUBLIC_KEY, Master_compression_algorithm SOURCE_COMPRESSION_ALGORITHMS,
+            Master_zstd_compression_level SOURCE_ZSTD_COMPRESSION_LEVEL,
+            Gtid_only GTID_ONLY, Require_row_format REQUIRE_ROW_FORMAT
+        FROM mysql.slave_master_info JOIN mysql.slave_relay_log_info USING (Channel_name) WHERE Channel_name = ''
+        """;
+
+    /// <summary>The host and port that it replicates from, or nothing if it is stopped.</summary>
+    public string Peer =>
+        Status() is { Count: > 0 } status && (status["Replica_IO_Running"], status["Replica_SQL_Running"]) != ("No", "No")
+            ? $"{status["Source_Host"]}:{status["Source_Port"]}"
+            : "";
+
+    public bool Exists =>
+        server.Value("SELECT 1 FROM performance_schema.replication_connection_configuration WHERE channel_name = ?", name) != "";
+
+    /// <summary>Why it is not replicating, or null if it is.</summary>
+    public string? Problem =>
+        Status() switch
+        {
+            { Count: 0 } => "Replication is not set up.",
+            var status when (status["Replica_IO_Running"], status["Replica_SQL_Running"]) == ("Yes", "Yes") => null,
+            var status => new[]
+            {
+                ApplierError,
+                status["Last_SQL_Error"],
+                status["Last_IO_Error"],
+                "Replication is not running.",
+            }.First(text => text != ""),
+        };
+
+    /// <summary>The error of a transaction that the server could not apply, or nothing.</summary>
+    public string ApplierError =>
+        server.Value(
+            "SELECT MAX(last_error_message) FROM performance_schema.replication_applier_status_by_worker WHERE channel_name = ?",
+            name
+        );
+
+    /// <summary>The operator's channel, which stays within a version.</summary>
+    public static Channel ToPrimary(Session server) => new(server, "");
+
+    /// <summary>The recipe's channel, to the other version on this node.</summary>
+    public static Channel ToOtherVersion(Session server) => new(server, Server.Account);
+
+    /// <summary>Makes the target a replica of the source, and of nothing else.</summary>
+    public static Channel FollowSource(ServerPair servers)
+    {
+        if (!File.Exists(servers.TargetState.Fence))
+            throw new HookException($"Version {servers.Cutover.To} has not been deactivated.");
+        Channel channel = ToOtherVersion(servers.Target);
+        if (channel.Problem is null)
+            return channel;
+        ToPrimary(servers.Target).Stop();
+        // A copy on the same node must not count as a semi-synchronous replica, nor wait for one.
+        Role.TurnOff(servers.Target, Role.SemiSynchronous);
+        Server source = servers.SourceForTarget;
+        channel.Create(
+            $"""
+            SOURCE_HOST = {Session.Literal(source.Address)}, SOURCE_PORT = {source.Port}, SOURCE_USER = '{Server.Account}',
+            SOURCE_PASSWORD = {Session.Literal(source.Password)}, SOURCE_SSL = {servers.Source.Global(
+                "require_secure_transport"
+            )},
+            GET_SOURCE_PUBLIC_KEY = 1, SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT = 86400
+            """
+        );
+        return channel;
+    }
+
+    /// <summary>Logs in as a replica does. That reaches the primary of this guest's version.</summary>
+    public static Session OpenPrimary(Session replica, string data, bool isPooled)
+    {
+        Dictionary<string, string> options = replica.Record(Connection);
+        if (options.Count == 0)
+            throw new HookException($"{replica.Name} is no longer a replica.");
+        string FileOf(string option) => options[option] == "" ? "" : Path.Combine(data, options[option]);
+        return new(
+            $"The primary {options["SOURCE_HOST"]}",
+            new()
+            {
+                Server = options["SOURCE_HOST"],
+                Port = uint.Parse(options["SOURCE_PORT"], CultureInfo.InvariantCulture),
+                UserID = options["SOURCE_USER"],
+                Password = options["SOURCE_PASSWORD"],
+                SslMode =
+                    options["SOURCE_SSL"] == "0" ? MySqlSslMode.None
+                    : options["SOURCE_SSL_VERIFY_SERVER_CERT"] == "1" ? MySqlSslMode.VerifyFull
+                    : options["SOURCE_SSL_CA"] == "" ? MySqlSslMode.Required
+                    : MySqlSslMode.VerifyCA,
+                SslCa = FileOf("SOURCE_SSL_CA"),
+                SslCert = FileOf("SOURCE_SSL_CERT"),
+                SslKey = FileOf("SOURCE_SSL_KEY"),
+                ServerRsaPublicKeyFile = FileOf("SOURCE_PUBLIC_KEY_PATH"),
+                AllowPublicKeyRetrieval = options["GET_SOURCE_PUBLIC_KEY"] == "1",
+                Pooling = isPooled,
+            }
+        );
+    }
+
+    /// <summary>Starts it with the options of another server's channel to the primary.</summary>
+    public void CreateLike(Session replica)
+    {
+        List<string> options = [];
+        replica.Read(
+            Connection,
+            row =>
+                options.AddRange(
+                    from index in Enumerable.Range(0, row.FieldCount)
+                    where row[index] is not (DBNull or "")
+                    let value = row[index] is string text
+                        ? Session.Literal(text)
+                        : Convert.ToString(row[index], CultureInfo.InvariantCulture)
+                    select $"{row.GetName(index)} = {value}"
+                )
+        );
+        Create(string.Join(", ", options));
+    }
+
+    public void Start() => Run("START REPLICA");
+
+    public void Stop() => Run("STOP REPLICA");
+
+    /// <summary>Lets the server delete the relay logs that it has applied.</summary>
+    public void Rotate() => Run("FLUSH LOCAL RELAY LOGS");
+
+    public void Remove()
+    {
+        Stop();
+        Run("RESET REPLICA ALL");
+    }
+
+    /// <summary>Waits until the server has these transactions, for as long as the channel works.</summary>
+    public void Await(string gtids, CancellationToken killed = default)
+    {
+        while (server.Value("SELECT WAIT_FOR_EXECUTED_GTID_SET(?, 1)", gtids) != "0")
+        {
+            killed.ThrowIfCancellationRequested();
+            AssertRunning();
+        }
+    }
+
+    public void AssertRunning()
+    {
+        if (Problem is string problem)
+            throw new HookException($"{server.Name} does not replicate: {problem}");
+    }
+
+    private void Create(string options)
+    {
+        Remove();
+        server.Execute($"CHANGE REPLICATION SOURCE TO {options}, SOURCE_AUTO_POSITION = 1 FOR CHANNEL '{name}'");
+        Start();
+        Waiting.Until(
+            () => Status() is var status && (status["Replica_IO_Running"] != "Connecting" || status["Last_IO_Error"] != ""),
+            TimeSpan.FromMinutes(2),
+            $"{server.Name} has not connected for replication"
+        );
+    }
+
+    private void Run(string statement)
+    {
+        if (Exists)
+            server.Execute($"{statement} FOR CHANNEL '{name}'");
+    }
+
+    private Dictionary<string, string> Status() => Exists ? server.Record($"SHOW REPLICA STATUS FOR CHANNEL '{name}'") : [];
+}

@@ -1,0 +1,17 @@
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>What hooks ask of a supervising process. Later releases send the first three, so keep those compatible.</summary>
+internal static class ManagerCommands
+{
+    public const string Assign = "assign";
+    public const string Rebuild = "rebuild";
+    public const string Restart = "restart";
+    public const string Prepare = "prepare";
+    public const string Final = "final";
+
+    // The variables of Assign and Rebuild.
+    public const string RolePrefix = "role:";
+    public const string Port = "source:port";
+    public const string Password = "source:password";
+    public const string Lineage = "source:lineage";
+}

@@ -1,0 +1,38 @@
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>What a server does while its version is active: the switches that are different meanwhile, and its primary.</summary>
+internal sealed class Role(Dictionary<string, string> values)
+{
+    public static readonly string[] Acknowledging = ["rpl_semi_sync_replica_enabled", "rpl_semi_sync_slave_enabled"];
+    public static readonly string[] SemiSynchronous =
+    [
+        .. Acknowledging,
+        "rpl_semi_sync_source_enabled",
+        "rpl_semi_sync_master_enabled",
+    ];
+
+    /// <summary>In the order of an activation.</summary>
+    public static readonly string[] Switches = [.. SemiSynchronous, "super_read_only", "read_only", "event_scheduler"];
+
+    public IReadOnlyDictionary<string, string> Values => values;
+
+    public bool IsReplica => values["primary"] != "";
+
+    public static Role Of(Session server) => new(new(Read(server)) { ["primary"] = Channel.ToPrimary(server).Peer });
+
+    public static Role Load(StateFolder state) => new(StateFolder.Load(state.Fence));
+
+    public static void TurnOff(Session server, params string[] switches) => Set(server, switches, _ => false);
+
+    public void Apply(Session server, string[] switches) => Set(server, switches, name => values.GetValueOrDefault(name) == "ON");
+
+    private static void Set(Session server, string[] switches, Func<string, bool> isOn)
+    {
+        Dictionary<string, string> present = Read(server);
+        foreach (string name in switches.Where(name => present.GetValueOrDefault(name) == "ON" != isOn(name)))
+            server.Execute($"SET GLOBAL {name} = {(isOn(name) ? "ON" : "OFF")}");
+    }
+
+    private static Dictionary<string, string> Read(Session server) =>
+        server.Pairs($"SHOW GLOBAL VARIABLES WHERE variable_name IN ('{string.Join("', '", Switches)}')");
+}

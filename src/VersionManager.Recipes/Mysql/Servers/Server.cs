@@ -1,0 +1,48 @@
+using MySqlConnector;
+
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>One version's server on this node, reached with the recipe's own account.</summary>
+/// <param name="Name">For messages.</param>
+/// <param name="Address">An IP address, or the path of a socket.</param>
+/// <param name="Port">Its TCP port.</param>
+/// <param name="Password">That of <see cref="Account"/>.</param>
+internal sealed record Server(string Name, string Address, uint Port, string Password)
+{
+    public const string Account = "vmproxy";
+    public const string Loopback = "127.0.0.1";
+
+    /// <summary>Whether connections stay open in this process, so that the pause has no handshakes.</summary>
+    public bool IsPooled { get; init; }
+
+    /// <summary>The session writes no binary log, and does not depend on the server's defaults.</summary>
+    public Session Open()
+    {
+        bool isSocket = Address.StartsWith('/');
+        var session = new Session(
+            Name,
+            new()
+            {
+                Server = Address,
+                Port = Port,
+                ConnectionProtocol = isSocket ? MySqlConnectionProtocol.UnixSocket : MySqlConnectionProtocol.Sockets,
+                SslMode = isSocket ? MySqlSslMode.None : MySqlSslMode.Preferred,
+                AllowPublicKeyRetrieval = true,
+                UserID = Account,
+                Password = Password,
+                Pooling = IsPooled,
+            }
+        );
+        session.Execute(
+            """
+            SET autocommit = 1, sql_log_bin = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES', time_zone = '+00:00',
+                information_schema_stats_expiry = 0, max_execution_time = 0, sql_select_limit = 18446744073709551615,
+                sql_big_selects = 1, sql_safe_updates = 0, sql_require_primary_key = 0, foreign_key_checks = 0,
+                lock_wait_timeout = 30, wait_timeout = 31536000, net_write_timeout = 86400,
+                SESSION transaction_isolation = 'REPEATABLE-READ', SESSION transaction_read_only = 0
+                /*!80400 , restrict_fk_on_non_standard_key = 0 */
+            """
+        );
+        return session;
+    }
+}

@@ -1,0 +1,62 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>Sessions with the source and the target on this node, from the newer version's guest.</summary>
+internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
+{
+    private Session? _source;
+    private Session? _target;
+
+    public Hook Hook => hook;
+
+    public Cutover Cutover { get; } = new(hook);
+
+    public StateFolder SourceState => State(isOwn: !Cutover.RunsInTarget);
+
+    public StateFolder TargetState => State(isOwn: Cutover.RunsInTarget);
+
+    public Session Source => _source ??= Open(Cutover.From, isOwn: !Cutover.RunsInTarget);
+
+    public Session Target => _target ??= Open(Cutover.To, isOwn: Cutover.RunsInTarget);
+
+    /// <summary>The source, as the target's guest reaches it.</summary>
+    public Server SourceForTarget => SourceState.ServerAt($"Version {Cutover.From}", hook.Require("VM_PREDECESSOR_ADDRESS"));
+
+    /// <summary>The name of a lock on the newer version's primary. It is held once the target's primary has its copy.</summary>
+    public string ReadyLock => $"vmproxy {Cutover.Id}";
+
+    public Role SourceRole => File.Exists(SourceState.Fence) ? Role.Load(SourceState) : Role.Of(Source);
+
+    /// <summary>Why replication cannot make the target equal to the source, or null if it can.</summary>
+    public string? FindGap()
+    {
+        if (Files.ReadOrEmpty(TargetState.Lineage) != File.ReadAllText(SourceState.Lineage))
+            return $"{Target.Name} has no copy of the data.";
+        // A replica's target can be a little ahead, if it has followed its own primary.
+        string executed = Target.Executed;
+        if (Source.Value("SELECT WAIT_FOR_EXECUTED_GTID_SET(?, 2)", executed) != "0")
+            return $"{Target.Name} has transactions that {Cutover.From} lacks: {Source.Lacks(executed)}.";
+        return Target.Lacks(Source.Global("gtid_purged")) == ""
+            ? null
+            : $"{Source.Name} has purged binary logs that {Cutover.To} needs.";
+    }
+
+    /// <summary>Closes the sessions. The next use opens them again.</summary>
+    public void Dispose()
+    {
+        _source?.Dispose();
+        _target?.Dispose();
+        _source = _target = null;
+    }
+
+    private StateFolder State(bool isOwn) =>
+        isOwn ? new Options(hook).State : new(Path.Join(hook.Require("VM_PREDECESSOR_STATE"), "0"));
+
+    private Session Open(string version, bool isOwn)
+    {
+        string address = isOwn ? Server.Loopback : hook.Require("VM_PREDECESSOR_ADDRESS");
+        return (State(isOwn).ServerAt($"Version {version}", address) with { IsPooled = isPooled }).Open();
+    }
+}

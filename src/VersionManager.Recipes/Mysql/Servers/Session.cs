@@ -1,0 +1,109 @@
+using System.Globalization;
+using System.Text;
+using MySqlConnector;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Mysql.Servers;
+
+/// <summary>A connection whose values are text, and whose errors name the server.</summary>
+internal sealed class Session : IDisposable
+{
+    private readonly MySqlConnection _connection;
+
+    public Session(string name, MySqlConnectionStringBuilder settings)
+    {
+        Name = name;
+        settings.AllowUserVariables = true;
+        settings.AutoEnlist = settings.TreatTinyAsBoolean = false;
+        settings.GuidFormat = MySqlGuidFormat.None;
+        settings.DefaultCommandTimeout = settings.ConnectionIdleTimeout = 0;
+        settings.Keepalive = 5;
+        _connection = new(settings.ConnectionString);
+        Translate(_connection.Open);
+    }
+
+    public string Name { get; }
+
+    /// <summary>The GTIDs of the transactions that the server has.</summary>
+    public string Executed => Global("gtid_executed");
+
+    public static string Identifier(params string[] parts) =>
+        string.Join('.', parts.Select(part => $"`{part.Replace("`", "``")}`"));
+
+    /// <summary>Needs a session without NO_BACKSLASH_ESCAPES, as <see cref="Server.Open"/> returns.</summary>
+    public static string Literal(string text) => $"'{MySqlHelper.EscapeString(text)}'";
+
+    public string Global(string variable) => Value($"SELECT @@GLOBAL.{variable}");
+
+    /// <summary>Those of the GTIDs that the server lacks.</summary>
+    public string Lacks(string gtids) => Value("SELECT GTID_SUBTRACT(?, @@GLOBAL.gtid_executed)", gtids);
+
+    public void Execute(string sql, params string[] values) => Read(sql, _ => { }, values);
+
+    public string Value(string sql, params string[] values) => Column(sql, values).FirstOrDefault("");
+
+    public List<string> Column(string sql, params string[] values) => [.. Rows(sql, values).Select(row => row[0])];
+
+    public Dictionary<string, string> Pairs(string sql) => Rows(sql).ToDictionary(row => row[0], row => row[1]);
+
+    /// <summary>NULL becomes an empty string.</summary>
+    public List<string[]> Rows(string sql, params string[] values)
+    {
+        List<string[]> rows = [];
+        Read(sql, row => rows.Add([.. Enumerable.Range(0, row.FieldCount).Select(index => Text(row[index]))]), values);
+        return rows;
+    }
+
+    /// <summary>The only row by column name, or nothing.</summary>
+    public Dictionary<string, string> Record(string sql, params string[] values)
+    {
+        Dictionary<string, string> record = [];
+        Read(sql, row => record = Enumerable.Range(0, row.FieldCount).ToDictionary(row.GetName, at => Text(row[at])), values);
+        return record;
+    }
+
+    public void Read(string sql, Action<MySqlDataReader> onRow, params string[] values) =>
+        Translate(() =>
+        {
+            using var command = new MySqlCommand(sql, _connection);
+            foreach (string value in values)
+                command.Parameters.Add(new MySqlParameter { Value = value });
+            using MySqlDataReader reader = command.ExecuteReader();
+            do
+            {
+                while (reader.Read())
+                    onRow(reader);
+            } while (reader.NextResult());
+        });
+
+    /// <summary>Returns false if the statement fails with that error.</summary>
+    public bool TryExecute(MySqlErrorCode expected, string sql)
+    {
+        try
+        {
+            Execute(sql);
+            return true;
+        }
+        catch (HookException error) when ((error.InnerException as MySqlException)?.ErrorCode == expected)
+        {
+            return false;
+        }
+    }
+
+    public void Dispose() => _connection.Dispose();
+
+    public static string Text(object value) =>
+        value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+
+    private void Translate(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (Exception error) when (error is MySqlException or System.Net.Sockets.SocketException)
+        {
+            throw new HookException($"{Name}: {error.Message}", error);
+        }
+    }
+}
