@@ -1,6 +1,9 @@
 """The MySQL client, on PyMySQL. Of several addresses, it uses the first one whose server accepts writes."""
 
+import math
+
 import pymysql
+from pymysql.constants import ER
 
 from clients.client import Endpoint, StoreClient
 
@@ -51,7 +54,7 @@ class Store(StoreClient):
             user="shop",
             password=endpoint.options["password"],
             autocommit=True,
-            connect_timeout=timeout,
+            connect_timeout=math.ceil(timeout),
             read_timeout=timeout,
             write_timeout=timeout,
         )
@@ -67,5 +70,5 @@ class Store(StoreClient):
             try:
                 return bool(self._cursor.execute(statement, parameters))
             except pymysql.OperationalError as error:
-                if error.args[0] != pymysql.constants.ER.LOCK_DEADLOCK:
+                if error.args[0] != ER.LOCK_DEADLOCK:
                     raise

@@ -81,6 +81,8 @@ internal sealed class Settings(ServerPair servers)
             name.Contains('.') || installed.Any(plugin => name.StartsWith(plugin, StringComparison.OrdinalIgnoreCase));
         foreach (string name in stated.Intersect(_source.Keys).Except(_target.Keys).Where(name => !IsOfPlugin(name)))
             servers.Hook.Warn($"{servers.Target.Name} has no variable {name}, which is set in {servers.Cutover.From}.");
+        foreach (string name in ChangedByRelease().Intersect(servers.Source.Pairs(Persisted).Keys))
+            servers.Hook.Warn($"The release's {name} has no effect until you run RESET PERSIST {name}.");
         string[] different = [.. _source.Keys.Where(Differs).Except(Carried(servers.Source.Pairs(Persisted)))];
         foreach (string name in different.Intersect(stated))
             servers.Hook.Warn($"The setting changes: {Describe(name)}.");
@@ -97,14 +99,18 @@ internal sealed class Settings(ServerPair servers)
     private bool Differs(string name) =>
         !Own.Contains(name) && _source.TryGetValue(name, out string? value) && _target.GetValueOrDefault(name, value) != value;
 
+    private IEnumerable<string> ChangedByRelease() =>
+        servers.Cutover.IsForward
+            ? StateFolder
+                .Load(servers.TargetState.Stated)
+                .Except(StateFolder.Load(servers.SourceState.Stated))
+                .Select(pair => pair.Key)
+            : [];
+
     // An option that the newer release changes wins over SET GLOBAL. As in MySQL, SET PERSIST wins over both.
     private List<string> Carried(Dictionary<string, string> persisted)
     {
-        IEnumerable<string> overridden = StateFolder
-            .Load(servers.TargetState.Stated)
-            .Except(StateFolder.Load(servers.SourceState.Stated))
-            .Select(pair => pair.Key)
-            .Where(name => servers.Cutover.IsForward && !persisted.ContainsKey(name));
+        IEnumerable<string> overridden = ChangedByRelease().Except(persisted.Keys);
         return
         [
             .. persisted

@@ -108,6 +108,10 @@ internal sealed class Channel(Session server, string name)
                 ServerRsaPublicKeyFile = FileOf("SOURCE_PUBLIC_KEY_PATH"),
                 AllowPublicKeyRetrieval = options["GET_SOURCE_PUBLIC_KEY"] == "1",
                 Pooling = isPooled,
+                // A primary that has lost power must not hold up the hooks that follow an abort.
+                ConnectionTimeout = 10,
+                DefaultCommandTimeout = 10,
+                CancellationTimeout = -1,
             }
         );
     }

@@ -31,6 +31,7 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
                 UserID = Account,
                 Password = Password,
                 Pooling = IsPooled,
+                DefaultCommandTimeout = 0,
             }
         );
         session.Execute(

@@ -16,7 +16,7 @@ internal sealed class Session : IDisposable
         settings.AllowUserVariables = true;
         settings.AutoEnlist = settings.TreatTinyAsBoolean = false;
         settings.GuidFormat = MySqlGuidFormat.None;
-        settings.DefaultCommandTimeout = settings.ConnectionIdleTimeout = 0;
+        settings.ConnectionIdleTimeout = 0;
         settings.Keepalive = 5;
         _connection = new(settings.ConnectionString);
         Translate(_connection.Open);

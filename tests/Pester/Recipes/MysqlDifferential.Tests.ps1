@@ -1,0 +1,120 @@
+# After a switch with the mysql recipe, both servers respond alike. The tests continue each other.
+
+BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
+
+Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
+    BeforeAll {
+        . "$PSScriptRoot/MysqlServers.ps1"
+        $old = New-Server '1.0' 'require_secure_transport'
+        $new = New-Server '2.0' 'require_secure_transport', 'net_read_timeout = 44', 'long_query_time = 3' -Older $old
+        Start-Server $old
+        $null = Invoke-Sql $old (Get-Content "$PSScriptRoot/mysql-sample.sql" -Raw)
+        $old, $new | ForEach-Object { Start-Server $_ }
+
+        function Get-Response([hashtable] $Server) {
+            Invoke-Sql $Server @'
+USE app; SET information_schema_stats_expiry = 0, print_identified_with_as_hex = ON;
+SELECT *, f + 0e0, e + 0, hidden FROM kinds; TABLE a ORDER BY id; TABLE audit; TABLE ticks; SELECT twice(2);
+SHOW CREATE TABLE orders; SHOW CREATE TABLE items; SHOW CREATE VIEW z; SHOW CREATE FUNCTION twice; SHOW FULL COLUMNS FROM kinds;
+SHOW EVENTS; SHOW CREATE EVENT tick; SHOW CREATE USER 'o''@x'@'10.%'; SHOW GRANTS FOR 'o''@x'@'10.%' USING reader;
+SELECT trigger_name, action_order FROM information_schema.triggers ORDER BY 1;
+SELECT column_name FROM information_schema.column_statistics; TABLE performance_schema.persisted_variables ORDER BY 1;
+SELECT @@gtid_executed, @@long_query_time, @@max_connections, @@innodb_ft_min_token_size, @@validate_password.policy;
+SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it ``é?`; TABLE `-it ``é?`.`a';b\`;
+'@
+        }
+
+        # Changes the source after the pre-copy, switches, and returns the check's last line.
+        function Assert-Switch([hashtable] $Source, [hashtable] $Target, [hashtable] $With = @{}) {
+            $cutover = New-Cutover $Source $Target $With
+            @(Invoke-Phase $cutover check)[-1]
+            $null = Invoke-Phase $cutover precopy
+            (Invoke-Phase $cutover waiting | ConvertFrom-Json).ready | Should -BeTrue
+            Invoke-Sql $Source "USE app; INSERT orders () VALUES (); BEGIN; INSERT orders () VALUES (), (); ROLLBACK;
+                UPDATE kinds SET hidden = hidden + 1; SET GLOBAL max_connections = @@max_connections + 1; SET NAMES latin1;
+                CREATE DEFINER = 'o''@x'@'10.%' EVENT e$(Get-Random) ON SCHEDULE AT '2037-01-01' DO SET @a = 1;"
+            $null = Invoke-Phase $cutover deactivate, final, verify
+            Compare-Object (Get-Response $Source) (Get-Response $Target) -CaseSensitive | ForEach-Object InputObject |
+                Should -BeNullOrEmpty
+            $null = Invoke-Phase $cutover activate, cleanup
+        }
+    }
+
+    AfterAll { $old, $new | ForEach-Object { Remove-Server $_ } }
+
+    It 'refuses <Name>' -ForEach @(
+        @{ Name = 'mysql_native_password*u@%'; Do = 'CREATE USER u IDENTIFIED WITH mysql_native_password BY RANDOM PASSWORD'
+            Undo = 'DROP USER u' }
+        @{ Name = 'outside InnoDB*app.t'; Do = 'CREATE TABLE app.t (n int) ENGINE MyISAM'; Undo = 'DROP TABLE app.t' }
+        @{ Name = 'FLOAT*app.t'; Do = 'CREATE TABLE app.t (n float AUTO_INCREMENT KEY)'; Undo = 'DROP TABLE app.t' }
+        @{ Name = 'tablespaces*extra'; Do = 'CREATE TABLESPACE extra'; Undo = 'DROP TABLESPACE extra' }
+        @{ Name = 'delayed'; Do = "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_DELAY = 9"; Undo = 'RESET REPLICA ALL' }
+        @{ Name = 'MYSQL_CONVERT_JSON'; Do = 'CREATE TABLE app.t SELECT JSON_ARRAY(NOW()) j'; Undo = 'DROP TABLE app.t' }
+    ) {
+        $null = Invoke-Sql $old $Do
+        try { { Invoke-Phase (New-Cutover $old $new) check, precopy } | Should -Throw "*$Name*" }
+        finally { Invoke-Sql $old $Undo }
+    }
+
+    It 'warns of removed variables, changed settings and reserved words' {
+        Invoke-Sql $old 'SET GLOBAL binlog_transaction_dependency_tracking = WRITESET, GLOBAL net_read_timeout = 33'
+        "$(Invoke-Phase (New-Cutover $old $new) check)" |
+            Should -BeLike "*app.items*QUALIFY*no variable binlog_tr*RESET PERSIST long_q*from '33' to '44'*io_capacity*"
+    }
+
+    It 'copies everything to 8.4' {
+        Assert-Switch $old $new | Should -BeLike '*has no copy*'
+        Invoke-Sql $new 'SELECT @@net_read_timeout' | Should -Be 44
+    }
+
+    It 'runs events and takes writes only in the active version, also after a crash' {
+        $before = Invoke-Sql $old 'SET PERSIST_ONLY super_read_only = OFF, event_scheduler = ON; SELECT @@gtid_executed'
+        Start-Server $old
+        { Invoke-Sql $old 'DELETE FROM app.audit' } | Should -Throw '*super-read-only*'
+        Wait-Until { Invoke-Sql $new "SELECT 1 FROM app.ticks WHERE server = '8.4'" } -Because 'the event runs'
+        Invoke-Sql $old 'SELECT @@gtid_executed; SELECT @@event_scheduler' | Should -Be $before, 'OFF'
+    }
+
+    It 'goes back by replication, and closes the sessions on the socket' {
+        (Invoke-Phase (New-Cutover $new $old) follow | ConvertFrom-Json).ready | Should -BeTrue
+        $session = Start-Sql $new "BEGIN; INSERT app.audit VALUES (-1); DO GET_LOCK('open', 0);"
+        Wait-Until { (Invoke-Sql $new "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the transaction is open'
+        Assert-Switch $new $old | Should -BeLike '*by replication.'
+        $session.StandardInput.WriteLine('COMMIT;')
+        { Wait-Program $session } | Should -Throw '*ERROR 20*'
+    }
+
+    It 'aborts if the role changes during the copy' {
+        $cutover = New-Cutover $old $new
+        $null = Invoke-Phase $cutover precopy
+        Invoke-Sql $old 'SET GLOBAL read_only = ON'
+        { Invoke-Phase $cutover deactivate, final } | Should -Throw "*role has changed*read_only is now 'ON'*"
+        Invoke-Hook $old activate
+        Invoke-Phase $cutover cleanup
+        Invoke-Sql $old 'SELECT @@read_only; SET GLOBAL read_only = OFF' | Should -Be 1
+    }
+
+    It 'finds a grant that is not in the binary log' {
+        Invoke-Sql $old 'SET sql_log_bin = 0; GRANT INSERT ON app.* TO reader'
+        $null = Assert-Switch $old $new
+    }
+
+    It 'goes back with a full copy when 8.0 cannot apply a statement' {
+        Invoke-Sql $new 'GRANT FLUSH_PRIVILEGES ON *.* TO reader; REVOKE FLUSH_PRIVILEGES ON *.* FROM reader'
+        (Invoke-Phase (New-Cutover $new $old) follow | ConvertFrom-Json).ready | Should -BeFalse
+        Assert-Switch $new $old | Should -BeLike '*will be copied*'
+        "$($old.Folder)/0/.vmproxy/replaced/app/orders.ibd" | Should -Exist
+    }
+
+    It 'does not start with the option <_>' -ForEach 'default_authentication_plugin=x', 'log_bin=/x/y', 'init_file=x' {
+        $server = New-Server '2.0' $_
+        try { { Start-Server $server } | Should -Throw "*$($_.Split('=')[0])*" }
+        finally { Remove-Server $server }
+    }
+
+    It 'refuses MariaDB' {
+        Set-Content "$TestDrive/mysqld" '#!/bin/sh', 'echo mysqld Ver 10.11.6-MariaDB-0+deb12u1 for debian-linux-gnu'
+        chmod +x "$TestDrive/mysqld"
+        { Invoke-Hook $new start @{ MYSQL_BIN = $TestDrive; VM_STATE = $TestDrive } } | Should -Throw 'MariaDB is not supported*'
+    }
+}
