@@ -28,10 +28,9 @@ use_guest() {
 }
 
 plan_export() {
-    local mount source
+    local mount
     use_export
-    source=$data
-    use_guest "$source"
+    use_guest "$data"
     plan_restart
     if is_origin; then
         changes+=("$unit starts again with its own option files, and without MYSQL_NODE_CONFIG.")
@@ -55,7 +54,7 @@ plan_export() {
         check_drop_ins
     fi
     changes+=("The account vmproxy and the recipe's files are removed.")
-    plan[variables]=$(json_object EXPORT_ROLE "$role" EXPORT_SOURCE "$source")
+    plan[variables]=$(json_object EXPORT_ROLE "$role")
     print_plan
 }
 
@@ -92,7 +91,7 @@ UNIT
 
 prepare_export() {
     use_export
-    use_guest "$EXPORT_SOURCE"
+    use_guest "$data"
     persist_changed
     ! is_origin || return 0
     install -d -g "$group" -m 750 "/etc/$name"
