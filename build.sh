@@ -49,6 +49,8 @@ file /usr/lib/python3/dist-packages/psycopg2 = python3-psycopg2'
 etcd_needs='command etcd = etcd-server
 command etcdctl = etcd-client
 file /usr/lib/python3/dist-packages/etcd3 = python3-etcd3'
+mysql_needs='file /usr/lib/python3/dist-packages/pymysql = python3-pymysql
+file /usr/lib/python3/dist-packages/cryptography = python3-cryptography'
 patroni_needs='command patroni = patroni
 file /usr/lib/python3/dist-packages/etcd = python3-etcd
 command haproxy = haproxy'
@@ -105,6 +107,7 @@ recipe_needs() {
     [[ $1 != *redis* ]] || printf '%s\n' "$redis_needs" "$redis_client_needs"
     [[ $1 != *postgresql* ]] || printf '%s\n' "$postgresql_needs"
     [[ $1 != *etcd* ]] || printf '%s\n' "$etcd_needs"
+    [[ $1 != *mysql* ]] || printf '%s\n' "$mysql_needs"
     [[ $1 != *patroni* ]] || printf '%s\n' "$postgresql_needs" "$etcd_needs" "$patroni_needs"
 }
 
@@ -132,8 +135,8 @@ needs() {
         demo | faults) recipe_needs "$arguments" ;;
         compat) recipe_needs 'redis etcd' ;;
         handovers) recipe_needs 'redis postgresql' ;;
-        test | coverage | safety | pauses) recipe_needs 'redis postgresql etcd' ;;
-        recipes) recipe_needs 'redis postgresql etcd patroni' ;;
+        test | coverage | safety | pauses) recipe_needs 'redis postgresql etcd mysql' ;;
+        recipes) recipe_needs 'redis postgresql etcd mysql patroni' ;;
     esac
     case $task in
         test | coverage | safety | recipes | rollouts) printf '%s\n' "$rollout_needs" ;;

@@ -15,6 +15,8 @@ $script:CondaPackages = @{
     'postgresql 1.0 patroni'  = 'postgresql=14'
     'postgresql 2.0 patroni'  = ''
     'etcd 1.0'                = 'etcd=3.3'
+    'mysql 1.0'               = 'mysql=8.0'
+    'mysql 2.0'               = 'mysql=8.4'
 }
 if ($env:VM_OLDER_POSTGRESQL) { $script:CondaPackages['postgresql 1.0'] = "postgresql=$env:VM_OLDER_POSTGRESQL" }
 
@@ -23,6 +25,7 @@ function Get-ProgramFolder {
     param([string] $Application, [version] $Version, [string] $Topology)
     $package = $script:CondaPackages["$Application $Version $Topology"] ?? $script:CondaPackages["$Application $Version"]
     if ($package -and (Test-Micromamba)) { return Install-CondaPackage -Package $package }
+    if ($Application -eq 'mysql') { throw 'Debian has no MySQL. Install micromamba, which gets it from conda-forge.' }
     if ($Application -ne 'postgresql') { return '/usr/bin' }
     $servers = @(Get-Item '/usr/lib/postgresql/*/bin/postgres' -ErrorAction Ignore)
     if (-not $servers) { throw "PostgreSQL is not installed. './build.sh demo -Application postgresql' installs it." }

@@ -1,4 +1,6 @@
+using VersionManager.Recipes.Etcd;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql;
 using VersionManager.Recipes.Redis;
@@ -14,6 +16,8 @@ var hook = Hook.OfThisProcess();
 return hook.Run(() =>
     recipe switch
     {
+        "etcd" => EtcdRecipe.Run(hook, command, arguments),
+        "mysql" => MysqlRecipe.Run(hook, command, arguments),
         "postgresql" => PostgresqlRecipe.Run(hook, command, arguments),
         "redis" => RedisRecipe.Run(hook, command, arguments),
         _ => throw new HookException($"There is no recipe '{recipe}'."),

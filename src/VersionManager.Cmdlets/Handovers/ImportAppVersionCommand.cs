@@ -48,7 +48,7 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
     [VersionTransformation]
     public Version? Version { get; set; }
 
-    /// <summary>The recipe that discovers the service: postgresql, redis or etcd.</summary>
+    /// <summary>The recipe that discovers the service: postgresql, mysql, redis or etcd.</summary>
     [Parameter(Mandatory = true, ParameterSetName = RecipeUnit)]
     [Parameter(Mandatory = true, ParameterSetName = RecipePort)]
     [ArgumentCompleter(typeof(RecipeCompleter))]

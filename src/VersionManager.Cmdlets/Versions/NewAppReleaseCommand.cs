@@ -93,7 +93,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public string Architecture { get; set; } = NodeArchitecture.Amd64.Name;
 
     /// <summary>
-    /// A recipe that supplies the start command, ports, state folders and cutover hooks of a program: postgresql, redis or etcd.
+    /// A recipe that supplies the start command, ports, state folders and cutover hooks of a program: postgresql, mysql, redis or
+    /// etcd.
     /// Its scripts are copied to the subfolder 'recipe'. Other parameters override its defaults, and -Environment adds to them.
     /// </summary>
     [Parameter(Mandatory = true, ParameterSetName = OfRecipe)]
