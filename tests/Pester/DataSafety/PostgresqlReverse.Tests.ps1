@@ -70,7 +70,11 @@ Describe 'The postgresql recipe with a physical copy and reverse replication' {
     It 'lets DDL through, reports it, and then rolls back by a full copy' -Tag Recipes {
         $oid = Get-OlderOid
         Switch-Postgresql 2.0
-        Invoke-Sql 'CREATE TABLE late AS SELECT 1 AS n', 'UPDATE late SET n = 2', 'ALTER TABLE twins SET UNLOGGED',
+        Invoke-Sql 'CREATE TABLE late AS SELECT 1 AS n', 'UPDATE late SET n = 2',
+            'CREATE FUNCTION pg_temp.plain() RETURNS void LANGUAGE sql AS $$ALTER TABLE twins SET UNLOGGED$$',
+            'CREATE PROCEDURE pg_temp.built() LANGUAGE plpgsql AS $$BEGIN EXECUTE $q$ALTER TABLE twins SET UNLOGGED$q$; END$$',
+            'BEGIN', 'SELECT pg_temp.plain()', 'ROLLBACK', 'BEGIN', 'CALL pg_temp.built()', 'ROLLBACK',
+            'ALTER TABLE twins SET UNLOGGED',
             'ALTER TABLE lists DROP CONSTRAINT lists_pkey', 'DELETE FROM lists'
         Wait-Rollback $false '*CREATE TABLE AS public.late in database shop*'
         Wait-Cleanup

@@ -6,6 +6,7 @@ SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     altered regclass;
     is_change boolean;
+    callers text;
 BEGIN
     IF tg_tag = 'REINDEX' OR (session_user = current_user AND current_setting('application_name') ~ '^vmproxy_cutover ') THEN
         RETURN;
@@ -14,10 +15,13 @@ BEGIN
         -- These commands commit several times, so an error at their end would not undo them.
         is_change := current_query() ~* '[[:<:]]concurrently[[:>:]]'
             AND (tg_tag <> 'ALTER TABLE' OR current_query() ~* '[[:<:]]detach[[:>:]]');
-        -- A published table cannot become unlogged.
-        IF tg_tag = 'ALTER TABLE' AND current_query() ~* '[[:<:]]set[[:space:]]+unlogged[[:>:]]'
-            AND NOT (SELECT blocks_ddl FROM vmproxy_cutover.baseline)
-        THEN
+        -- A published table cannot become unlogged. The call stack has the statements of functions, except those in plain SQL.
+        GET DIAGNOSTICS callers = PG_CONTEXT;
+        IF tg_tag = 'ALTER TABLE' AND NOT (SELECT blocks_ddl FROM vmproxy_cutover.baseline) AND concat_ws(' ',
+            current_query(), callers,
+            (SELECT string_agg(prosrc, ' ') FROM pg_proc
+            WHERE prolang = (SELECT oid FROM pg_language WHERE lanname = 'sql') AND strpos(callers, proname) > 0)
+        ) ~* '[[:<:]]set[[:space:]]+unlogged[[:>:]]' THEN
             INSERT INTO vmproxy_cutover.ddl_log VALUES (tg_tag, 'SET UNLOGGED');
             ALTER PUBLICATION vmproxy_cutover SET TABLE vmproxy_cutover.markers;
         END IF;
