@@ -1,4 +1,5 @@
 using MySqlConnector;
+using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Mysql.Servers;
 
@@ -18,6 +19,20 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
     /// <summary>The session writes no binary log, and does not depend on the server's defaults.</summary>
     public Session Open()
     {
+        // The connection stays on this node. TLS would make each hook load all of the system's certificate authorities.
+        try
+        {
+            return Connect(MySqlSslMode.None);
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
+        {
+            // The server has require_secure_transport, or no RSA key.
+            return Connect(MySqlSslMode.Preferred);
+        }
+    }
+
+    private Session Connect(MySqlSslMode tls)
+    {
         bool isSocket = Address.StartsWith('/');
         var session = new Session(
             Name,
@@ -26,7 +41,8 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
                 Server = Address,
                 Port = Port,
                 ConnectionProtocol = isSocket ? MySqlConnectionProtocol.UnixSocket : MySqlConnectionProtocol.Sockets,
-                SslMode = isSocket ? MySqlSslMode.None : MySqlSslMode.Preferred,
+                SslMode = tls,
+                ConnectionTimeout = 60,
                 AllowPublicKeyRetrieval = true,
                 UserID = Account,
                 Password = Password,
