@@ -44,6 +44,7 @@ public static class Parsers
             ["inventory"] = ReadInventory,
             ["journal-damage"] = Journals.ReadDamaged,
             ["journal-lines"] = Journals.ReadLines,
+            ["mysql-options"] = MysqlParsers.ReadOptions,
             ["redis-log"] = RedisParsers.ReadLog,
             ["redis-text"] = RedisParsers.ReadText,
             ["known-hosts"] = ReadKnownHosts,

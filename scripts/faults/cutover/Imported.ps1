@@ -17,6 +17,7 @@ function Start-GatedImport {
     Initialize-CutoverFleet -Demo $demo
     Invoke-HostScript -Node $demo.Hosts -Path "$PSScriptRoot/../use-disk.sh" -Variable @{ PROGRAM = $demo.Application }
     $unit = VersionManager.Cutover\Start-HostService -Demo $demo -Megabytes 1
+    if ($Fleet.Scenario['BeforeImport']) { & $Fleet.Scenario.BeforeImport $Fleet }
     Invoke-Tool sync --file-system @($demo.Hosts.Folder | Join-Path -ChildPath 'var/lib/vmproxy')
     $on = @{ Application = $demo.Application; Node = $demo.VmNodes; WarningAction = 'Ignore' }
     $older = @{ Recipe = $demo.Application; Path = Join-Path $demo.Folder '1.0'; SigningKey = $demo.SigningKey }

@@ -1,0 +1,32 @@
+using VersionManager.Recipes.Mysql.Instance;
+using VersionManager.Recipes.Mysql.Servers;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class MysqlDataExchangeTests : IDisposable
+{
+    private readonly StateFolder _state = new(Directory.CreateTempSubdirectory("vmrecipe-").FullName);
+
+    public void Dispose() => Directory.Delete(_state.Data, recursive: true);
+
+    // The folders are those of the files old1, old2, new1 and new2 at the crash.
+    [Theory]
+    [InlineData(".. .. build build", "old")]
+    [InlineData(".. .. complete complete", "new")]
+    [InlineData("replaced .. complete complete", "new")]
+    [InlineData("replaced replaced installing installing", "new")]
+    [InlineData("replaced replaced .. installing", "new")]
+    public void Recover_AfterACrash_LeavesOneWholeCopy(string folders, string expected)
+    {
+        foreach ((string folder, string file) in folders.Split(' ').Zip(["old1", "old2", "new1", "new2"]))
+            File.WriteAllText(Path.Join(Directory.CreateDirectory(_state[folder]).FullName, file), "");
+        File.WriteAllText(Path.Join(_state.Data, "ca.pem"), "");
+
+        new DataExchange(_state).Recover();
+
+        Assert.Equal(
+            ["ca.pem", $"{expected}1", $"{expected}2"],
+            Directory.GetFiles(_state.Data).Select(Path.GetFileName).Order()
+        );
+    }
+}
