@@ -111,6 +111,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
             using var progress = new StreamWriter(_state.Progress) { AutoFlush = true };
             launcher.Build(
                 exchange.Build,
+                Settings.ForIndexes(source),
                 target =>
                 {
                     using var copy = new FullCopy(options, request, source, target);
@@ -142,7 +143,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         File.WriteAllText(MaintenanceFile, "");
         try
         {
-            _supervisor.WhileStopped(server => Libc.Kill(server.Id, Launcher.Terminate), action);
+            _supervisor.WhileStopped(server => Libc.Kill(server.Id, Libc.Terminate), action);
             AwaitStart();
         }
         finally

@@ -48,6 +48,9 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         @{ Name = 'outside InnoDB*app.t'; Do = 'CREATE TABLE app.t (n int) ENGINE MyISAM'; Undo = 'DROP TABLE app.t' }
         @{ Name = 'FLOAT*app.t'; Do = 'CREATE TABLE app.t (n float AUTO_INCREMENT KEY)'; Undo = 'DROP TABLE app.t' }
         @{ Name = 'tablespaces*extra'; Do = 'CREATE TABLESPACE extra'; Undo = 'DROP TABLESPACE extra' }
+        @{ Name = 'TLS files*ssl/ca.crt'; Do = "SET GLOBAL ssl_ca = 'ssl/ca.crt'"; Undo = "SET GLOBAL ssl_ca = 'ca.pem'" }
+        @{ Name = 'app*other rows'; Do = "CREATE TABLE app.t (e enum(x'F09F918D', 'no')); INSERT app.t VALUES (1)"
+            Undo = 'DROP TABLE app.t' }
         @{ Name = 'delayed'; Do = "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_DELAY = 9"; Undo = 'RESET REPLICA ALL' }
         @{ Name = 'MYSQL_CONVERT_JSON'; Do = 'CREATE TABLE app.t SELECT JSON_ARRAY(NOW()) j'; Undo = 'DROP TABLE app.t' }
     ) {

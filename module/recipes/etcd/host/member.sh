@@ -69,6 +69,7 @@ read_config() {
             fail "Cannot read '${line:0:40}' in $config. Write each option on one line, as 'name: value'."
         name=${BASH_REMATCH[2]} value=${BASH_REMATCH[3]}
         if [[ ${BASH_REMATCH[1]} ]]; then name=$prefix$name; elif [[ $name == peer-* ]]; then prefix=peer-; else prefix=; fi
+        [[ $value != \[* ]] || value=${value//[ \"\']/}
         [[ ! $value =~ ^[\"\'[](.*)[]\"\']$ ]] || value=${BASH_REMATCH[1]}
         # A file gives durations in nanoseconds.
         [[ ! $name:$value =~ (keepalive-.*|(batch|notify)-interval|-time|-duration):[0-9]+$ ]] || value+=ns

@@ -51,6 +51,8 @@ plan_export() {
         require_plain "$data"
         plan[state]=$(json_list "$data")
         changes+=("The new unit $unit runs $server as $owner, with /etc/$name/my.cnf and its data in $data.")
+        [[ $(value system_time_zone) == "$(date +%Z)" ]] ||
+            warnings+=("The system time zone changes from $(value system_time_zone). Set TZ in a drop-in of $unit first.")
         check_drop_ins
     fi
     changes+=("The account vmproxy and the recipe's files are removed.")

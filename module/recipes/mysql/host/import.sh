@@ -53,7 +53,7 @@ print_options() {
     local arguments files option name text
     mapfile -d '' -s 1 arguments <"/proc/$pid/cmdline"
     mapfile -t files < <(printf '%s\n' "${arguments[@]}" | sed -nE '/^--(no-defaults|defaults-)/p')
-    text=$(HOME=$(getent passwd "$owner" | cut -d : -f 6) "${as_user[@]}" "$programs/my_print_defaults" "${files[@]}" \
+    text=$(HOME=$(getent passwd "$owner" | cut -d : -f 6) "${as_user[@]}" "$programs/my_print_defaults" "${files[@]}" --show \
         mysqld server "mysqld-${version%.*}")
     while IFS= read -r option; do
         [[ $option == --* ]] || fail "Cannot import the option '$option'. Write it as --name=value, on one line."

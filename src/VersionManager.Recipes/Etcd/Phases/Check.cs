@@ -74,7 +74,9 @@ internal sealed class Check(VersionPair pair)
         // A target that records no settings has a recipe without TLS.
         if (hasTls != (Options.RecordedIn(_options.OlderState)?.HasTls(purpose) ?? (hasTls && pair.Cutover.IsForward)))
             throw new HookException($"Versions {pair.From} and {pair.To} must both use TLS for {purpose}s, or neither.");
-        if (!hasTls || !pair.Cutover.IsForward || _options[flag] is not string file)
+        string? file = pair.Cutover.IsForward ? _options[flag] : Options.RecordedIn(_options.OlderState)?[flag];
+        // This guest does not see the older release's own files.
+        if (!hasTls || file is null || (!pair.Cutover.IsForward && !Libc.IsReadable(file)))
             return;
         X509Certificate2 certificate = Tls.Read(file)[0];
         (DateTime start, DateTime end) = (certificate.NotBefore.ToUniversalTime(), certificate.NotAfter.ToUniversalTime());
@@ -128,7 +130,23 @@ internal sealed class Check(VersionPair pair)
                     + $"To accept that, start it with ETCD_LISTEN_PEER_URLS={_options.PeerUrl("0.0.0.0")}."
             );
         }
+        CheckListener("listen-client-urls", source, target);
+        CheckListener("listen-peer-urls", source, target);
         SettingsComparison.Run(_hook, source, target);
+    }
+
+    private void CheckListener(string flag, Settings source, Settings target)
+    {
+        static bool IsLocal(string url) => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback;
+
+        if (
+            source.OriginOf(flag) != Settings.Stated
+            || target.OriginOf(flag) == Settings.Stated
+            || !source[flag]!.Split(',').All(IsLocal)
+        )
+            return;
+        string change = $"Version {pair.From} listens only at {source[flag]}, but version {pair.To} admits other hosts.";
+        _hook.Warn(pair.Cutover.IsForward ? throw new HookException($"{change} State {Settings.VariableOf(flag)}.") : change);
     }
 
     private Settings ReadSettings(string version, Server server, StateFolder state)

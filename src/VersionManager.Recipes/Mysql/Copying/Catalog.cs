@@ -37,6 +37,12 @@ internal static class Catalog
     [
         ("account", "user, host", "t.*", $"mysql.user t WHERE {Clients}"),
         ("grant", "user, host, priv", "t.*", $"mysql.global_grants t WHERE {Clients} AND priv NOT IN ({Privileges.OfOneSeries})"),
+        (
+            "definer privilege of",
+            "user, host",
+            "1",
+            $"mysql.global_grants WHERE {Clients} AND priv IN ('SET_USER_ID', 'SET_ANY_DEFINER')"
+        ),
         ("grant", "user, host, db", "t.*", "mysql.db t"),
         ("grant", "user, host, db, table_name", "t.*", "mysql.tables_priv t"),
         ("grant", "user, host, db, table_name", "t.*", "mysql.columns_priv t"),

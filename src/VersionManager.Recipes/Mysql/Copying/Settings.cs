@@ -51,6 +51,14 @@ internal sealed class Settings(ServerPair servers)
     public static void RecordStart(StateFolder state, Session server) =>
         StateFolder.Save(state.Started, server.Pairs(Global).ExceptBy(Own, pair => pair.Key).ToDictionary());
 
+    /// <summary>The options for the persisted variables that decide which words a new full-text index has.</summary>
+    public static string[] ForIndexes(Server source)
+    {
+        using Session session = source.Open();
+        const string Words = $"{Persisted} WHERE variable_name RLIKE '_token_size$|^innodb_ft_enable_stopword$'";
+        return [.. session.Pairs(Words).Select(pair => $"--{pair.Key}={pair.Value}")];
+    }
+
     /// <summary>Returns the variables that take effect only when the target restarts.</summary>
     public List<string> Carry()
     {
@@ -83,6 +91,7 @@ internal sealed class Settings(ServerPair servers)
             servers.Hook.Warn($"{servers.Target.Name} has no variable {name}, which is set in {servers.Cutover.From}.");
         foreach (string name in ChangedByRelease().Intersect(servers.Source.Pairs(Persisted).Keys))
             servers.Hook.Warn($"The release's {name} has no effect until you run RESET PERSIST {name}.");
+        ReportSwitches();
         string[] different = [.. _source.Keys.Where(Differs).Except(Carried(servers.Source.Pairs(Persisted)))];
         foreach (string name in different.Intersect(stated))
             servers.Hook.Warn($"The setting changes: {Describe(name)}.");
@@ -92,6 +101,14 @@ internal sealed class Settings(ServerPair servers)
 
     private static IEnumerable<string> Changed(Dictionary<string, string> now, StateFolder state) =>
         now.Except(StateFolder.Load(state.Started)).Select(pair => pair.Key).Except(Own);
+
+    // The activation gives them the source's values, but only until the next restart.
+    private void ReportSwitches()
+    {
+        (var before, var after) = (StateFolder.Load(servers.SourceState.Stated), StateFolder.Load(servers.TargetState.Stated));
+        foreach (string name in Role.Switches.Where(name => before.GetValueOrDefault(name) != after.GetValueOrDefault(name)))
+            servers.Hook.Warn($"The option files differ in {name}. It stays as it is until {servers.Cutover.To} restarts.");
+    }
 
     private string Describe(string name) =>
         _source[name].Length + _target[name].Length > 80 ? name : $"{name} from '{_source[name]}' to '{_target[name]}'";

@@ -75,12 +75,18 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
     // Returns a digest that does not depend on the order of the rows. JSON has its own test.
     private UInt128 Scan(Session server, Action<byte[]?[]> onRow)
     {
+        // These are copied by number, and a dump of the definition can lose characters of their labels.
+        Column[] read =
+        [
+            .. _columns,
+            .. _columns.Where(one => one.Type is "enum" or "set").Select(one => one with { Type = "text" }),
+        ];
         UInt128 digest = 0;
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         void Add(MySqlDataReader reader)
         {
-            byte[]?[] row = [.. _columns.Select((_, index) => reader.IsDBNull(index) ? null : (byte[])reader[index])];
-            foreach (byte[]? value in row.Where((_, index) => _columns[index].Type != "json"))
+            byte[]?[] row = [.. read.Select((_, index) => reader.IsDBNull(index) ? null : (byte[])reader[index])];
+            foreach (byte[]? value in row.Where((_, index) => read[index].Type != "json"))
             {
                 hash.AppendData(BitConverter.GetBytes(value?.Length ?? -1));
                 hash.AppendData(value ?? []);
@@ -88,7 +94,7 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
             digest += BitConverter.ToUInt128(hash.GetHashAndReset());
             onRow(row);
         }
-        server.Read($"SELECT {string.Join(", ", _columns.Select(column => $"CAST({column.Exact} AS BINARY)"))} FROM {Rows}", Add);
+        server.Read($"SELECT {string.Join(", ", read.Select(column => $"CAST({column.Exact} AS BINARY)"))} FROM {Rows}", Add);
         // A value above max_allowed_packet becomes NULL, with only this warning.
         return server.Rows("SHOW WARNINGS").Find(warning => warning[1] == "1301") is [_, _, string message]
             ? throw new HookException($"Cannot read {_name}: {message}")

@@ -46,7 +46,7 @@ internal static class Configuration
 
             """
         );
-        string printed = options.Program("my_print_defaults", Argument, "mysqld", "server", $"mysqld-{series}").Run();
+        string printed = options.Program("my_print_defaults", Argument, "--show", "mysqld", "server", $"mysqld-{series}").Run();
         Dictionary<string, string> stated = Parse(RawText.Decode(printed).Split('\n'));
         return FindUnsupported(stated).FirstOrDefault() is string problem ? throw new HookException(problem) : stated;
     }

@@ -25,6 +25,7 @@ internal static class Fence
         if (!File.Exists(state.Fence))
             return;
         var role = Role.Load(state);
+        Channel.ToOtherVersion(server).ApplyReceived();
         Channel.ToOtherVersion(server).Remove();
         role.Apply(server, Role.Switches);
         if (role.IsReplica)

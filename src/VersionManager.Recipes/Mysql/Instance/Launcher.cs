@@ -10,8 +10,6 @@ namespace VersionManager.Recipes.Mysql.Instance;
 /// <summary>Creates data directories, and starts servers on them.</summary>
 internal sealed class Launcher(Options options)
 {
-    public const int Terminate = 15;
-
     // For a server without clients. Its directory is flushed after a clean stop, and otherwise discarded.
     private static readonly string[] Private =
     [
@@ -107,11 +105,13 @@ internal sealed class Launcher(Options options)
     }
 
     /// <summary>Creates a data directory, and runs a private server on it while the action fills it.</summary>
-    public void Build(string folder, Action<Server> fill, CancellationToken killed)
+    public void Build(string folder, string[] arguments, Action<Server> fill, CancellationToken killed)
     {
         Initialize(folder, "");
         Server server = options.Server with { Address = Options.Temporary("vmproxy-copy.sock") };
-        using RunningTool running = Mysqld(folder, server.Address, OwnAccount(isFenced: false)).With(Private).Start();
+        using RunningTool running = Mysqld(folder, server.Address, OwnAccount(isFenced: false))
+            .With([.. Private, .. arguments])
+            .Start();
         using CancellationTokenRegistration kill = killed.Register(running.Kill);
         Waiting.Until(
             () => running.HasExited || File.Exists(PidFile(server.Address)),
@@ -123,7 +123,7 @@ internal sealed class Launcher(Options options)
         // On a socket, MySqlConnector can use caching_sha2_password only after another client has filled the server's cache.
         options.Client("mysql", server).Run();
         fill(server);
-        running.Signal(Terminate);
+        running.Signal(Libc.Terminate);
         running.Wait();
     }
 

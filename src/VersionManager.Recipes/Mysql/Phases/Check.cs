@@ -34,6 +34,15 @@ internal sealed class Check(ServerPair servers)
             "Quotes and backslashes in a schema's name",
             "SELECT schema_name FROM information_schema.schemata WHERE HEX(schema_name) RLIKE '^(..)*(22|27|5C)'"
         ),
+        (
+            "TLS files in the data directory, other than NAME.pem,",
+            """
+            SELECT variable_value FROM performance_schema.global_variables
+            WHERE variable_name RLIKE '^ssl_(ca|cert|key|crl)(path)?$'
+                AND REPLACE(variable_value, @@datadir, '') NOT RLIKE '^(/.*|[^/]+[.]pem|)$'
+            """
+        ),
+        ("Full-text stopword tables", "SELECT @@innodb_ft_server_stopword_table AS name HAVING name <> ''"),
         ("Encrypted tables", $"{UserTables} AND create_options LIKE '%ENCRYPTION=_Y%'"),
         (
             "General tablespaces",

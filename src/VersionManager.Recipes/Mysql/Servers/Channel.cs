@@ -142,6 +142,17 @@ internal sealed class Channel(Session server, string name)
     /// <summary>Lets the server delete the relay logs that it has applied.</summary>
     public void Rotate() => Run("FLUSH LOCAL RELAY LOGS");
 
+    /// <summary>Without a final copy, the relay log can hold the only copy of acknowledged transactions.</summary>
+    public void ApplyReceived()
+    {
+        string? received = null;
+        while (Status() is var status && status.GetValueOrDefault("Replica_SQL_Running") == "Yes")
+        {
+            if (server.Value("SELECT WAIT_FOR_EXECUTED_GTID_SET(?, 1)", received ??= status["Retrieved_Gtid_Set"]) == "0")
+                return;
+        }
+    }
+
     public void Remove()
     {
         Stop();
