@@ -102,7 +102,7 @@ Describe 'New-AppRelease -Recipe' -Tag Unit {
     }
 
     It 'leaves the folder as it was after an error' {
-        "$(Assert-OneError RecipeNotFound New-AppRelease { New-AppRelease $folder db 1.0 -Recipe mysql } -PassThru)" |
+        "$(Assert-OneError RecipeNotFound New-AppRelease { New-AppRelease $folder db 1.0 -Recipe unknown } -PassThru)" |
             Should -BeLike '*etcd*mysql*redis*'
         Assert-OneError InvalidRelease New-AppRelease { New-AppRelease $folder db 1.0 missing -Recipe redis }
         $folder | Should -Not -Exist
