@@ -44,7 +44,6 @@ internal static class Snapshots
     /// </summary>
     public static bool TryCopy(byte[] start, string database, Stream output)
     {
-        // .NET's own open would conflict with etcd's lock.
         using SafeFileHandle file = Libc.OpenForReading(database);
         if (file.IsInvalid || ParseHeader(start) is not { } header)
             return false;
