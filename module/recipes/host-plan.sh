@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Builds and prints the plan of a recipe's host.sh (docs/importing.md, "Recipes").
+# Builds and prints the plan of a recipe's host.sh (docs/guides/importing.md, "Recipes").
 
 # Each value of plan is JSON.
 declare -A plan=()

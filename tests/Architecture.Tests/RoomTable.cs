@@ -2,13 +2,13 @@ using System.Text.RegularExpressions;
 
 namespace Architecture.Tests;
 
-/// <summary>The rooms of a project as docs/source-layout.md lists them, the uppermost first.</summary>
+/// <summary>The rooms of a project as docs/internals/source-layout.md lists them, the uppermost first.</summary>
 /// <param name="Project">The project's folder, such as <c>src/VersionManager.Fleet</c>.</param>
 /// <param name="Rooms">The rooms' folders within it; <c>.</c> stands for the project's own folder.</param>
 internal sealed partial record RoomTable(string Project, IReadOnlyList<string> Rooms)
 {
-    /// <summary>Every table of docs/source-layout.md.</summary>
-    public static IReadOnlyList<RoomTable> All { get; } = Read(Path.Combine(Repository.Root, "docs/source-layout.md"));
+    /// <summary>Every table of docs/internals/source-layout.md.</summary>
+    public static IReadOnlyList<RoomTable> All { get; } = Read(Path.Combine(Repository.Root, "docs/internals/source-layout.md"));
 
     /// <summary>The innermost room that contains a file; null where there is none.</summary>
     /// <param name="file">The file's path within the project.</param>

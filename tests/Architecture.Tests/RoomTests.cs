@@ -1,6 +1,6 @@
 namespace Architecture.Tests;
 
-/// <summary>The rooms of each project know only those below them, in the order of docs/source-layout.md.</summary>
+/// <summary>The rooms of each project know only those below them, in the order of docs/internals/source-layout.md.</summary>
 public sealed class RoomTests
 {
     public static TheoryData<string> Projects => [.. RoomTable.All.Select(table => table.Project)];

@@ -22,10 +22,10 @@ Describe 'The shipped command <_>' -Tag Unit -ForEach $commands {
     }
 }
 
-Describe 'docs/testing-upgrades.md' -Tag Unit {
+Describe 'docs/guides/testing-upgrades.md' -Tag Unit {
     It 'shows the shipped example' {
         $example = Get-Content "$PSScriptRoot/../../scripts/testbed/examples/Upgrade.Tests.ps1" -Raw
-        (Get-Content "$PSScriptRoot/../../docs/testing-upgrades.md" -Raw).Contains($example) | Should -BeTrue
+        (Get-Content "$PSScriptRoot/../../docs/guides/testing-upgrades.md" -Raw).Contains($example) | Should -BeTrue
     }
 }
 

@@ -14,7 +14,7 @@ $script:faults['sync-killed'] = @{
 $script:faults['guest-killed'] = @{
     Away   = $true
     Loses  = $true
-    # The gateway sends a POST only once, and reports that the guest may have it (docs/gateway-fan-out.md, "Writes").
+    # The gateway sends a POST only once, and reports that the guest may have it (docs/reference/gateway-fan-out.md, "Writes").
     Error  = '(?s)^50[24] .*WriteFailed.*"outcome":"Unknown"'
     Inject = {
         param($Fleet, $Run, $Strike)

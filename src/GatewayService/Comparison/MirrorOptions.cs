@@ -1,6 +1,6 @@
 namespace VersionManager.GatewayService.Comparison;
 
-/// <summary>The limits of mirroring (docs/comparison-rules.md).</summary>
+/// <summary>The limits of mirroring (docs/reference/comparison-rules.md).</summary>
 internal sealed record MirrorOptions
 {
     /// <summary>The memory for all copied requests and the active version's responses. Reads get half of it.</summary>

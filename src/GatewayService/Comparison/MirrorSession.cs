@@ -10,7 +10,7 @@ using VersionManager.Hosting;
 
 namespace VersionManager.GatewayService.Comparison;
 
-/// <summary>Mirrors requests to one shadow, for as long as it lives (docs/comparison-rules.md).</summary>
+/// <summary>Mirrors requests to one shadow, for as long as it lives (docs/reference/comparison-rules.md).</summary>
 internal sealed partial class MirrorSession : IDisposable
 {
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);

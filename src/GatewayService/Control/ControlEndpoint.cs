@@ -10,7 +10,7 @@ using VersionManager.GatewayService.Voting;
 
 namespace VersionManager.GatewayService.Control;
 
-/// <summary>Answers the daemon's requests, on the gateway's own socket only (docs/gateway-internals.md).</summary>
+/// <summary>Answers the daemon's requests, on the gateway's own socket only (docs/internals/gateway-internals.md).</summary>
 internal sealed class ControlEndpoint(
     DaemonOptions options,
     LiveRoutes routes,

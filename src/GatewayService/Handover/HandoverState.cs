@@ -5,7 +5,7 @@ using VersionManager.GatewayService.Routes;
 namespace VersionManager.GatewayService.Handover;
 
 /// <summary>
-/// The handover from one gateway to the next without losing a request (docs/gateway-internals.md). Writes under way
+/// The handover from one gateway to the next without losing a request (docs/internals/gateway-internals.md). Writes under way
 /// end here, and later ones wait for the next gateway. Then this gateway releases the data folder, and the next one begins to
 /// accept.
 /// </summary>

@@ -4,7 +4,9 @@ using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Journaling;
 
-/// <summary>Records acknowledged writes in the background (docs/repairing.md). No request waits for it or fails by it.</summary>
+/// <summary>
+/// Records acknowledged writes in the background (docs/reference/repairing.md). No request waits for it or fails by it.
+/// </summary>
 internal sealed class WriteJournal : IHostedLifecycleService
 {
     private const long MaxQueuedBytes = 16 << 20;

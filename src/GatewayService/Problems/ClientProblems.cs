@@ -2,7 +2,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.GatewayService.Problems;
 
-/// <summary>Every problem that clients may see (docs/gateway.md, "Errors").</summary>
+/// <summary>Every problem that clients may see (docs/reference/gateway.md, "Errors").</summary>
 internal static class ClientProblems
 {
     /// <summary>No rule matches the request.</summary>

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace VersionManager.GatewayService.Proxies;
 
-/// <summary>Tells the application who its client is (docs/https.md, "Behind a load balancer").</summary>
+/// <summary>Tells the application who its client is (docs/reference/https.md, "Behind a load balancer").</summary>
 internal static class ForwardedHeaders
 {
     private const string Prefix = "X-Forwarded-";

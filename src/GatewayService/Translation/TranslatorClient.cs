@@ -7,7 +7,7 @@ using VersionManager.GatewayService.Upstream;
 
 namespace VersionManager.GatewayService.Translation;
 
-/// <summary>Asks translators, which run in their versions' guests (docs/gateway-extensions.md).</summary>
+/// <summary>Asks translators, which run in their versions' guests (docs/reference/gateway-extensions.md).</summary>
 internal sealed class TranslatorClient(UpstreamClient upstream, BodyReader bodies, TimeProvider time)
 {
     /// <summary>Translates a request by <paramref name="chain"/>, which has at least one translator.</summary>

@@ -5,7 +5,7 @@ using VersionManager.GatewayService.Routes;
 
 namespace VersionManager.GatewayService.Translation;
 
-/// <summary>The messages between the gateway and translators (docs/gateway-extensions.md).</summary>
+/// <summary>The messages between the gateway and translators (docs/reference/gateway-extensions.md).</summary>
 internal static class TranslatorMessages
 {
     private const string NoReason = "the translator does not say why";

@@ -9,7 +9,9 @@ using VersionManager.Hosting;
 
 namespace VersionManager.GatewayService.Voting;
 
-/// <summary>Sends a read to all versions in sync, and gives the client the majority's response (docs/voting.md).</summary>
+/// <summary>
+/// Sends a read to all versions in sync, and gives the client the majority's response (docs/reference/voting.md).
+/// </summary>
 internal sealed partial class Voter(
     BallotCollector collector,
     DissentJudge judge,

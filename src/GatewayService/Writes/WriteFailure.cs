@@ -8,7 +8,7 @@ using VersionManager.GatewayService.Routes;
 namespace VersionManager.GatewayService.Writes;
 
 /// <summary>
-/// Ends a write in the hard case: the versions do not agree, or cannot be asked (docs/gateway-fan-out.md).
+/// Ends a write in the hard case: the versions do not agree, or cannot be asked (docs/reference/gateway-fan-out.md).
 /// </summary>
 internal sealed partial class WriteFailure(
     HoldOptions hold,

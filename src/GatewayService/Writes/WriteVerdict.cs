@@ -21,7 +21,7 @@ internal enum WriteStep
     Fail,
 }
 
-/// <summary>The rules for writes, without the code that executes them (docs/gateway-fan-out.md, "Writes").</summary>
+/// <summary>The rules for writes, without the code that executes them (docs/reference/gateway-fan-out.md, "Writes").</summary>
 internal static class WriteVerdict
 {
     /// <summary>The next step, given the outcomes so far.</summary>

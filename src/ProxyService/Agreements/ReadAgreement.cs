@@ -15,7 +15,7 @@ namespace VersionManager.ProxyService.Agreements;
 
 /// <summary>
 /// Agrees with the other nodes on the version that reads prefer: the highest that has every write of every node. Until a newer
-/// one has, it is behind, and reads ask the older one first (docs/gateway-fan-out.md).
+/// one has, it is behind, and reads ask the older one first (docs/reference/gateway-fan-out.md).
 /// </summary>
 internal sealed class ReadAgreement(
     IPAddress own,

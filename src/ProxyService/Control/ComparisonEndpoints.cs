@@ -43,7 +43,7 @@ internal sealed class ComparisonEndpoints(
         }
         catch (FormatException e)
         {
-            throw Requests.Invalid(e.Message, "docs/comparison-rules.md describes ignore rules.");
+            throw Requests.Invalid(e.Message, "docs/reference/comparison-rules.md describes ignore rules.");
         }
         RequireMirrored(application);
         if (!await gateways.RestartComparisonAsync(application, rules, http.RequestAborted))

@@ -3,7 +3,7 @@ using VersionManager.ProxyService.Gateways;
 
 namespace VersionManager.ProxyService.Control;
 
-/// <summary><c>/v1/gateways</c>: requests of gateways, and of operators about gateways (docs/gateway.md).</summary>
+/// <summary><c>/v1/gateways</c>: requests of gateways, and of operators about gateways (docs/reference/gateway.md).</summary>
 internal sealed class GatewayEndpoints(
     GatewayProcesses processes,
     NodeGateways gateways,
@@ -56,7 +56,7 @@ internal sealed class GatewayEndpoints(
         if (request is not { Divergence: not null, Version: not null, Method: not null, Target: not null })
             throw Requests.Invalid(
                 "The request is incomplete.",
-                "Write divergence, version, method and target; docs/gateway.md describes them."
+                "Write divergence, version, method and target; docs/reference/gateway.md describes them."
             );
         return await compensations.RunAsync(application, request, http.RequestAborted);
     }

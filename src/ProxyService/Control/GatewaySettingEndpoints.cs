@@ -3,7 +3,7 @@ using VersionManager.ProxyService.Ports;
 
 namespace VersionManager.ProxyService.Control;
 
-/// <summary><c>/v1/gateway-settings</c>: HTTPS and trusted proxies (docs/https.md).</summary>
+/// <summary><c>/v1/gateway-settings</c>: HTTPS and trusted proxies (docs/reference/https.md).</summary>
 internal sealed class GatewaySettingEndpoints(GatewayConfigurator configurator, PortRegistry ports) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)

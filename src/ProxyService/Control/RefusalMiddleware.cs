@@ -21,7 +21,7 @@ internal static class RefusalMiddleware
                         new RefusalException(
                             ProblemCode.NotFound,
                             $"There is no {http.Request.Method} {http.Request.Path}.",
-                            "docs/control-api.md lists every request."
+                            "docs/reference/control-api.md lists every request."
                         )
                     );
                 }

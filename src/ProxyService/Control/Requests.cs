@@ -22,7 +22,7 @@ internal static class Requests
         {
             T body =
                 await JsonSerializer.DeserializeAsync(source ?? http.Request.Body, type, http.RequestAborted)
-                ?? throw Invalid("The body is null.", "Write a JSON object; docs/control-api.md describes it.");
+                ?? throw Invalid("The body is null.", "Write a JSON object; docs/reference/control-api.md describes it.");
             http.Features.Get<AuditedRequest>()?.SetBody(body);
             return body;
         }
@@ -31,7 +31,8 @@ internal static class Requests
             throw new RefusalException(
                 ProblemCode.InvalidRequest,
                 $"The body is not what this path takes: {(e.Path is null ? "it is not JSON" : "at " + e.Path)}.",
-                (e.InnerException as ReleaseFormatException)?.Message ?? "Write a JSON object; docs/control-api.md describes it.",
+                (e.InnerException as ReleaseFormatException)?.Message
+                    ?? "Write a JSON object; docs/reference/control-api.md describes it.",
                 e
             );
         }

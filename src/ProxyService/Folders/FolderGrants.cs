@@ -12,7 +12,9 @@ using static VersionManager.ProxyService.Folders.HostPaths;
 
 namespace VersionManager.ProxyService.Folders;
 
-/// <summary>Grants host paths to applications (docs/host-folders.md). Changes are durable, and can be repeated.</summary>
+/// <summary>
+/// Grants host paths to applications (docs/reference/host-folders.md). Changes are durable, and can be repeated.
+/// </summary>
 internal sealed class FolderGrants(
     DataFolder data,
     GrantStore store,

@@ -6,7 +6,7 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Gateways;
 
-/// <summary>What the daemon asks of one application's gateway, at the gateway's own socket (docs/gateway-internals.md).
+/// <summary>What the daemon asks of one application's gateway, at the gateway's own socket (docs/internals/gateway-internals.md).
 /// </summary>
 internal sealed class GatewayClient : IDisposable
 {

@@ -8,7 +8,9 @@ using static Tmds.Linux.LibC;
 
 namespace VersionManager.ProxyService.Gateways;
 
-/// <summary>Separates every process of a gateway from the application's versions (docs/gateway.md, "Cutovers").</summary>
+/// <summary>
+/// Separates every process of a gateway from the application's versions (docs/reference/gateway.md, "Cutovers").
+/// </summary>
 internal sealed class GatewayFence(
     PublishedRoutes routes,
     GatewayStore store,

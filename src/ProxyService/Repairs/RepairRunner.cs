@@ -6,7 +6,9 @@ using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Repairs;
 
-/// <summary>Lists a version's journalled writes, and passes them to a repair hook in order (docs/repairing.md).</summary>
+/// <summary>
+/// Lists a version's journalled writes, and passes them to a repair hook in order (docs/reference/repairing.md).
+/// </summary>
 internal sealed class RepairRunner(JournalReader journal, RepairHook hook, DataFolder data, TimeProvider clock) : IAsyncDisposable
 {
     private const long MaxPageCharacters = 2 << 20;

@@ -6,7 +6,9 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.ProxyService.Settings;
 
-/// <summary>The operator's settings for an application's HTTP gateway. No release can change them (docs/https.md).</summary>
+/// <summary>
+/// The operator's settings for an application's HTTP gateway. No release can change them (docs/reference/https.md).
+/// </summary>
 internal sealed record GatewaySettings(string Application, IReadOnlyList<string> TrustedProxies, HttpsSettings? Https = null)
 {
     private const int DefaultHttpsPort = 443;

@@ -5,7 +5,7 @@ using VersionManager.ProxyService.State;
 
 namespace VersionManager.ProxyService.Settings;
 
-/// <summary>The settings and secrets of this node's applications (docs/settings.md).</summary>
+/// <summary>The settings and secrets of this node's applications (docs/reference/settings.md).</summary>
 internal sealed class SettingStore : IGuestSettings
 {
     // Well below the kernel's limit for the arguments and environment of a process.

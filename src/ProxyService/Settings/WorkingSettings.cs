@@ -2,7 +2,9 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Settings;
 
-/// <summary>Remembers which settings each guest has and which last worked, and restores those (docs/settings.md).</summary>
+/// <summary>
+/// Remembers which settings each guest has and which last worked, and restores those (docs/reference/settings.md).
+/// </summary>
 internal sealed class WorkingSettings(SettingStore store)
 {
     /// <summary>Raised with the application and the names after settings were restored.</summary>

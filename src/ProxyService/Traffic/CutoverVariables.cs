@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace VersionManager.ProxyService.Traffic;
 
-/// <summary>The environment variables that describe a cutover to its hooks (docs/cutover-hooks.md).</summary>
+/// <summary>The environment variables that describe a cutover to its hooks (docs/reference/cutover-hooks.md).</summary>
 internal static class CutoverVariables
 {
     /// <summary>The variables of the activate and deactivate hooks.</summary>

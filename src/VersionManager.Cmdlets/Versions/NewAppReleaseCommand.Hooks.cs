@@ -104,12 +104,14 @@ public sealed partial class NewAppReleaseCommand
     [ValidateSet("check", "migrate", "reverse", "verify", "pause", "resume", "cleanup")]
     public string[]? OncePerFleet { get; set; }
 
-    /// <summary>A command line that undoes a write which another version refused: docs/gateway-fan-out.md.</summary>
+    /// <summary>A command line that undoes a write which another version refused: docs/reference/gateway-fan-out.md.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation]
     public string[]? CompensateHook { get; set; }
 
-    /// <summary>A command line that repairs one write of a bad version, for Repair-AppWrite: docs/repairing.md.</summary>
+    /// <summary>
+    /// A command line that repairs one write of a bad version, for Repair-AppWrite: docs/reference/repairing.md.
+    /// </summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation]
     public string[]? RepairHook { get; set; }

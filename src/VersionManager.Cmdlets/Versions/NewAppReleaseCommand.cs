@@ -40,7 +40,7 @@ namespace VersionManager.Cmdlets;
 /// New-AppRelease ./store/2.0 store 2.0 ./store -Port tcp/7002 -State /var/lib/store -Strategy Cutover `
 ///     -MigrateHook ./store, copy -ReverseHook ./store, copy -MaxPause 2s
 /// </code>
-/// <para>Makes a cutover release with your own hooks: see docs/cutover-hooks.md.</para>
+/// <para>Makes a cutover release with your own hooks: see docs/reference/cutover-hooks.md.</para>
 /// </example>
 [Cmdlet(VerbsCommon.New, "AppRelease", SupportsShouldProcess = true, DefaultParameterSetName = OfFiles)]
 [OutputType(typeof(AppRelease))]
@@ -200,7 +200,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public ReleaseStrategy? Strategy { get; set; }
 
-    /// <summary>The section for clients' requests through the gateway: the fields of docs/gateway.md, of which <c>listen</c> and
+    /// <summary>The section for clients' requests through the gateway: the fields of docs/reference/gateway.md, of which
+    /// <c>listen</c> and
     /// <c>upstream</c> are required.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation(Entry = "program")]
@@ -252,7 +253,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
             if (release.Manifest is { Strategy: null, Gateway.Program: null })
                 WriteWarning(
                     "Without a strategy, the gateway sends each write to every version. "
-                        + "If the versions share a database, use -Strategy Single. See docs/strategies.md."
+                        + "If the versions share a database, use -Strategy Single. See docs/guides/strategies.md."
                 );
             KnownFleet.Learn(Application, Version);
             WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));

@@ -2,7 +2,9 @@ using System.IO.Enumeration;
 
 namespace VersionManager.Contracts.Comparisons;
 
-/// <summary>Names fields whose differences do not count: <c>[[METHOD] /PATH] FIELD</c> (docs/comparison-rules.md).</summary>
+/// <summary>
+/// Names fields whose differences do not count: <c>[[METHOD] /PATH] FIELD</c> (docs/reference/comparison-rules.md).
+/// </summary>
 public sealed class IgnoreRule
 {
     /// <summary>The most rules of one comparison.</summary>

@@ -1,6 +1,8 @@
 namespace VersionManager.Contracts.Control;
 
-/// <summary>A host's service, and what importing or exporting it involves (docs/importing.md). Any field may be null.</summary>
+/// <summary>
+/// A host's service, and what importing or exporting it involves (docs/guides/importing.md). Any field may be null.
+/// </summary>
 /// <param name="Unit">Its systemd unit.</param>
 /// <param name="Stop">Without a unit, the command that stops it.</param>
 /// <param name="Start">Without a unit, the command that starts it.</param>

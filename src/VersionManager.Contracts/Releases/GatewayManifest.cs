@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace VersionManager.Contracts.Releases;
 
 /// <summary>The <c>gateway</c> section of <c>release.json</c>: clients' requests to a version (paper, section 3.3).</summary>
-/// <remarks>Each version has its own; docs/gateway.md says which version's fields the gateway uses.</remarks>
+/// <remarks>Each version has its own; docs/reference/gateway.md says which version's fields the gateway uses.</remarks>
 public sealed record GatewayManifest
 {
     /// <summary>Seconds to wait for a version when the release does not say.</summary>
@@ -63,7 +63,7 @@ public sealed record GatewayManifest
     public required bool Ordered { get; init; }
 }
 
-/// <summary>Turns requests in the predecessor's interface into this version's (docs/gateway-extensions.md).</summary>
+/// <summary>Turns requests in the predecessor's interface into this version's (docs/reference/gateway-extensions.md).</summary>
 /// <param name="Upstream">The TCP port of the guest on which the translator serves, 1 to 65535.</param>
 /// <param name="Answers">Whether it also translates this version's answers back; otherwise clients get them unchanged.</param>
 public sealed record GatewayTranslator(int Upstream, bool Answers);

@@ -51,7 +51,7 @@ internal sealed class ReleaseCursor(Dictionary<string, JsonElement> members, Lis
     public void Require(params string[] names)
     {
         foreach (string name in names.Where(name => !members.ContainsKey(name)))
-            Check(name, "is missing. Write it: docs/release-format.md says how.");
+            Check(name, "is missing. Write it: docs/reference/release-format.md says how.");
     }
 
     public string? String(string name) =>

@@ -168,7 +168,7 @@ public sealed record ReleaseHooks
     /// missing.</summary>
     public IReadOnlyList<string>? Verify { get; init; }
 
-    /// <summary>Undoes a write that this version committed and another one did not (docs/gateway.md).</summary>
+    /// <summary>Undoes a write that this version committed and another one did not (docs/reference/gateway.md).</summary>
     public IReadOnlyList<string>? Compensate { get; init; }
 
     /// <summary>Asks the application to end; SIGTERM when absent.</summary>
@@ -201,7 +201,7 @@ public sealed record ReleaseHooks
     /// <summary>Runs when this version loses its clients, or starts without any.</summary>
     public IReadOnlyList<string>? Deactivate { get; init; }
 
-    /// <summary>Repairs one journalled write of another version (docs/repairing.md).</summary>
+    /// <summary>Repairs one journalled write of another version (docs/reference/repairing.md).</summary>
     public IReadOnlyList<string>? Repair { get; init; }
 
     /// <summary>Every hook by its name in <c>release.json</c>, in the order of the format.</summary>

@@ -1,6 +1,6 @@
 namespace VersionManager.Contracts.Rollouts;
 
-/// <summary>Decides from nodes' samples whether a rollout may continue. docs/health.md explains the rules.</summary>
+/// <summary>Decides from nodes' samples whether a rollout may continue. docs/reference/health.md explains the rules.</summary>
 public static class GateRules
 {
     /// <summary>The gate that checks that the version runs and its health hook succeeds.</summary>

@@ -94,7 +94,7 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
             yield return $"{doubtful} other requests differed, possibly because of a concurrent write, and did not count.";
         if (_counts.Any(info => info.IdsWouldDiverge))
             yield return "Each version generates its own ids for a write. Without a strategy, the ids that clients get from one "
-                + "version will be unknown to the other, also after a rollback: see docs/strategies.md.";
+                + "version will be unknown to the other, also after a rollback: see docs/guides/strategies.md.";
         if (nodes.Any(node => node.ReadsOnly))
             yield return "Only reads were mirrored.";
     }

@@ -85,7 +85,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
             throw NodeErrorKind.InstallFailed.At(
                 node.Name,
                 "its programs belong to the Debian package vmproxy, so nothing was changed. Omit -DaemonPath and "
-                    + "-GatewayPath, and use apt-get to install another version (docs/packages.md)."
+                    + "-GatewayPath, and use apt-get to install another version (docs/reference/packages.md)."
             );
         if (files is not null && files.Daemon.Sha256 != facts.PackageSha256)
             Warn(

@@ -101,7 +101,8 @@ internal static class NodePreflight
             facts.Glibc is { } glibc ? $"glibc {glibc}" : "no glibc",
             needed is null || facts.Glibc >= needed
                 ? null
-                : $"the node programs need glibc {needed} or newer. docs/packages.md says which builds run on older systems"
+                : $"the node programs need glibc {needed} or newer. "
+                    + "docs/reference/packages.md says which builds run on older systems"
         );
 
         NodeCheck Result(string check, string found, string? fault) =>
@@ -116,7 +117,7 @@ internal static class NodePreflight
             return "a 32-bit system on it, and the daemon needs a 64-bit one";
         if (needsPrograms && files.Length == 0 && !facts.UsesPackage)
             return $"this module has no daemon for it in bin/{architecture.Runtime}. "
-                + "Install a module that has one (docs/packages.md), or give the file with -DaemonPath";
+                + "Install a module that has one (docs/reference/packages.md), or give the file with -DaemonPath";
         return files.FirstOrDefault(file => file.Elf is { } elf && elf.Architecture != architecture) is { } foreign
             ? $"'{foreign.Path}' is built for {foreign.Elf!.Architecture?.Machine ?? "another architecture"}. "
                 + "Give a file for this node, or omit -DaemonPath and -GatewayPath to install the module's own"

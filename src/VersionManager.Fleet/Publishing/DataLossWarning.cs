@@ -69,7 +69,7 @@ internal sealed class DataLossWarning(FleetWork work)
     private void Warn(AppVersionInfo older, Version version, string risk) =>
         work.Output.WriteWarning(
             $"{older.Application} {version} will take clients from {older.Version}. {risk} "
-                + "To keep every write, make the release with -Strategy Cutover or -Recipe. See docs/strategies.md."
+                + "To keep every write, make the release with -Strategy Cutover or -Recipe. See docs/guides/strategies.md."
         );
 
     private async Task<ReleaseManifest?> ReadAsync(NodeReference node, string application, Version version)

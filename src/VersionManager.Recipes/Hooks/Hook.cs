@@ -4,7 +4,9 @@ using System.Text.Json.Nodes;
 
 namespace VersionManager.Recipes.Hooks;
 
-/// <summary>One run of a hook: its variables, and the lines that it prints for the daemon. See docs/cutover-hooks.md.</summary>
+/// <summary>
+/// One run of a hook: its variables, and the lines that it prints for the daemon. See docs/reference/cutover-hooks.md.
+/// </summary>
 internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWriter output)
 {
     private readonly TextWriter _output = TextWriter.Synchronized(output);

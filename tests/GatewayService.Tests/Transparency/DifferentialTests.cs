@@ -4,7 +4,7 @@ namespace VersionManager.GatewayService.Tests.Transparency;
 
 /// <summary>
 /// Sends each generated request directly and through the gateway, and compares what both ends see. It tolerates only the
-/// differences in docs/gateway.md. Set <c>VM_GATEWAY_SEEDS</c> to run more seeds.
+/// differences in docs/reference/gateway.md. Set <c>VM_GATEWAY_SEEDS</c> to run more seeds.
 /// </summary>
 public sealed class DifferentialTests
 {

@@ -1,4 +1,4 @@
-# A cluster that runs on the hosts themselves moves into guests, one host after another, as docs/importing.md says.
+# A cluster that runs on the hosts themselves moves into guests, one host after another, as docs/guides/importing.md says.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')

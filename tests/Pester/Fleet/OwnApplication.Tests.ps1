@@ -1,4 +1,4 @@
-# The commands of docs/your-own-application.md, as they are written there, one block after another in a session of its own.
+# The commands of docs/guides/your-own-application.md, as they are written there, one block after another in a session of its own.
 # A pooled client and a per-request client use each node meanwhile.
 
 BeforeAll {
@@ -29,7 +29,7 @@ BeforeAll {
         Wait-Workload -Demo $demo
     }
 
-    $page = "$PSScriptRoot/../../../docs/your-own-application.md"
+    $page = "$PSScriptRoot/../../../docs/guides/your-own-application.md"
     $guide = Start-TestGuide -Path $page -Hosts $hosts -Folder $TestDrive -Setup "`$env:REDISCLI_AUTH = '$password'"
 }
 
@@ -39,7 +39,7 @@ AfterAll {
     & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name $testbed
 }
 
-Describe 'docs/your-own-application.md' -Tag Recipes {
+Describe 'docs/guides/your-own-application.md' -Tag Recipes {
     It 'imports, upgrades, rolls back, upgrades again and exports without losing a write' {
         $guide.Blocks | Should -Be 7
         $null = Invoke-GuideBlock $guide

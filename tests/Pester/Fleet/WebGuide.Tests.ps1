@@ -1,4 +1,4 @@
-# Runs the commands of docs/web-applications.md as written, while logged-in clients place orders on both nodes.
+# Runs the commands of docs/guides/web-applications.md as written, while logged-in clients place orders on both nodes.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -21,7 +21,8 @@ ssh-keygen -q -t ed25519 -N '' -f ./publisher
 'n1', 'n2' | Connect-VmNode | Install-VmNode -AllowedSigner ./publisher.pub
 function Read-Host { ConvertTo-SecureString '$password' -AsPlainText }
 "@
-    $guide = Start-TestGuide -Path "$root/docs/web-applications.md" -Hosts $demo.Hosts -Folder $TestDrive -Setup $prerequisites
+    $page = "$root/docs/guides/web-applications.md"
+    $guide = Start-TestGuide -Path $page -Hosts $demo.Hosts -Folder $TestDrive -Setup $prerequisites
 }
 
 AfterAll {
@@ -30,7 +31,7 @@ AfterAll {
     & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name $testbed
 }
 
-Describe 'docs/web-applications.md' -Tag Recipes {
+Describe 'docs/guides/web-applications.md' -Tag Recipes {
     It 'upgrades, rolls back and upgrades again with no failed request and no duplicate row' {
         $guide.Blocks | Should -Be 6
         1..3 | ForEach-Object { Invoke-GuideBlock $guide } | Should -Contain '<title>Log in</title>'

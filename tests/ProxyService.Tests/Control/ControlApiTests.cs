@@ -109,7 +109,7 @@ public sealed class ControlApiTests
     [Fact]
     public void Paths_AreDocumented()
     {
-        string page = File.ReadAllText(Path.Combine(Root(), "docs", "control-api.md"));
+        string page = File.ReadAllText(Path.Combine(Root(), "docs", "reference", "control-api.md"));
         Assert.All(Paths, path => Assert.Contains($"`{path}`", page, StringComparison.Ordinal));
     }
 

@@ -25,7 +25,7 @@ internal sealed record ComparisonScope(DateTimeOffset Since)
     public Func<string, bool>? Ignores { get; init; }
 }
 
-/// <summary>Compares two responses to one request (docs/comparison-rules.md). It has no side effects.</summary>
+/// <summary>Compares two responses to one request (docs/reference/comparison-rules.md). It has no side effects.</summary>
 internal sealed class ResponseComparison
 {
     private const int MaxFields = 50;

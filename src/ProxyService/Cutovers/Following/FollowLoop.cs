@@ -6,7 +6,7 @@ using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Following;
 
-/// <summary>Decides when a version's follow hook runs, and in which phase (docs/cutover-hooks.md).</summary>
+/// <summary>Decides when a version's follow hook runs, and in which phase (docs/reference/cutover-hooks.md).</summary>
 internal sealed partial class FollowLoop(
     VersionTable versions,
     Followers followers,

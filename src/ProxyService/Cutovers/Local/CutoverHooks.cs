@@ -9,7 +9,7 @@ using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
 
-/// <summary>Runs the hooks of docs/cutover-hooks.md. A hook that fails throws <see cref="RefusalException"/>.</summary>
+/// <summary>Runs the hooks of docs/reference/cutover-hooks.md. A hook that fails throws <see cref="RefusalException"/>.</summary>
 internal sealed class CutoverHooks(
     OwnAddress self,
     ReleaseStore store,

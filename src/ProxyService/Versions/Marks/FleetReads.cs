@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 
 namespace VersionManager.ProxyService.Versions.Marks;
 
-/// <summary>Waits for the versions from which other nodes' gateways read (docs/gateway-fan-out.md).</summary>
+/// <summary>Waits for the versions from which other nodes' gateways read (docs/reference/gateway-fan-out.md).</summary>
 internal sealed class FleetReads(FleetWrites fleet, MarkExchange exchange, TimeProvider clock)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250),

@@ -7,7 +7,9 @@ using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Versions.Marks;
 
-/// <summary>The versions to which the nodes' gateways write, as each node said last (docs/gateway-fan-out.md).</summary>
+/// <summary>
+/// The versions to which the nodes' gateways write, as each node said last (docs/reference/gateway-fan-out.md).
+/// </summary>
 internal sealed class FleetWrites(VersionTable versions, TimeProvider clock)
 {
     // Of each application: one that runs on many nodes must leave room for the others.

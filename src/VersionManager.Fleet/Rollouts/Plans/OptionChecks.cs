@@ -35,7 +35,7 @@ internal sealed class OptionChecks(ReleaseManifest release, FleetSnapshot fleet,
                 + "-CanaryHeader and -CanaryCookie.";
         else if (release is { Strategy: null, Gateway: null, State.Count: > 0 })
             yield return "The release has state but no strategy or gateway, so dividing a node's clients would divide its data. "
-                + "Use whole nodes as canaries, or see docs/strategies.md.";
+                + "Use whole nodes as canaries, or see docs/guides/strategies.md.";
         if (release.Gateway?.Program is not null)
             yield return "A gateway program of the release cannot divide clients. Use whole nodes as canaries.";
         if (release.Gateway is null && (options.Clients.HeaderName ?? options.Clients.Cookie) is not null)

@@ -13,7 +13,7 @@ namespace VersionManager.ProxyService.Tests.Guests.Parity;
 /// <summary>Runs generated images under umoci and runc, and as guests, and compares what their process observes.</summary>
 public sealed class ContainerParityTests
 {
-    // Patterns of the probe's keys. docs/images.md explains each difference.
+    // Patterns of the probe's keys. docs/reference/images.md explains each difference.
     private static readonly string[] IntendedDifferences =
     [
         "proc Pid",
