@@ -3,7 +3,7 @@
     Measures the pauses of imports, restarts and exports, and the throughput of imported servers.
 .DESCRIPTION
     Compares Debian's PostgreSQL and Redis with the same servers under systemd. Prints a Markdown report, and writes it to
-    handovers.md and every sample to handovers.json. docs/internals/cutover-benchmark.md describes the method. Needs root, and the
+    handovers.md and every sample to handovers.json. docs/internals/benchmarks.md describes the method. Needs root, and the
     output of 'build.ps1 Build'.
 .EXAMPLE
     ./build.sh bench handovers

@@ -3,7 +3,7 @@
     Measures how long cutovers pause clients, and the memory for connections that wait.
 .DESCRIPTION
     Prints a Markdown report, and writes it to pauses.md and every sample to pauses.json. If a part fails, the others still run
-    and the exit status is 1. docs/internals/cutover-benchmark.md describes the method. Needs root, and the output of 'build.ps1
+    and the exit status is 1. docs/internals/benchmarks.md describes the method. Needs root, and the output of 'build.ps1
     Build'.
 .EXAMPLE
     ./build.sh bench pauses

@@ -3,7 +3,7 @@
     Rolls good and bad releases out to a testbed under load, and compares the time with Ansible's.
 .DESCRIPTION
     Stops with an error at the first rollout that misbehaves. Otherwise prints a Markdown report, and writes it to rollouts.md and
-    every sample to rollouts.json. docs/internals/rollout-benchmark.md describes the method. Needs root and the output of
+    every sample to rollouts.json. docs/internals/benchmarks.md describes the method. Needs root and the output of
     'build.ps1 Build'.
 .EXAMPLE
     ./build.sh bench rollouts

@@ -4,7 +4,7 @@ using VersionManager.Bench.Web;
 
 namespace VersionManager.Bench.Mirroring;
 
-/// <summary><c>vmbench mirror</c>: what a shadow costs the clients (docs/internals/web-benchmark.md).</summary>
+/// <summary><c>vmbench mirror</c>: what a shadow costs the clients (docs/internals/benchmarks.md).</summary>
 internal static class MirrorCommand
 {
     private static readonly Option<int> s_repetitions = WebCommand.Positive(

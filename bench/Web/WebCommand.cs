@@ -5,7 +5,7 @@ using VersionManager.Bench.Report;
 
 namespace VersionManager.Bench.Web;
 
-/// <summary><c>vmbench web</c>: the speed that HTTP clients get (docs/internals/web-benchmark.md).</summary>
+/// <summary><c>vmbench web</c>: the speed that HTTP clients get (docs/internals/benchmarks.md).</summary>
 internal static class WebCommand
 {
     private const string Gateway = "gateway",

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Builds and prints the plan of a recipe's host.sh (docs/guides/importing.md, "Recipes").
+# Builds and prints the plan of a recipe's host.sh (docs/internals/recipes.md, "Host scripts").
 
 # Each value of plan is JSON.
 declare -A plan=()

@@ -1,4 +1,4 @@
-# Rollouts of nginx on a testbed under load. docs/internals/rollout-benchmark.md describes them.
+# Rollouts of nginx on a testbed under load. docs/internals/benchmarks.md describes them.
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 

@@ -9,7 +9,7 @@ using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Runs the phases of a recipe's <c>host.sh</c> with their variables (docs/guides/importing.md, "Recipes").</summary>
+/// <summary>Runs the phases of a recipe's <c>host.sh</c> (docs/internals/recipes.md, "Host scripts").</summary>
 internal sealed class HostScript(
     IPAddress address,
     OwnAddress self,

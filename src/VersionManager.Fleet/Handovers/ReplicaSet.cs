@@ -3,7 +3,7 @@ using System.Globalization;
 namespace VersionManager.Fleet.Handovers;
 
 /// <summary>
-/// Makes one cluster of a primary and its replicas, by their plans' variables (docs/guides/importing.md, "Recipes").
+/// Makes one cluster of a primary and its replicas, by their plans' variables (docs/internals/recipes.md, "Host scripts").
 /// </summary>
 /// <remarks>A replica may need limits as high as its primary's. An import raises limits and an export lowers them, so replicas
 /// are imported first and exported last.</remarks>

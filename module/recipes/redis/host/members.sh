@@ -71,7 +71,7 @@ compare_with_primary() {
     add_variables ORIGIN_CARRIED "$carried"
 }
 
-# Tells the module which servers belong together. See "Recipes" in docs/guides/importing.md.
+# Tells the module which servers belong together. See "Host scripts" in docs/internals/recipes.md.
 plan_member() {
     local role system others nodes
     role=$(print_role) system=$(info master_replid) others=$(info connected_slaves)
