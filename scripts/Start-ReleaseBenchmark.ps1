@@ -2,8 +2,8 @@
 .SYNOPSIS
     Measures how making, publishing and spreading a release scale with its number of files.
 .DESCRIPTION
-    Prints a Markdown table. Each size gets a new PowerShell process and a new testbed of two nodes. docs/reference/limits.md
-    describes the method. Needs root, and the output of 'build.ps1 Build'.
+    Prints a Markdown table. Each size gets a new PowerShell process and a new testbed of two nodes.
+    docs/internals/resource-use.md describes the method. Needs root, and the output of 'build.ps1 Build'.
 .EXAMPLE
     ./build.sh bench scale
 .EXAMPLE

@@ -10,7 +10,7 @@ using VersionManager.Hosting;
 namespace VersionManager.GatewayService.Voting;
 
 /// <summary>
-/// Sends a read to all versions in sync, and gives the client the majority's response (docs/reference/voting.md).
+/// Sends a read to all versions in sync, and gives the client the majority's response (docs/reference/gateway-fan-out.md).
 /// </summary>
 internal sealed partial class Voter(
     BallotCollector collector,

@@ -1,6 +1,6 @@
 namespace VersionManager.Contracts.Control;
 
-/// <summary>Makes a gateway serve reads by majority (docs/reference/voting.md).</summary>
+/// <summary>Makes a gateway serve reads by majority (docs/reference/gateway-fan-out.md).</summary>
 /// <param name="Ignore">The ignore rules for fields that may differ.</param>
 public sealed record VotingSettings(IReadOnlyList<string> Ignore);
 

@@ -81,7 +81,7 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
                 capabilities.Node,
                 TerminalText.Escape(
                     $"{capabilities.Node}: the node is {own} and cannot run the release, because {mismatch}. "
-                        + $"Make the release for {own} (docs/guides/installing.md)."
+                        + $"Make the release for {own} (docs/reference/nodes.md)."
                 )
             );
         if (release.Signature is not null)
