@@ -1,5 +1,7 @@
 # The Debian package of the node programs. Dot-source it after Steps.ps1, in the checkout's root; it uses build.ps1's $out.
 
+. (Join-Path $PSScriptRoot 'Manual.ps1')
+
 # The built node programs: their folder, Debian architecture and the glibc version that they need.
 function Get-NodeBuild {
     foreach ($folder in Get-Item (Join-Path $out 'vmproxy'), (Join-Path $out 'vmproxy-linux-*') -ErrorAction Ignore) {
@@ -44,7 +46,9 @@ function Copy-DebianContent {
     Copy-Item -LiteralPath "$Programs/vmproxy", "$Programs/vmgateway" -Destination $bin
     Copy-Item scripts/build/debian/*.service $units
     Copy-Item scripts/build/debian/lintian-overrides "$overrides/vmproxy"
-    Copy-Item README.md, CHANGELOG.md, SECURITY.md, docs -Destination $doc -Recurse
+    Copy-Manual -Destination $doc
+    # Debian allows no executable files in a package's documentation.
+    Get-ChildItem -LiteralPath $doc -Recurse -File -Force | ForEach-Object { $_.UnixFileMode = 'UserRead, UserWrite' }
     Copy-Item -LiteralPath $Notices -Destination $doc
     $others = '', "The programs contain third-party software. See $(Split-Path $Notices -Leaf) in this folder."
     (Get-Content LICENSE) + $others | Set-Content -LiteralPath "$doc/copyright"

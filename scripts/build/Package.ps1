@@ -3,6 +3,7 @@
 . (Join-Path $PSScriptRoot 'Companion.ps1')
 . (Join-Path $PSScriptRoot 'Debian.ps1')
 . (Join-Path $PSScriptRoot 'Dependencies.ps1')
+. (Join-Path $PSScriptRoot 'Manual.ps1')
 
 function Get-ModuleVersion {
     (Import-PowerShellDataFile VersionManager.psd1).ModuleVersion
@@ -13,11 +14,8 @@ function Copy-BuiltModule {
     param([string] $Destination)
     $null = [IO.Directory]::CreateDirectory((Split-Path $Destination))
     Copy-Item -LiteralPath (Join-Path $out 'module/VersionManager') -Destination $Destination -Recurse
-    Copy-Item LICENSE, README.md, CHANGELOG.md, SECURITY.md, docs -Destination $Destination -Recurse
-    foreach ($path in 'scripts/Invoke-FleetUpgrade.ps1', 'samples/Django', 'samples/Programs', 'bench/results') {
-        $parent = [IO.Directory]::CreateDirectory((Join-Path $Destination (Split-Path $path)))
-        Copy-Item $path -Destination $parent.FullName -Recurse
-    }
+    Copy-Item LICENSE -Destination $Destination
+    Copy-Manual -Destination $Destination
 }
 
 # Replaces a folder's content with the packages, the SBOM and their checksums. The folder is a PSResourceGet repository.
