@@ -99,7 +99,7 @@ public sealed partial class NewAppReleaseCommand
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
 
-    /// <summary>The cutover hooks that run only on the coordinator. Requires -Clustered.</summary>
+    /// <summary>The hooks that run only on the cutover leader. Requires -Clustered.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateSet("check", "migrate", "reverse", "verify", "pause", "resume", "cleanup")]
     public string[]? OncePerFleet { get; set; }

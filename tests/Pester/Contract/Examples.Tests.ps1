@@ -66,7 +66,7 @@ Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
         if ($Name -like '*-AppWrite') { Set-FakeJournal $nodes shop }
         if ($Code -match '-AppShadow') { Set-FakeShadow $nodes shop }
         if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }
-        if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
+        if ($Name -eq 'Invoke-AppUpgrade' -or $Code -match '(?m)^Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Code -match '-PerHop') { Set-FakeCutover $nodes -Application shop }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused shop }
