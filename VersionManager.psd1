@@ -62,6 +62,7 @@
         'Install-VmNode'
         'Invoke-AppUpgrade'
         'Invoke-VmGuest'
+        'New-AppDeployment'
         'New-AppRelease'
         'New-VmFleetKey'
         'New-VmGuest'

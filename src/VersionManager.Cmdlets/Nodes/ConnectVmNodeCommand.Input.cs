@@ -13,6 +13,7 @@ public sealed partial class ConnectVmNodeCommand
     /// <inheritdoc/>
     protected override void BeginProcessing()
     {
+        ReadDeploymentFile();
         // Validation attributes would also reject blank lines and empty cells in the pipeline.
         foreach ((string parameter, object? value) in MyInvocation.BoundParameters)
         {
@@ -96,11 +97,11 @@ public sealed partial class ConnectVmNodeCommand
     {
         try
         {
-            string folder = SessionState.Path.CurrentFileSystemLocation.ProviderPath;
+            string folder = _deployment?.Folder ?? SessionState.Path.CurrentFileSystemLocation.ProviderPath;
             foreach (string path in (Inventory ?? []).Select(PathOf))
             {
                 var listed = Evaluate(output => new InventoryReader(folder, output.WriteWarning).ReadAsync(path, Cancellation));
-                _hosts.AddRange((listed ?? []).Select(WithDefaults));
+                _hosts.AddRange((listed ?? []).Select(WithDeploymentPaths).Select(WithDefaults));
             }
             return HostSet.Merge(_hosts, WriteWarning);
         }

@@ -37,7 +37,8 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     private SudoPassword? _sudoPassword;
 
     /// <summary>Hosts as <c>[user@]host[:port]</c>: names, addresses, or <c>Host</c> names of ssh_config. Blank lines and
-    /// comments are skipped.</summary>
+    /// comments are skipped. A path such as <c>./shop</c> names a deployment file or its folder, which supplies the hosts and the
+    /// defaults of the other parameters.</summary>
     [Parameter(
         Mandatory = true,
         Position = 0,
@@ -54,6 +55,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     /// tags. A host's own user, port and key take precedence over the parameters.</summary>
     [Parameter(Mandatory = true, ParameterSetName = nameof(Inventory))]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string[]? Inventory { get; set; }
 
     /// <summary>A piped row, for example from <c>Import-Csv</c>. It may have the same columns as a CSV inventory.</summary>
@@ -85,6 +87,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     /// <summary>Private keys to log in with.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [Alias("KeyFile", "IdentityFile")]
+    [LocalPath]
     public string[]? KeyFilePath { get; set; }
 
     /// <summary>The passphrase of an encrypted private key.</summary>
@@ -104,11 +107,13 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
 
     /// <summary>The known_hosts files with the hosts' keys.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
+    [LocalPath]
     public string[]? KnownHostsPath { get; set; }
 
     /// <summary>An ssh_config(5) file to read instead of <c>~/.ssh/config</c>.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? ConfigPath { get; set; }
 
     /// <summary>Accepts and remembers the key of an unknown host. A changed key is still refused.</summary>
@@ -142,7 +147,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     {
         ListedNode[] nodes = [.. CollectHosts().Select(ListingOf)];
         // A single mistyped argument must not become a member of the fleet.
-        bool isList = Inventory is not null || Tag is not null || nodes.Length > 1;
+        bool isList = IsInventory || Tag is not null || nodes.Length > 1;
         Progress.Begin("Connecting to nodes", nodes.Length);
         ConcurrentDictionary<string, VmNode> connections = [];
         Run(output =>
@@ -180,7 +185,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
         bool hasNewPassword =
             NodeRegistry.Shared.Find(node.Name) is { } there && _sudoPassword?.IsSameAs(there.Options.SudoPassword) == false;
         // If this inventory's web1 is down, commands must not reach the previous inventory's web1 instead.
-        if (differs && Inventory is not null)
+        if (differs && IsInventory)
             NodeRegistry.Shared.Disconnect(node.Name);
         VmNode connected = await NodeRegistry
             .Shared.ConnectAsync(node.Name, node.Options, Force || differs || hasNewPassword, cancellation)
@@ -192,8 +197,8 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     // Only an inventory replaces a node's tags. The bare name of its host means that host, whatever DNS makes of the name.
     private ListedNode ListingOf(InventoryHost host)
     {
-        if (Inventory is not null || NodeRegistry.Shared.FindListing(host.Name) is not { } known)
-            return new ListedNode(host.Name, OptionsOf(host), host.Tags, IsFromInventory: Inventory is not null)
+        if (IsInventory || NodeRegistry.Shared.FindListing(host.Name) is not { } known)
+            return new ListedNode(host.Name, OptionsOf(host), host.Tags, IsFromInventory: IsInventory)
             {
                 AdvertisedAddress = host.AdvertisedAddress,
             };

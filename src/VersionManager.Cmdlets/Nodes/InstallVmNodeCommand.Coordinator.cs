@@ -21,16 +21,19 @@ public sealed partial class InstallVmNodeCommand
     /// <summary>A local PEM file with the CA of etcd's certificates. When absent, the nodes use their system's CAs.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? CoordinatorCA { get; set; }
 
     /// <summary>A local PEM file with the client certificate that the nodes present to etcd, followed by its chain.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? CoordinatorCertificate { get; set; }
 
     /// <summary>A local PEM file with the client certificate's private key, unless that is in the certificate's file.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? CoordinatorKey { get; set; }
 
     /// <summary>Removes the coordinator settings and their TLS files from the nodes.</summary>

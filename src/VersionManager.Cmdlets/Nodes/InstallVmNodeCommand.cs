@@ -52,12 +52,14 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [Parameter]
     [Alias("Path")]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? DaemonPath { get; set; }
 
     /// <summary>The HTTP gateway's file on this machine; <c>vmgateway</c> beside the daemon's file when absent, if it
     /// exists.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? GatewayPath { get; set; }
 
     /// <summary>
@@ -68,12 +70,14 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     /// </summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string[]? AllowedSigner { get; set; }
 
     /// <summary>The operators whose signatures -RequireSignedRecords accepts, in the same forms as -AllowedSigner. They replace
     /// the current ones without a restart. When absent, those stay.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string[]? AllowedOperator { get; set; }
 
     /// <summary>Makes the nodes obey tombstones, cutovers and rollouts only if an allowed operator signed them (-SigningKey).
@@ -88,6 +92,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     /// </summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string[]? FleetKey { get; set; }
 
     /// <summary>

@@ -11,7 +11,7 @@ public sealed partial class InvokeAppUpgradeCommand
 
     private static readonly RolloutOptions Defaults = new();
 
-    /// <summary>The folder of a release that New-AppRelease made.</summary>
+    /// <summary>A folder with a deploy.psd1, such a file under any name, or a release that New-AppRelease made.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     public string Path { get; set; } = "";

@@ -98,6 +98,9 @@ public sealed partial class InvokeAppUpgradeCommand : IShadowParameters
 
         void Refuse(string needed, params string[] parameters)
         {
+            // -Compare:$false also turns off the deployment file's options for it.
+            if (MyInvocation.BoundParameters.Keys.Except(_fromFile).Any(name => name is nameof(Compare) or nameof(Rehearse)))
+                parameters = [.. parameters.Except(_fromFile)];
             if (parameters.FirstOrDefault(MyInvocation.BoundParameters.ContainsKey) is { } given)
                 throw new NodeException(
                     NodeErrorKind.PreflightFailed,

@@ -9,7 +9,13 @@ namespace VersionManager.Cmdlets;
 /// <summary>Upgrades a fleet to a release: a canary first, then waves, with health gates and automatic rollback.</summary>
 /// <remarks>-WhatIf runs the preflight checks and prints the plan. Running the command again is safe: it changes nothing after a
 /// completed rollout, resumes an open one, and starts a new one after a rollback. Unless the rollout completes, the command ends
-/// the calling script with an error; use try and catch to handle that. After Ctrl-C the rollout holds its position.</remarks>
+/// the calling script with an error; use try and catch to handle that. After Ctrl-C the rollout holds its position.
+/// With a deployment file, it first connects, makes the release, installs missing daemons and sets the application's settings.
+/// Parameters override the file: see docs/reference/deployment-file.md.</remarks>
+/// <example>
+/// <code>Invoke-AppUpgrade ./shop -Version 2.0</code>
+/// <para>Deploys the folder as its deploy.psd1 describes. New-AppDeployment writes such a file.</para>
+/// </example>
 /// <example>
 /// <code>Invoke-AppUpgrade ./build/2.0 -CanaryPercent 5, 50 -Wave '25%' -BakeSec 600 -Retire -WhatIf</code>
 /// <para>Prints the plan for all connected nodes: two canary steps, waves of a quarter, ten minutes of baking, retirement.</para>
@@ -41,12 +47,27 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
     private protected override void Process(string subject, NodeReference[] nodes, RolloutAuthor author)
     {
         _hasInput = true;
-        WarnOfOmittedHosts(nodes);
+        if (_listed is null)
+            WarnOfOmittedHosts(nodes);
+        if (_deployment is not null)
+        {
+            Deploy(_deployment, nodes, author);
+            return;
+        }
         var release = ReleaseFolder.Load(subject);
-        RolloutOptions options = OptionsFor(release.Manifest);
+        RollOut(Preflight(release, OptionsFor(release.Manifest), nodes, author), []);
+    }
+
+    private PreparedUpgrade Preflight(ReleaseFolder release, RolloutOptions options, NodeReference[] nodes, RolloutAuthor author)
+    {
         PreparedUpgrade upgrade = Execute((_, work) => new UpgradePreflight(release, options, author, work).RunAsync(nodes));
         foreach (string warning in upgrade.Warnings)
             WriteWarning(warning);
+        return upgrade;
+    }
+
+    private void RollOut(PreparedUpgrade upgrade, IEnumerable<string> preparations, Action? prepare = null)
+    {
         RolloutTarget target = upgrade.Target;
         if (target.Record.IsFinished())
         {
@@ -55,8 +76,9 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
         }
 
         string heading = $"{(upgrade.IsNew ? "Roll out" : "Resume the rollout of")} {target.Name} on {target.MemberNames}";
-        if (!ConfirmPlan(heading, PlanText.Lines(target.Record).Concat(upgrade.Warnings)))
+        if (!ConfirmPlan(heading, [.. preparations, .. PlanText.Lines(target.Record), .. upgrade.Warnings]))
             return;
+        prepare?.Invoke();
         WriteSuccess(
             Drive(
                 target,

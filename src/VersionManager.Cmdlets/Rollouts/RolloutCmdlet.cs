@@ -18,6 +18,7 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     /// whose private half is in the SSH agent.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? SigningKey { get; set; }
 
     /// <summary>The release folder or application of the current pipeline input.</summary>
@@ -151,7 +152,7 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     {
         ErrorRecord qualified = new(
             error.Exception,
-            $"{error.FullyQualifiedErrorId},{GetType().FullName}",
+            $"{error.FullyQualifiedErrorId.Split(',')[0]},{GetType().FullName}",
             error.CategoryInfo.Category,
             error.TargetObject
         );

@@ -55,6 +55,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
+    [LocalPath]
     public string Path { get; set; } = "";
 
     /// <summary>The application: lower-case letters, digits and hyphens, beginning with a letter, at most 32.</summary>
@@ -84,6 +85,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// </summary>
     [Parameter(Mandatory = true, ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
     [ValidateNotNullOrEmpty]
+    [LocalPath(OrName = true)]
     public string Image { get; set; } = "";
 
     /// <summary>The architecture of the nodes that will run the image: amd64 (the default) or arm64. It selects among the
@@ -218,6 +220,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// </summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
+    [LocalPath]
     public string? SigningKey { get; set; }
 
     /// <summary>Files and folders to leave out, as gitignore patterns such as <c>.git</c>, <c>*.log</c> or <c>/tests/</c>. They

@@ -34,10 +34,14 @@ internal static class FolderScan
             else if (entry.Info is FileInfo file && entry.IsRegularFile())
                 Add(files, new(entry.Path, LocalFileMode.Of(file.FullName), file.Length, UnknownDigest), entry, "files");
             else
-                throw Unsupported(entry, $"is a socket, named pipe or device. Remove it, or {HowToExclude}.");
+                throw SpecialFile(entry);
         }
         return manifest with { Files = files, Links = links, EmptyFolders = folders };
     }
+
+    /// <summary>The error for an entry that is no file, folder or link.</summary>
+    public static ReleaseException SpecialFile(LocalEntry entry) =>
+        Unsupported(entry, $"is a socket, named pipe or device. Remove it, or {HowToExclude}.");
 
     private static IEnumerable<LocalEntry> Entries(DirectoryInfo folder, string prefix, IgnoreRules rules)
     {

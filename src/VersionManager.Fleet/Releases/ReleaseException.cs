@@ -46,6 +46,9 @@ public enum ReleaseErrorKind
 
     /// <summary>A required check of <c>Test-AppRelease</c> failed.</summary>
     ReleaseCheckFailed,
+
+    /// <summary>The deployment file is unreadable or invalid.</summary>
+    InvalidDeploymentFile,
 }
 
 /// <summary>A release in a folder cannot be made or read; the message says why and what to do.</summary>

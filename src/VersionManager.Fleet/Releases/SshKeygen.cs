@@ -4,7 +4,7 @@ using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Releases;
 
-/// <summary>Runs the signature operations of OpenSSH's <c>ssh-keygen</c> on this machine.</summary>
+/// <summary>Runs OpenSSH's <c>ssh-keygen</c> on this machine.</summary>
 internal static class SshKeygen
 {
     private const string Program = "ssh-keygen";
@@ -18,7 +18,7 @@ internal static class SshKeygen
         string signatureNamespace = ReleaseSignature.Namespace
     )
     {
-        using Process process = Start([.. arguments, "-n", signatureNamespace]);
+        using Process process = Start(["-Y", .. arguments, "-n", signatureNamespace]);
         using CancellationTokenRegistration cancelled = cancellation.Register(process.Kill);
         using MemoryStream output = new();
         Task<string> error = process.StandardError.ReadToEndAsync(CancellationToken.None);
@@ -37,9 +37,21 @@ internal static class SshKeygen
         return (process.ExitCode == 0, output.ToArray(), error.GetAwaiter().GetResult());
     }
 
+    /// <summary>Creates an Ed25519 key pair without a passphrase.</summary>
+    /// <exception cref="IOException">It was not created.</exception>
+    public static void Generate(string path)
+    {
+        using Process process = Start(["-q", "-t", "ed25519", "-N", "", "-f", path]);
+        process.StandardInput.Close();
+        string error = process.StandardError.ReadToEnd();
+        process.WaitForExit();
+        if (process.ExitCode != 0)
+            throw new IOException($"{Program} did not create '{path}'. {error.Trim()}");
+    }
+
     private static Process Start(string[] arguments)
     {
-        ProcessStartInfo start = new(Program, ["-Y", .. arguments])
+        ProcessStartInfo start = new(Program, arguments)
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,

@@ -21,7 +21,7 @@ BeforeAll {
         Node = $nodes.name; Application = 'sourcerouter'; Version = '2.0'; To = '2.0'; Port = 'tcp/7000'; Path = $folder
         Start = 'run'; Command = 'true'; DaemonPath = New-FakeDaemonFile "$TestDrive/daemon"; Name = 'LEVEL'; Value = 'debug'
         Kind = 'Shared'; HostPath = '/srv/uploads'
-        Unit = 'sourcerouter'
+        Unit = 'sourcerouter'; HostName = $nodes.name
     }
 }
 

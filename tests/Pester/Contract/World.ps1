@@ -44,12 +44,14 @@ function New-World([string] $Folder, $Nodes) {
     Set-Content "$Folder/fleet.txt" 'n1', 'n2', 'n3'
     & tar -cf "$Folder/layer.tar" -C / --dereference bin/busybox
     New-TestImage "$Folder/nginx.tar" -Layer "$Folder/layer.tar" -Process @{ Cmd = , '/bin/busybox' }
-    foreach ($path in 'build/1.0', 'build/2.0', 'store/2.0') {
+    foreach ($path in 'build/1.0', 'build/2.0', 'store/2.0', 'shop') {
         $null = New-Item -ItemType Directory "$Folder/$path"
         foreach ($program in 'sourcerouter', 'shop', 'store') {
             $null = New-FakeDaemonFile "$Folder/$path/$program" -Comment $path
         }
     }
+    Set-Content "$Folder/shop/deploy.psd1" "@{ Application = 'shop'; Nodes = 'n1', 'n2'; Release = @{ Start = 'shop' }
+        Rollout = @{ ObserveSec = 0 } }"
 }
 
 # Runs the help's commands in a session. They install a fake daemon, as a real one would change this machine.

@@ -1,0 +1,65 @@
+using VersionManager.Contracts;
+using VersionManager.Fleet.Deployments;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Cmdlets;
+
+/// <summary>Makes or loads the release of a deployment file.</summary>
+/// <param name="deployment">The file.</param>
+/// <param name="caller">The running cmdlet.</param>
+/// <param name="keys">Key files from inventories and parameters.</param>
+internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, IEnumerable<string> keys)
+{
+    private readonly string _folder = deployment.Folder;
+
+    // A release for staging must not carry the keys of production either.
+    private readonly PrivateFiles _private = new(
+        deployment.Folder,
+        deployment
+            .File.WithSiblings()
+            .SelectMany(file => new Deployment(file, caller).LocalFiles.Append(file.FullName))
+            .Concat(deployment.LocalFiles)
+            .Concat(keys)
+    );
+
+    /// <summary>The release that is already in the folder.</summary>
+    public ReleaseFolder Load() =>
+        File.Exists(Path.Combine(_folder, WellKnown.ManifestName))
+            ? Check(ReleaseFolder.Load(_folder))
+            : throw deployment.File.Error(null, "Give the version to deploy with -Version.");
+
+    /// <summary>Makes the release in the folder, or in <paramref name="scratch"/>.</summary>
+    public ReleaseFolder Make(Version version, ScratchFolder? scratch, CancellationToken cancellation)
+    {
+        Dictionary<string, object> arguments = deployment.Release.ToArguments();
+        if (!arguments.ContainsKey("Image") && !arguments.ContainsKey("Recipe"))
+        {
+            if (!arguments.ContainsKey("Start"))
+                throw deployment.File.Error(deployment.File["Release"], "Release needs Start, Image or Recipe.");
+            if (!Directory.Exists(_folder))
+                throw deployment.File.Error(null, $"Release.Path '{_folder}' does not exist. Build the application first.");
+        }
+        string[] exclude = [.. (string[]?)deployment.Release["Exclude"] ?? [], .. _private.Patterns];
+        if (Directory.Exists(_folder))
+            scratch?.Fill(_folder, exclude, cancellation);
+        string target = scratch?.FullName ?? _folder;
+        arguments["Path"] = target;
+        arguments["Application"] = deployment.Application;
+        arguments["Version"] = version;
+        arguments["Exclude"] = exclude;
+        arguments["Force"] = true;
+        NestedCommand.Run<NewAppReleaseCommand>(caller, arguments);
+        return Check(ReleaseFolder.Load(target));
+    }
+
+    private ReleaseFolder Check(ReleaseFolder release)
+    {
+        string? fault =
+            release.Manifest.Application != deployment.Application ? $"is of the application {release.Manifest.Application}"
+            : _private.FindIn(release.Manifest) is { } file ? $"includes '{file}', which must not reach the nodes"
+            : null;
+        return fault is null
+            ? release
+            : throw deployment.File.Error(null, $"The release in '{_folder}' {fault}. Make it again with -Version.");
+    }
+}
