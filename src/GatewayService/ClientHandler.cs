@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Connections;
 using VersionManager.Contracts.Control;
+using VersionManager.GatewayService.Assets;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.PassThrough;
 using VersionManager.GatewayService.Problems;
@@ -13,6 +14,7 @@ namespace VersionManager.GatewayService;
 /// <summary>Handles a client's request from the door to its answer.</summary>
 internal sealed partial class ClientHandler(
     Admission door,
+    AssetServer assets,
     PassThroughPolicy policy,
     PassThroughForwarder passThrough,
     ReadForwarder reads,
@@ -31,11 +33,15 @@ internal sealed partial class ClientHandler(
         {
             RouteSnapshot? routes;
             Patience? retries = null;
-            while (
-                (routes = await door.WaitForVersionAsync(context)) is not null
-                && policy.Classify(context.Request, routes) is { } kind
-            )
+            while ((routes = await door.WaitForVersionAsync(context)) is not null)
             {
+                if (assets.TryServe(context, routes, out Task? asset))
+                {
+                    await asset;
+                    return;
+                }
+                if (policy.Classify(context.Request, routes) is not { } kind)
+                    break;
                 if (await passThrough.TryForwardAsync(context, routes, kind))
                     return;
                 if (routes.TryFallBack(context))

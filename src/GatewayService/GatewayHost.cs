@@ -4,6 +4,7 @@ using Serilog;
 using Serilog.Events;
 using Serilog.Extensions.Logging;
 using Serilog.Formatting.Compact;
+using VersionManager.GatewayService.Assets;
 using VersionManager.GatewayService.Comparison;
 using VersionManager.GatewayService.Connections;
 using VersionManager.GatewayService.Control;
@@ -116,6 +117,7 @@ internal static class GatewayHost
         services.AddHttpForwarder().AddSingleton<UpstreamClient>().AddSingleton<UpstreamForwarder>();
         services.AddSingleton<PlainReader>().AddSingleton<TranslatedReader>().AddSingleton<ReadForwarder>();
         services.AddSingleton<PassThroughPolicy>().AddSingleton<PassThroughForwarder>();
+        services.AddSingleton(new AssetServer(options.DataFolder));
         services
             .AddSingleton<WriteTranslator>()
             .AddSingleton<WriteSender>()

@@ -151,6 +151,7 @@ internal static class DaemonServices
             services.AddSingleton(provider => ActivatorUtilities.CreateInstance<MetricsListener>(provider, metrics));
             services.AddHostedService(provider => provider.GetRequiredService<MetricsListener>());
         }
+        services.AddHostedService<AssetFolders>();
         services.AddHostedService(provider => provider.GetRequiredService<ControlServer>());
         // After the socket at which gateways ask for their routes.
         services.AddHostedService<GatewayStartup>();

@@ -65,4 +65,7 @@ internal static partial class GatewayLog
 
     [LoggerMessage(EventIds.CertificatesNotChecked, LogLevel.Error, "The certificate files could not be checked")]
     public static partial void CertificatesNotChecked(ILogger log, Exception error);
+
+    [LoggerMessage(EventIds.AssetsNotUpdated, LogLevel.Warning, "The assets of releases could not be updated for the gateways")]
+    public static partial void AssetsNotUpdated(ILogger log, Exception error);
 }

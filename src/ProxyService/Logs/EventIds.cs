@@ -103,6 +103,7 @@ internal static class EventIds
     public const int CertificateLoaded = 1710;
     public const int CertificateRejected = 1711;
     public const int CertificatesNotChecked = 1712;
+    public const int AssetsNotUpdated = 1713;
     public const int VotesNotRead = 1730;
 
     public const int ReadsAgreed = 1800;

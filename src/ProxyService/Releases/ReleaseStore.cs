@@ -30,6 +30,9 @@ internal sealed class ReleaseStore
         RemoveAbandoned(folder.Uploads);
     }
 
+    /// <summary>Raised after a release was added or removed, with no lock held.</summary>
+    public event Action? Changed;
+
     /// <summary>A snapshot of every release.</summary>
     public ImmutableDictionary<ReleaseKey, Release> All => Volatile.Read(ref _releases);
 
@@ -82,8 +85,9 @@ internal sealed class ReleaseStore
             FolderSync.Flush(_folder.Releases);
             Volatile.Write(ref _releases, _releases.SetItem(key, release));
             Delete(trash);
-            return release;
         }
+        Changed?.Invoke();
+        return release;
     }
 
     /// <summary>Remembers that a version has served on this node.</summary>
@@ -111,6 +115,7 @@ internal sealed class ReleaseStore
             MoveAway(key.Below(_folder.Releases));
             MoveAway(Replaced(key));
         }
+        Changed?.Invoke();
     }
 
     /// <summary>Deletes the replaced tree of a version, which has no guest now.</summary>

@@ -44,7 +44,7 @@ public sealed partial class NewAppReleaseCommand
             StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds,
             Hooks = Hooks(defaults?.Hooks),
             Migration = Migration(defaults?.Migration ?? new ReleaseMigration(), clustered),
-            Gateway = Gateway is null ? null : GatewayFields.Read(PlainValue.Of(Gateway)),
+            Gateway = GatewaySection(),
             Expires = Expires,
         };
     }

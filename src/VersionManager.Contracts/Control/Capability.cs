@@ -37,6 +37,9 @@ public static class Capability
     /// <summary>Supports <c>hooks.follow</c> in <c>release.json</c>.</summary>
     public const string FollowHook = "follow-hook";
 
+    /// <summary>Supports <c>gateway.assets</c> in <c>release.json</c>.</summary>
+    public const string GatewayAssets = "gateway-assets";
+
     /// <summary>Configures HTTPS and trusted proxies for gateways.</summary>
     public const string GatewaySettings = "gateway-settings";
 
@@ -138,6 +141,7 @@ public static class Capability
         FileUpload,
         FleetKey,
         FollowHook,
+        GatewayAssets,
         GatewaySettings,
         GatewayProtocol,
         GuestAttach,

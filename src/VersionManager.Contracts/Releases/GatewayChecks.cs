@@ -57,6 +57,14 @@ public static class GatewayChecks
                 ? null
                 : $"'{gateway.Protocol}' is not supported. Write \"h2c\" for HTTP/2, or remove the field for HTTP/1.1 and gRPC."
         );
+        foreach ((string prefix, string folder) in gateway.Assets ?? new Dictionary<string, string>())
+            Check(
+                "assets",
+                !isHttp
+                    ? "Only the HTTP gateway serves assets. Remove them, or the program."
+                    : Path(prefix)
+                        ?? (folder == "." ? null : ReleaseRules.FilePath(folder is ['/', .. var inImage] ? inImage : folder))
+            );
         Rules("reads", gateway.Reads, Check);
         Rules("writes", gateway.Writes, Check);
         for (int i = 0; i < gateway.Writes.Count; i++)

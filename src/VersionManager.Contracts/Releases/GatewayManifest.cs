@@ -47,6 +47,10 @@ public sealed record GatewayManifest
     /// <summary>The translator from the predecessor's interface; null when this version has the same interface.</summary>
     public GatewayTranslator? Translator { get; init; }
 
+    /// <summary>The folders of public static files by URL path, for the pages of other versions; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Assets { get; init; }
+
     /// <summary>Requests that go to one version, the newest that can answer.</summary>
     public required IReadOnlyList<GatewayRule> Reads { get; init; }
 

@@ -17,6 +17,7 @@ internal static class GatewaySection
         "ordered",
         "program",
         "translator",
+        "assets",
     ];
 
     private static readonly string[] TranslatorFields = ["upstream", "answers"];
@@ -40,6 +41,7 @@ internal static class GatewaySection
             Ordered = fields.Flag("ordered") ?? true,
             Program = fields.Strings("program"),
             Translator = Translator(fields),
+            Assets = fields.Section("assets", known: null)?.Map(),
         };
     }
 
@@ -60,6 +62,13 @@ internal static class GatewaySection
         json.WriteNumber("timeoutSeconds", gateway.TimeoutSeconds);
         json.WriteBoolean("ordered", gateway.Ordered);
         ReleaseManifestWriter.Strings(json, "program", gateway.Program);
+        if (gateway.Assets is { } assets)
+        {
+            json.WriteStartObject("assets");
+            foreach ((string prefix, string folder) in assets.OrderBy(asset => asset.Key, StringComparer.Ordinal))
+                json.WriteString(prefix, folder);
+            json.WriteEndObject();
+        }
         if (gateway.Translator is { } translator)
         {
             json.WriteStartObject("translator");

@@ -77,6 +77,7 @@ internal sealed class ReleaseBuilder(string folder)
             .. ScriptChecks.Find(folder, manifest, manifest.Files.Select(file => file.Path), cancellation),
         ];
         Report(findings, ReleaseErrorKind.InvalidScript, folder);
+        Report(AssetChecks.Find(folder, manifest), ReleaseErrorKind.InvalidRelease, folder);
     }
 
     private void Report(IReadOnlyList<Finding> findings, ReleaseErrorKind kind, string path)

@@ -32,7 +32,7 @@ internal sealed class ReleaseInspection(string path, IReadOnlyList<string> exclu
             .. Check(
                 "Manifest",
                 $"{manifest.Application} {manifest.Version}",
-                () => Expiry(manifest).Concat(CommandChecks.Find(manifest))
+                () => Expiry(manifest).Concat(CommandChecks.Find(manifest)).Concat(AssetChecks.Find(release.Path, manifest))
             ),
             .. Check("Files", "the folder matches release.json", () => FolderComparison.Find(release, exclude, cancellation)),
             .. Check("Content", "no repositories or links to local files", () => ContentChecks.Find(release.Path, manifest)),

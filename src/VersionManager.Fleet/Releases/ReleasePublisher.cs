@@ -106,6 +106,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseTimeouts, "startup and stop timeouts in release.json");
         if (release.Manifest.Gateway?.Protocol is not null)
             capabilities.Require(Capability.GatewayProtocol, "'gateway.protocol' in release.json");
+        if (release.Manifest.Gateway?.Assets is not null)
+            capabilities.Require(Capability.GatewayAssets, "'gateway.assets' in release.json (-Asset)");
         if (release.Manifest.Hooks.Repair is not null)
             capabilities.Require(Capability.WriteJournal, "'hooks.repair' in release.json");
         if (release.Manifest.Hooks.Follow is not null)

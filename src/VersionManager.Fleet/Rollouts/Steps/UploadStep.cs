@@ -5,14 +5,19 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Sends the release to the first members. The others fetch it from them.</summary>
 internal sealed class UploadStep(StepContext context)
 {
+    private const int ParallelUploads = 8;
+
     public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
     {
-        foreach (MemberLink link in context.Targets)
+        foreach (MemberLink[] links in context.Targets.Chunk(ParallelUploads))
         {
-            string? failure = await context
-                .Session.TryAsync(() => context.Actions.UploadAsync(link.Name, cancellation), cancellation)
+            string?[] failures = await Task.WhenAll(
+                    links.Select(link =>
+                        context.Session.TryAsync(() => context.Actions.UploadAsync(link.Name, cancellation), cancellation)
+                    )
+                )
                 .ConfigureAwait(false);
-            if (failure is not null)
+            if (failures.OfType<string>().FirstOrDefault() is { } failure)
                 return context.Record.Abort($"The upload failed. {failure}");
         }
         return context.Advance();
