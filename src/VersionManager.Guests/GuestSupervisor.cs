@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Drivers;
+using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Hosting;
@@ -76,6 +77,12 @@ internal sealed class GuestSupervisor(
             async cancellation =>
             {
                 await ended.WaitAsync(cancellation);
+                if (ControlGroup.RanOutOfMemory(ControlGroup.Of(options, guest.Slot)))
+                {
+                    string limit = guest.Spec.Manifest.Memory is { } memory ? $" (limit {memory})" : "";
+                    guest.EndReason =
+                        $"The guest ran out of memory{limit}, and the kernel killed a process. {guest.EndReason}".Trim();
+                }
                 bool failed = table.EndedRunning(guest);
                 if (failed)
                     Fail(guest, GuestWait.WhyEnded(guest));

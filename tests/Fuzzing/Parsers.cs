@@ -57,6 +57,7 @@ public static class Parsers
             ["rollout-record"] = ReadRolloutRecord,
             ["socket-row"] = ReadSocketRow,
             ["ssh-config"] = ReadSshConfig,
+            ["status-rule"] = GateParsers.ReadStatusRule,
             ["stream-header"] = ReadStreamHeader,
             ["tcp-segment"] = ReadTcpSegment,
             ["traffic-message"] = ReadTrafficMessage,

@@ -57,7 +57,7 @@ internal sealed class ControlEndpoint(
                     {
                         Route? route = current.All.FirstOrDefault(route => route.Version == version);
                         VersionUse? use = uses.GetValueOrDefault(version);
-                        return new GatewayVersionUsage(
+                        var usage = new GatewayVersionUsage(
                             version,
                             route is not null,
                             route is { Draining: true },
@@ -69,9 +69,10 @@ internal sealed class ControlEndpoint(
                             use?.Clients ?? []
                         )
                         {
-                            Requests = use?.Meter.Read() ?? RequestStatistics.Empty,
-                            Waiting = use?.Meter.ReadWaiting() ?? LatencyHistogram.Empty,
+                            Requests = RequestStatistics.Empty,
+                            Waiting = LatencyHistogram.Empty,
                         };
+                        return use?.Meter.Describe(usage) ?? usage;
                     }),
             ]
         )

@@ -4,6 +4,7 @@ using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Journaling;
 using VersionManager.GatewayService.Problems;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 using VersionManager.GatewayService.Upstream;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -54,7 +55,7 @@ internal sealed class PassThroughForwarder(
         try
         {
             context.Features.Get<IHttpMinRequestBodyDataRateFeature>()?.MinDataRate = null;
-            using RequestMeter.Measurement measurement = route.Use.Meter.Start();
+            using RequestMeter.Measurement measurement = route.Use.Meter.Start(MeteredRequest.Of(context));
             error = await forwarder.SendAsync(
                 context,
                 route.Prefix,

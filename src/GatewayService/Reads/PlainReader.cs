@@ -1,5 +1,6 @@
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 using VersionManager.GatewayService.Upstream;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -13,7 +14,7 @@ internal sealed class PlainReader(UpstreamForwarder forwarder, TimeProvider time
     {
         HttpContext context = request.Context;
         using var firstByte = new CancellationTokenSource(route.Timeout, time);
-        using RequestMeter.Measurement measurement = route.Use.Meter.Start();
+        using RequestMeter.Measurement measurement = route.Use.Meter.Start(MeteredRequest.Of(context));
         var transformer = new ReadTransformer(route, request.Body, passed, firstByte) { Measurement = measurement };
         ForwarderError error = await forwarder.SendAsync(context, route.Prefix, transformer, route.UsesHttp2, firstByte.Token);
         if (firstByte.IsCancellationRequested || UpstreamForwarder.IsVersionFault(error, context))

@@ -1,6 +1,7 @@
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 using VersionManager.GatewayService.Translation;
 using VersionManager.GatewayService.Upstream;
 
@@ -22,7 +23,7 @@ internal sealed class TranslatedReader(TranslatorClient translators, UpstreamCli
         using var firstByte = new CancellationTokenSource(route.Timeout, time);
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(firstByte.Token, request.Aborted);
         HttpContext context = request.Context;
-        using RequestMeter.Measurement measurement = route.Use.Meter.Start();
+        using RequestMeter.Measurement measurement = route.Use.Meter.Start(MeteredRequest.Of(context));
         HttpResponseMessage? answer = null;
         try
         {

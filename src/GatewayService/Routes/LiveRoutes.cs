@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.GatewayService.Statistics;
 
 namespace VersionManager.GatewayService.Routes;
 
@@ -7,6 +8,7 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Version, VersionUse> _uses = [];
+    private readonly RouteCatalog _catalog = new(time);
     private RouteSnapshot _current = RouteSnapshot.Empty();
     private GatewayRoutes _routes = new(-1, []);
     private long _left;
@@ -56,6 +58,15 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
             // A cutover opens a version only after it has received all data, and with single the versions share it.
             if (next is { FansOut: false, Active: [var open] })
                 memory.CaughtUp(open.Version);
+            foreach (Route route in next.All)
+            {
+                if (next.Active.FirstOrDefault(active => active.Version < route.Version) is { } replaced)
+                    route.Use.Meter.EarlierUrls = replaced.Use.Meter.Urls;
+                else
+                    route.Use.Meter.EarlierUrls ??= next
+                        .All.FirstOrDefault(older => older.Version < route.Version)
+                        ?.Use.Meter.Urls;
+            }
             Publishing?.Invoke(routes);
             Applying?.Invoke(next);
             Swap(next);
@@ -147,7 +158,7 @@ internal sealed class LiveRoutes(VersionMemory memory, TimeProvider time)
     private VersionUse Use(Version version)
     {
         if (!_uses.TryGetValue(version, out VersionUse? use))
-            _uses.Add(version, use = new VersionUse(time));
+            _uses.Add(version, use = new VersionUse(time, _catalog));
         return use;
     }
 

@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
-using VersionManager.GatewayService.Upstream;
+using VersionManager.GatewayService.Statistics;
 
 namespace VersionManager.GatewayService.Routes;
 
 /// <summary>Tracks the requests to one version; lives as long as the gateway.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "A token source without a timer holds no resources.")]
-internal sealed class VersionUse(TimeProvider time)
+internal sealed class VersionUse(TimeProvider time, RouteCatalog? catalog = null)
 {
     private const int ClientLimit = 32;
 
@@ -20,7 +20,7 @@ internal sealed class VersionUse(TimeProvider time)
         _writes,
         _lastUse;
 
-    public RequestMeter Meter { get; } = new(time);
+    public RequestMeter Meter { get; } = new(time, catalog ?? new(time));
 
     public int InFlight => Volatile.Read(ref _inFlight);
 

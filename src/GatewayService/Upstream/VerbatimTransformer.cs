@@ -3,6 +3,7 @@ using System.Net;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Net.Http.Headers;
 using VersionManager.GatewayService.Messages;
+using VersionManager.GatewayService.Statistics;
 using Yarp.ReverseProxy.Forwarder;
 
 namespace VersionManager.GatewayService.Upstream;

@@ -1,6 +1,7 @@
 using System.Buffers;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 using VersionManager.GatewayService.Upstream;
 
 namespace VersionManager.GatewayService.Voting;
@@ -18,7 +19,7 @@ internal sealed class BallotCollector(LiveRoutes routes, UpstreamClient upstream
     {
         if (!routes.TryEnter(route))
             return new Ballot(route);
-        using RequestMeter.Measurement measurement = route.Use.Meter.Start();
+        using RequestMeter.Measurement measurement = route.Use.Meter.Start(question.Metered);
         using var late = new CancellationTokenSource(route.Timeout, time);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(late.Token, route.Use.CutOff, cancellationToken);
         bool hasHeaders = false;

@@ -1,11 +1,11 @@
 using System.Net;
 using Microsoft.Net.Http.Headers;
 using VersionManager.Contracts.Comparisons;
-using VersionManager.GatewayService.Comparison.Findings;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 
 namespace VersionManager.GatewayService.Voting;
 
@@ -34,6 +34,7 @@ internal sealed class Question
             source.ReadExactly(body);
         _body = request.HasBody ? new BufferedBody(body, null, body.Length, null) : null;
         string template = RouteName.Template(request.Path);
+        Metered = MeteredRequest.Of(request.Context);
         RouteText = $"{request.Method} {template}";
         IgnoreRule[] ignored =
         [
@@ -51,6 +52,8 @@ internal sealed class Question
     public string RouteText { get; }
 
     public IPAddress? Client { get; }
+
+    public MeteredRequest Metered { get; }
 
     /// <summary>Whether all versions can be asked the same, and can be expected to give a whole response.</summary>
     public static bool CanAsk(ClientRequest request) =>

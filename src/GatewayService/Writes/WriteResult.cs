@@ -1,6 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Messages;
-using VersionManager.GatewayService.Upstream;
+using VersionManager.GatewayService.Statistics;
 
 namespace VersionManager.GatewayService.Writes;
 

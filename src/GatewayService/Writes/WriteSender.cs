@@ -3,6 +3,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.GatewayService.Door;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
+using VersionManager.GatewayService.Statistics;
 using VersionManager.GatewayService.Translation;
 using VersionManager.GatewayService.Upstream;
 
@@ -17,7 +18,7 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
     /// there.</summary>
     public async Task<WriteResult> SendAsync(Write write, Route route)
     {
-        using RequestMeter.Measurement measurement = route.Use.Meter.Start();
+        using RequestMeter.Measurement measurement = route.Use.Meter.Start(MeteredRequest.Of(write.Request.Context));
         TranslationResult? translation = write.Translations.GetValueOrDefault(route.Version);
         if (translation is { Request: null })
         {

@@ -25,6 +25,7 @@ internal sealed class EventRecorder(EventJournal journal, SettingStore settings,
                         Gate = Line(secrets.Redact(gate.Gate)),
                         Message = Line(secrets.Redact(gate.Message)),
                         Node = Line(gate.Node),
+                        Route = Line(secrets.Redact(gate.Route)),
                     }
                     : null,
                 Comparison = entry.Comparison?.Abridge(text => Line(secrets.Redact(text))),

@@ -31,7 +31,10 @@ internal sealed class RolloutGuard(
     public static GateResult? FindFailure(RolloutSnapshot snapshot) =>
         Windows
             .Select(window => snapshot.OfLast(TimeSpan.FromSeconds(window.Seconds), window.Requests))
-            .Select(sample => GateRules.FindLocalFailure(snapshot.Policy, sample))
+            // Routes are counted over the whole rollout, so once is enough.
+            .Select(
+                (sample, index) => GateRules.FindLocalFailure(snapshot.Policy, sample, withRoutes: index == Windows.Length - 1)
+            )
             .FirstOrDefault(failure => failure is not null);
 
     /// <inheritdoc/>

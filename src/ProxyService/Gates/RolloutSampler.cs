@@ -3,7 +3,9 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Rollouts;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -16,7 +18,9 @@ internal sealed class RolloutSampler(
     HealthTable health,
     CrashCounts crashes,
     HealthProber prober,
-    RequestCollector requests
+    RequestCollector requests,
+    IGuestHost guests,
+    SettingStore settings
 )
 {
     private const double NegligibleShare = 0.05;
@@ -59,7 +63,11 @@ internal sealed class RolloutSampler(
         TimeSpan now = health.Now;
         var latest = new ReadingPair(LatestOf(candidate), LatestOf(old));
         if (!_windows.TryGetValue(record.Application, out SampleWindow? window) || window.Id != record.Id)
-            window = new(record.Id, record.Step, latest, latest);
+            window = new(record.Id, record.Step, latest, latest) { EarlierRoutes = old?.Routes?.Earlier ?? [] };
+
+        // A version that has lost its clients may have shrunk, so it is no baseline after a restart of the daemon.
+        if (record.Gates.MaxMemoryRatio is not null)
+            window = window.WithMemory(now, MemoryOf(candidate), traffic.Active == record.Version ? null : MemoryOf(old));
         _windows[record.Application] = window = window.Advance(record.Step, latest, old?.History, expectsRequests);
 
         bool hasSameHook = candidate?.Hook is { } hook && hook.SequenceEqual(old?.Hook ?? []);
@@ -82,8 +90,21 @@ internal sealed class RolloutSampler(
                 : new(candidate, crashes.During(candidate.Key, record.Id), candidate.Hook is not null),
             old is null ? null : new(old, crashes.During(old.Key, record.Id), old.Hook is not null && prober.MayProbe(old.Key)),
             now
-        );
+        )
+        {
+            Secrets = settings.RedactorOf(record.Application),
+        };
 
-        Reading LatestOf(VersionHealth? version) => (version?.History.Latest ?? Reading.Zero) with { At = now };
+        Reading LatestOf(VersionHealth? version) =>
+            (version?.History.Latest ?? Reading.Zero) with
+            {
+                At = now,
+                Routes = version?.Routes?.Latest ?? [],
+            };
+
+        long? MemoryOf(VersionHealth? version) =>
+            version is { IsRunning: true } && guests.All.Of(version.Key) is { State: GuestState.Running } guest
+                ? MemoryUsage.PrivateOf(guest)
+                : null;
     }
 }

@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Gates;
 
@@ -28,6 +29,30 @@ internal sealed record RolloutSnapshot(
     private static readonly TimeSpan RecentLength = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestExtension = TimeSpan.FromSeconds(10);
 
+    /// <summary>The application's secrets, which a route such as that of a webhook may contain.</summary>
+    public Redactor Secrets { get; init; } = Redactor.None;
+
+    private RouteSample? NewRoutes =>
+        field ??= New?.Health.Routes?.Latest is { } now
+            ? new(
+                Since(now, Window.Start.New.Routes),
+                [],
+                [],
+                Policy.CountSample(Since(now, Window.StepStart.New.Routes)),
+                (Now - New.Health.History.TimeOfFirstAfter(Window.Start.New))?.TotalSeconds ?? 0
+            )
+            : null;
+
+    private RouteSample? OldRoutes =>
+        field ??= Old?.Health.Routes?.Latest is { } now
+            ? new(
+                Since(now, Window.Start.Old.Routes),
+                Since(now, Window.EarlierRoutes),
+                Since(now, []),
+                Policy.CountSample(Since(now, Window.StepStart.Old.Routes))
+            )
+            : null;
+
     /// <summary>The sample of the current step.</summary>
     public RolloutSample OfStep() => Cut(Window.StepStart, isSliding: false);
 
@@ -48,15 +73,26 @@ internal sealed record RolloutSnapshot(
 
     private static Reading Later(Reading bound, Reading? reading) => reading?.At > bound.At ? reading : bound;
 
+    private RouteCount[] Since(IReadOnlyList<RouteCount> now, IReadOnlyList<RouteCount> earlier) =>
+        [.. RouteCount.Since(now, earlier).Select(row => row with { Route = Secrets.Redact(row.Route) })];
+
     private RolloutSample Cut(ReadingPair from, bool isSliding) =>
         Empty with
         {
             New = New is null
                 ? null
-                : Describe(New, from.New, Window.Start.New, from.New.Requests.Since(Window.Start.New.Requests), isSliding),
+                : Describe(New, from.New, Window.Start.New, from.New.Requests.Since(Window.Start.New.Requests), isSliding) with
+                {
+                    Routes = NewRoutes,
+                    Memory = Window.NewMemory.Sample,
+                },
             Old = Old is null
                 ? null
-                : Describe(Old, from.Old, Reading.Zero, Window.History ?? RequestStatistics.Empty, isSliding),
+                : Describe(Old, from.Old, Reading.Zero, Window.History ?? RequestStatistics.Empty, isSliding) with
+                {
+                    Routes = OldRoutes,
+                    Memory = Window.OldMemory.Sample,
+                },
         };
 
     private VersionSample Describe(SampledVersion version, Reading from, Reading start, RequestStatistics earlier, bool isSliding)

@@ -32,6 +32,21 @@ internal sealed record SampleWindow(
 
     private bool HasServed { get; init; }
 
+    /// <summary>The old version's counters by route, a minute or two before the rollout.</summary>
+    public IReadOnlyList<RouteCount> EarlierRoutes { get; init; } = [];
+
+    public MemoryWindow NewMemory { get; private init; } = MemoryWindow.Empty;
+
+    public MemoryWindow OldMemory { get; private init; } = MemoryWindow.Empty;
+
+    /// <summary>The window after a reading of both versions' memory.</summary>
+    public SampleWindow WithMemory(TimeSpan now, long? candidate, long? old) =>
+        this with
+        {
+            NewMemory = NewMemory.Add(now, candidate),
+            OldMemory = OldMemory.Add(now, old),
+        };
+
     /// <summary>The window after a new reading.</summary>
     public SampleWindow Advance(int step, ReadingPair now, HealthHistory? old, bool expectsRequests)
     {

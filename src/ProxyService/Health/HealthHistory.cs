@@ -7,6 +7,14 @@ namespace VersionManager.ProxyService.Health;
 internal sealed record Reading(TimeSpan At, RequestStatistics Requests, RequestStatistics Probes, int Restarts, bool InRollout)
 {
     public static Reading Zero { get; } = new(TimeSpan.Zero, RequestStatistics.Empty, RequestStatistics.Empty, 0, false);
+
+    /// <summary>Health checks and requests for bad URLs. They would distort the gates, so <c>Requests</c> omits them.</summary>
+    public RequestStatistics Background { get; init; } = RequestStatistics.Empty;
+
+    public RequestStatistics AllRequests => Requests.Plus(Background);
+
+    /// <summary>The counters by route. Only the readings of a rollout's window have them.</summary>
+    public IReadOnlyList<RouteCount> Routes { get; init; } = [];
 }
 
 /// <summary>A bounded series of readings. Any period is the difference of two, so dropping one loses only resolution.</summary>
@@ -48,6 +56,14 @@ internal sealed class HealthHistory
     /// <summary>When the number of requests first exceeded a count; null if it has not.</summary>
     public TimeSpan? TimeOfRequest(long count) => _readings.FirstOrDefault(reading => reading.Requests.Count > count)?.At;
 
+    /// <summary>When the first request of any kind followed a reading; null if none has.</summary>
+    public TimeSpan? TimeOfFirstAfter(Reading start) =>
+        _readings
+            .FirstOrDefault(reading =>
+                reading.Requests.Count > start.Requests.Count || reading.Background.Count > start.Background.Count
+            )
+            ?.At;
+
     /// <summary>The history as intervals, given the date of time zero.</summary>
     public IEnumerable<HealthInterval> Intervals(DateTimeOffset origin)
     {
@@ -59,7 +75,7 @@ internal sealed class HealthHistory
             yield return new(
                 origin + from.At,
                 (to.At - from.At).TotalSeconds,
-                to.Requests.Since(from.Requests),
+                to.AllRequests.Since(from.AllRequests),
                 to.Probes.Since(from.Probes),
                 to.Restarts - from.Restarts
             );

@@ -90,7 +90,16 @@ internal sealed class HealthMonitor(
             }
             else if ((known?.Checked ?? HealthState.Stopped) != idle)
             {
-                table.Update(key, (health, _) => health with { Checked = idle, Failure = view.StateOf(key).Reason });
+                table.Update(
+                    key,
+                    (health, _) =>
+                        health with
+                        {
+                            Checked = idle,
+                            Routes = idle == HealthState.Stopped ? null : health.Routes,
+                            Failure = view.StateOf(key).Reason,
+                        }
+                );
                 if (idle == HealthState.Stopped)
                     crashes.Remove(key);
             }

@@ -43,7 +43,7 @@ internal sealed class HealthReport(
             health.Since,
             health.State == HealthState.Stopped ? to.Restarts : crashes.Total(health.Key),
             guest is { State: GuestState.Running } ? MemoryUsage.Of(guest) : null,
-            health.HasGateway ? to.Requests.Since(from.Requests) : null,
+            health.HasGateway ? to.AllRequests.Since(from.AllRequests) : null,
             health.Hook is null ? null : to.Probes.Since(from.Probes),
             history ? [.. health.History.Intervals(clock.GetUtcNow() - table.Now)] : null
         )

@@ -8,14 +8,19 @@ namespace VersionManager.ProxyService.Health;
 internal static class MemoryUsage
 {
     /// <summary>In bytes; null if the guest is gone or the host has no memory controller.</summary>
-    public static long? Of(GuestInfo guest, string root = "/")
+    public static long? Of(GuestInfo guest, string root = "/") => Read(guest, root, isPrivate: false);
+
+    /// <summary>The same without page cache and shared memory, which depend on the files that it has used.</summary>
+    public static long? PrivateOf(GuestInfo guest, string root = "/") => Read(guest, root, isPrivate: true);
+
+    private static long? Read(GuestInfo guest, string root, bool isPrivate)
     {
         string process = Path.Join(root, "proc", guest.Pid.ToString(CultureInfo.InvariantCulture));
         try
         {
             // User-mode Linux has no control group. Its kernel process maps the guest's memory.
             return guest.Isolation == Isolation.Namespace
-                ? OfGroup(File.ReadAllLines($"{process}/cgroup"), Path.Join(root, "sys/fs/cgroup"))
+                ? OfGroup(File.ReadAllLines($"{process}/cgroup"), Path.Join(root, "sys/fs/cgroup"), isPrivate)
                 : Field($"{process}/status", "VmRSS:") * 1024;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
@@ -24,14 +29,16 @@ internal static class MemoryUsage
         }
     }
 
-    private static long? OfGroup(string[] memberships, string mounts)
+    private static long? OfGroup(string[] memberships, string mounts, bool isPrivate)
     {
         string[][] groups = [.. memberships.Select(line => line.Split(':', 3))];
         if (groups.FirstOrDefault(group => group is [_, "memory", _]) is { } version1)
-            return WorkingSet($"{mounts}/memory{version1[2]}", "memory.usage_in_bytes", "total_inactive_file");
-        return groups.FirstOrDefault(group => group is ["0", "", _]) is { } version2
-            ? WorkingSet(mounts + version2[2], "memory.current", "inactive_file")
-            : null;
+            return isPrivate
+                ? Field($"{mounts}/memory{version1[2]}/memory.stat", "total_rss")
+                : WorkingSet($"{mounts}/memory{version1[2]}", "memory.usage_in_bytes", "total_inactive_file");
+        return groups.FirstOrDefault(group => group is ["0", "", _]) is not { } version2 ? null
+            : isPrivate ? Field($"{mounts}{version2[2]}/memory.stat", "anon")
+            : WorkingSet(mounts + version2[2], "memory.current", "inactive_file");
     }
 
     // Inactive page cache is reclaimed before the limit is reached.

@@ -52,11 +52,10 @@ internal sealed class RequestCollector(IGateways gateways, HealthTable table, Ti
         {
             if (usage.Requests is null || table.Find(new(application, usage.Version)) is not { } known)
                 continue;
-            RequestStatistics added = usage.Requests.Since(
-                previous.FirstOrDefault(other => other.Version == usage.Version)?.Requests ?? RequestStatistics.Empty
-            );
+            GatewayVersionUsage? before = previous.FirstOrDefault(other => other.Version == usage.Version);
+            RequestStatistics added = usage.Requests.Since(before?.Requests ?? RequestStatistics.Empty);
             if (known.State != HealthState.Stopped || added.Count > 0)
-                table.Update(known.Key, (health, now) => health.AfterRequests(now, added, usage));
+                table.Update(known.Key, (health, now) => health.AfterRequests(now, usage, before));
         }
     }
 }

@@ -50,6 +50,9 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     /// <summary>The ages of its requests without a response.</summary>
     public LatencyHistogram Waiting { get; init; } = LatencyHistogram.Empty;
 
+    /// <summary>Its responses by route; null without a gateway that counts them.</summary>
+    public RouteHistory? Routes { get; init; }
+
     /// <summary>The share of writes among its requests since the gateway started.</summary>
     public double WriteShare { get; init; }
 
@@ -73,6 +76,7 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
             Hook = manifest?.Hooks.Health,
             HasGateway = manifest?.Gateway is { Program: null },
             Run = Run + 1,
+            Routes = Routes,
             Started = History.Latest with { At = now },
             Checked = wasFound || manifest?.Hooks.Health is null ? HealthState.Unknown : HealthState.Healthy,
         };
@@ -93,21 +97,35 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     }
 
     /// <summary>After a reading of the gateway's counters.</summary>
-    public VersionHealth AfterRequests(Reading now, RequestStatistics added, GatewayVersionUsage usage)
+    public VersionHealth AfterRequests(Reading now, GatewayVersionUsage usage, GatewayVersionUsage? previous)
     {
-        HealthHistory history = History.Add(now with { Requests = now.Requests.Plus(added) });
+        RequestStatistics added = Foreground(usage).Since(Foreground(previous));
+        RequestStatistics background = Background(usage).Since(Background(previous));
+        HealthHistory history = History.Add(
+            now with
+            {
+                Requests = now.Requests.Plus(added),
+                Background = now.Background.Plus(background),
+            }
+        );
+        Reading recent = history.Before(now.At - ShortestWindow);
         Reading[] bounds =
         [
             Started,
             history.Before(now.At - LongestWindow),
-            history.Before(now.At - ShortestWindow, MinimumRequests),
+            history.Latest.AllRequests.Count - recent.AllRequests.Count >= MinimumRequests
+                ? recent
+                : history.Before(recent.At, MinimumRequests),
         ];
-        RequestStatistics latest = history.Latest.Requests.Since(bounds.MaxBy(reading => reading.Requests.Count)!.Requests);
+        RequestStatistics latest = history.Latest.AllRequests.Since(
+            bounds.MaxBy(reading => reading.AllRequests.Count)!.AllRequests
+        );
         bool fails = latest.ErrorPercent > (Serving == HealthState.Unhealthy ? RecoveredPercent : FailingPercent);
         return this with
         {
             History = history,
             Waiting = usage.Waiting ?? LatencyHistogram.Empty,
+            Routes = usage.Routes is { } routes ? (Routes ?? RouteHistory.Empty).Add(routes, now.At) : Routes,
             WriteShare = (double)usage.Writes / Math.Max(1, usage.Reads + usage.Writes),
             Serving = (fails, latest.Count) switch
             {
@@ -116,5 +134,10 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
                 _ => HealthState.Unknown,
             },
         };
+
+        static RequestStatistics Background(GatewayVersionUsage? usage) => usage?.Background ?? RequestStatistics.Empty;
+
+        static RequestStatistics Foreground(GatewayVersionUsage? usage) =>
+            (usage?.Requests ?? RequestStatistics.Empty).Since(Background(usage));
     }
 }

@@ -23,7 +23,7 @@ internal static class DurationMetrics
         {
             string[] labels = [info.Application, info.Version.ToString()];
             if (info.Requests is not null)
-                Copy(totals.Requests.Latency, requests.WithLabels(labels));
+                Copy(totals.AllRequests.Latency, requests.WithLabels(labels));
             if (info.Probes is not null)
                 Copy(totals.Probes.Latency, probes.WithLabels(labels));
         }

@@ -28,11 +28,11 @@ internal static class HealthMetrics
         );
         Metric(
             text.Counter("vmproxy_requests_total", "Requests through the gateway."),
-            (info, totals) => info.Requests is null ? null : totals.Requests.Count
+            (info, totals) => info.Requests is null ? null : totals.AllRequests.Count
         );
         Metric(
             text.Counter("vmproxy_request_errors_total", "Requests that got a server error or no response."),
-            (info, totals) => info.Requests is null ? null : totals.Requests.Errors
+            (info, totals) => info.Requests is null ? null : totals.AllRequests.Errors
         );
         Metric(
             text.Counter("vmproxy_health_probe_failures_total", "Failed runs of the health hook."),

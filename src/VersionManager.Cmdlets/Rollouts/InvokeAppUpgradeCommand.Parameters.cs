@@ -59,8 +59,8 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     public SwitchParameter StartEverywhere { get; set; }
 
-    /// <summary>The requests that the new version must get in each step, 50 by default. With 0, a step may pass without
-    /// any.</summary>
+    /// <summary>The requests that clients must send to the new version on each step's nodes, 50 by default. Health checks do
+    /// not count. With 0, a step may pass without any.</summary>
     [Parameter]
     [ValidateRange(0, int.MaxValue)]
     [NumberTransformation]
@@ -77,6 +77,20 @@ public sealed partial class InvokeAppUpgradeCommand
     [ValidateRange(1d, 1e6)]
     [NumberTransformation]
     public double MaxLatencyRatio { get; set; } = Defaults.Gates.MaxLatencyRatio;
+
+    /// <summary>The permitted memory, as a multiple of the old version's. 64 MB more are always permitted. The default is 3, and
+    /// no limit for cutover applications.</summary>
+    [Parameter]
+    [ValidateRange(1d, 1e6)]
+    [NumberTransformation]
+    public double? MaxMemoryRatio { get; set; }
+
+    /// <summary>Intended changes of status, as '[METHOD] /PATH [STATUS]': '/legacy/* 410', or 'POST /orders/{id} 4xx'. Without a
+    /// status, the route is not judged and does not count towards the sample.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    [ValidateStatusRules]
+    public string[]? AcceptStatus { get; set; }
 
     /// <summary>The permitted crashes on one node, none by default.</summary>
     [Parameter]
@@ -182,7 +196,11 @@ public sealed partial class InvokeAppUpgradeCommand
             Clients = new CanaryRule(0, CanaryAddress, header.ElementAtOrDefault(0), header.ElementAtOrDefault(1), CanaryCookie),
             Waves = Wave ?? [],
             StartEverywhere = StartEverywhere,
-            Gates = new GatePolicy(MinimumSample, MaxErrorIncrease, MaxLatencyRatio, MaxRestarts),
+            Gates = new GatePolicy(MinimumSample, MaxErrorIncrease, MaxLatencyRatio, MaxRestarts)
+            {
+                MaxMemoryRatio = MaxMemoryRatio,
+                Accepted = AcceptStatus?.Select(rule => StatusRule.Parse(rule)!).ToArray(),
+            },
             ScriptGates = Gate?.Length ?? 0,
             FailureBudget = FailureBudget,
             RequireApproval = RequireApproval,

@@ -41,6 +41,12 @@ public sealed record GatewayVersionUsage(
     /// <summary>The outcomes of its requests since the gateway started; null from older gateways.</summary>
     public RequestStatistics? Requests { get; init; }
 
+    /// <summary>Those of them that were health checks or for bad URLs, and got no 5xx; null from older gateways.</summary>
+    public RequestStatistics? Background { get; init; }
+
     /// <summary>The ages of the requests that still wait for its response headers; null from older gateways.</summary>
     public LatencyHistogram? Waiting { get; init; }
+
+    /// <summary>Its responses by route since the gateway started; null from older gateways, and once it has stopped.</summary>
+    public IReadOnlyList<RouteCount>? Routes { get; init; }
 }

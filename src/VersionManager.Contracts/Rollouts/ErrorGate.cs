@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Health;
 using static System.FormattableString;
 
 namespace VersionManager.Contracts.Rollouts;
@@ -5,8 +6,6 @@ namespace VersionManager.Contracts.Rollouts;
 /// <summary>Compares error rates.</summary>
 internal static class ErrorGate
 {
-    private const int MinimumErrors = 5;
-    private const int MinimumLocalErrors = 10;
     private const double StrongEvidence = 7;
 
     // An early pass must rule out this many additional errors per minimum sample: 4 percentage points by default.
@@ -18,15 +17,22 @@ internal static class ErrorGate
 
     public static GateResult Evaluate(GateComparison data)
     {
+        RouteCount[] failures = [.. data.NewRoutes.All.Where(row => row.Class == 5)];
         var now = Proportion.OfErrors(data.New.Current);
+        double excused = Math.Min(now.Hits, failures.Where(row => IsExcused(data, row)).Sum(row => row.Count));
+        now = new(now.Hits - excused, now.Trials - excused);
         Proportion old = data.HasBaseline ? Proportion.OfErrors(data.Baseline) : default;
         double margin = data.Policy.MaxErrorIncrease / 100;
         GateResult result = Describe(data, now, old, margin);
+        if (excused > 0)
+            result = result.Note(Invariant($"{excused} more were accepted, or are left to the {GateRules.Routes} gate."));
 
         if (IsClearlyWorse(now))
         {
             bool isSettled = IsClearlyWorse(Proportion.OfErrors(data.New.Current.Since(data.New.Recent)));
-            return FindDoubt(data, now, isSettled) is { } doubt ? result.Inconclusive(doubt) : result.Failed();
+            return FindDoubt(data, now, isSettled) is { } doubt
+                ? result.Inconclusive(doubt)
+                : NameRoute(result, failures.Where(row => !IsExcused(data, row))).Failed();
         }
 
         if (!data.HasSample)
@@ -42,10 +48,10 @@ internal static class ErrorGate
             data.IsUnderScrutiny
             && now.EvidenceAbove(floor, margin + (ResolvedErrors / data.Policy.MinimumSample)) > -StrongEvidence
             ? result.Inconclusive($"Rare errors need more requests, or {GateComparison.ScrutinySeconds} s.")
-            : result;
+            : result.Explain("The old version's sample is small enough to explain the difference.");
 
         bool IsClearlyWorse(Proportion errors) =>
-            errors.Hits >= (data.IsLocal ? MinimumLocalErrors : MinimumErrors)
+            errors.Hits >= data.ErrorsToFail
             && errors.EvidenceAbove(old, data is { HasBaseline: false, Replaced.Count: > 0 } ? margin + UnknownRate : margin)
                 >= data.EvidenceToFail;
     }
@@ -65,14 +71,20 @@ internal static class ErrorGate
             && now.EvidenceAbove(Proportion.OfErrors(data.Beside.Current), 0) < StrongEvidence
         )
             return "The old version's requests have yet to show whether it fails too.";
-        if (data.Replaced.Any(old => HealthGate.IsInDoubt(old) || (!data.IsConcurrent && old.Probes?.Current.Errors > 0)))
-            return "The old version's health hook fails too.";
-
-        // A node runs that hook before it acts. Others must allow time for the next periodic run.
-        return !data.IsLocal && !data.IsConcurrent && !isSettled && data.Replaced.Any(old => old.Probes is not null)
-            ? "The old version's health hook has yet to show whether it fails too."
-            : null;
+        return data.FindSharedOutage(isSettled);
     }
+
+    // Without any success of the old version, nothing tells bad URLs from a bad release.
+    private static bool IsExcused(GateComparison data, RouteCount row) =>
+        data.Policy.Accepts(row) || (data.OldRoutes.Total.Successes > 0 && !data.OldRoutes.ShouldWork(row));
+
+    private static GateResult NameRoute(GateResult result, IEnumerable<RouteCount> errors) =>
+        errors.MaxBy(row => row.Count) is { } worst
+            ? result.Note($"{worst.Route} failed most often.") with
+            {
+                Route = worst.Route,
+            }
+            : result;
 
     private static GateResult Describe(GateComparison data, Proportion now, Proportion old, double margin)
     {
@@ -88,7 +100,7 @@ internal static class ErrorGate
                 : Invariant(
                     $"{now.Hits} of {now.Trials} requests failed ({100 * now.Rate:0.#} %), {baseline}; limit {limit:0.#} %."
                 ),
-            data.New.Current.ErrorPercent,
+            now.Trials > 0 ? 100 * now.Rate : null,
             data.HasBaseline ? 100 * old.Rate : null,
             limit,
             data.New.Current.Count

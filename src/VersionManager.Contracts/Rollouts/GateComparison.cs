@@ -8,6 +8,8 @@ internal sealed class GateComparison
     /// <summary>For this long, a first sample must be convincing. After that, the minimum sample is enough.</summary>
     public const double ScrutinySeconds = 10;
 
+    // How long a step waits for rare routes, and for weak signs of a fault to grow or fade.
+    private const double WaitSeconds = 20;
     private const int MinimumConcurrent = 30;
     private const int MinimumBaseline = 10;
 
@@ -16,20 +18,28 @@ internal sealed class GateComparison
         (Policy, IsLocal) = (policy, isLocal);
         RolloutSample[] serving = [.. samples.Where(sample => sample.ExpectsRequests)];
         New = Merge(serving.Select(sample => sample.New));
+        Serving = serving;
+        NewRoutes = RouteTable.Of(serving.Select(sample => sample.New), routes => routes.Current);
+        OldRoutes = new RouteBaseline(samples);
+        OldMemory = samples.Max(sample => sample.Old?.Memory?.Peak);
         WriteExcess = serving.Select(sample => sample.WriteExcess).Append(1).Max();
         Replaced = [.. serving.Select(sample => sample.Old).OfType<VersionSample>()];
         Beside = Merge(serving.Where(sample => sample.Stage != MemberStage.Promoted).Select(sample => sample.Old));
 
         Observations everywhere = Merge(samples.Select(sample => sample.Old));
-        Observations concurrent = Merge(
-            samples
+        VersionSample?[] stillServing =
+        [
+            .. samples
                 .Where(sample => sample is not { ExpectsRequests: true, Stage: MemberStage.Promoted })
-                .Select(sample => sample.Old)
-        );
+                .Select(sample => sample.Old),
+        ];
+        Observations concurrent = Merge(stillServing);
         Observations nearest = Beside.Current.Count >= MinimumConcurrent ? Beside : concurrent;
         RequestStatistics ownHistory = Merge(Replaced).Earlier;
         History = ownHistory.Count >= MinimumConcurrent ? ownHistory : everywhere.Earlier;
-        IsConcurrent = nearest.Current.Count >= MinimumConcurrent;
+        IsConcurrent =
+            nearest.Current.Count >= MinimumConcurrent
+            && stillServing.Sum(old => old?.Routes?.ClientRequests ?? old?.Requests.Current.Count) >= MinimumBaseline;
         Baseline = IsConcurrent ? nearest.Current : History.Plus(concurrent.Current);
         RecentBaseline = IsConcurrent && IsUsable(nearest.Recent) ? nearest.Recent : Baseline;
         AllOldLatencies = everywhere.Earlier.Plus(everywhere.Current).Latency;
@@ -43,8 +53,26 @@ internal sealed class GateComparison
 
     public Observations New { get; }
 
+    /// <summary>Whether the step's time is up, so that only a real doubt may hold it.</summary>
+    public bool IsFinal { get; init; }
+
+    /// <summary>Whether more requests are worth waiting for, although nothing is known to be wrong.</summary>
+    public bool MayWait => !IsFinal && Policy.MinimumSample > 0 && New.Seconds < WaitSeconds;
+
+    /// <summary>The nodes where the new version has clients.</summary>
+    public IReadOnlyList<RolloutSample> Serving { get; }
+
+    public RouteTable NewRoutes { get; }
+
+    public RouteBaseline OldRoutes { get; }
+
+    /// <summary>The most memory that the old version has used on a node, in bytes.</summary>
+    public long? OldMemory { get; }
+
     /// <summary>The highest <see cref="RolloutSample.WriteExcess"/>.</summary>
     public double WriteExcess { get; }
+
+    public int ErrorsToFail => IsLocal ? 10 : 5;
 
     /// <summary>The old version on the nodes where the new one serves.</summary>
     public IReadOnlyList<VersionSample> Replaced { get; }
@@ -82,6 +110,19 @@ internal sealed class GateComparison
     public double EvidenceToFail => (IsLocal ? 13 : 8) + Math.Log(Math.Log(New.Current.Count + Math.E));
 
     public string BaselineName => IsConcurrent ? "the old version" : "the old version earlier";
+
+    /// <summary>Why failures may come from a dependency of both versions; null if nothing suggests that.</summary>
+    /// <param name="isSettled">Whether they began before the latest requests.</param>
+    public string? FindSharedOutage(bool isSettled)
+    {
+        if (Replaced.Any(old => HealthGate.IsInDoubt(old) || (!IsConcurrent && old.Probes?.Current.Errors > 0)))
+            return "The old version's health hook fails too.";
+
+        // A node runs that hook before it acts. Others must allow time for the next periodic run.
+        return !IsLocal && !IsConcurrent && !isSettled && Replaced.Any(old => old.Probes is not null)
+            ? "The old version's health hook has yet to show whether it fails too."
+            : null;
+    }
 
     public static bool IsUsable(RequestStatistics baseline) => baseline.Count >= MinimumBaseline;
 

@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Health;
+
 namespace VersionManager.Contracts.Rollouts;
 
 /// <summary>How much worse than the old version the new one may be.</summary>
@@ -12,5 +14,22 @@ public sealed record GatePolicy(
     int MaxRestarts = 0
 )
 {
+    /// <summary>The permitted memory, as a multiple of the old version's; null for any.</summary>
+    public double? MaxMemoryRatio { get; init; }
+
+    /// <summary>The responses that do not count against the new version; null for none.</summary>
+    public IReadOnlyList<StatusRule>? Accepted { get; init; }
+
+    /// <summary>The number of responses that count towards <see cref="MinimumSample"/>.</summary>
+    public long CountSample(IEnumerable<RouteCount> rows) =>
+        rows.Where(row => row.IsFromClients && Accepted?.Any(rule => rule.Status is null && rule.Covers(row)) != true)
+            .Sum(row => row.Count);
+
+    /// <summary>The same policy, which accepts more.</summary>
+    public GatePolicy Accepting(IReadOnlyCollection<StatusRule> rules) =>
+        rules.Count == 0 ? this : this with { Accepted = [.. (Accepted ?? []).Union(rules)] };
+
+    internal bool Accepts(RouteCount row) => Accepted?.Any(rule => rule.Covers(row)) == true;
+
     internal double LatencyLimit(double baseline, double slack) => Math.Max(baseline * MaxLatencyRatio, baseline + slack);
 }

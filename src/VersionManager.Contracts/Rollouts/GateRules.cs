@@ -12,6 +12,15 @@ public static class GateRules
     /// <summary>The gate that compares error rates.</summary>
     public const string Errors = "Errors";
 
+    /// <summary>The gate that compares the statuses of each route.</summary>
+    public const string Routes = "Routes";
+
+    /// <summary>The gate that waits for clients' requests.</summary>
+    public const string Sample = "Sample";
+
+    /// <summary>The gate that compares memory.</summary>
+    public const string Memory = "Memory";
+
     /// <summary>The gate that compares latency.</summary>
     public const string Latency = "Latency";
 
@@ -27,7 +36,14 @@ public static class GateRules
     /// <summary>Evaluates all gates. Call it as often as you like, until the outcome is not inconclusive.</summary>
     /// <param name="record">The rollout.</param>
     /// <param name="samples">The samples by node name. Members that still wait provide the baseline.</param>
-    public static IReadOnlyList<GateResult> Evaluate(RolloutRecord record, IReadOnlyDictionary<string, RolloutSample> samples)
+    /// <param name="targets">The step's nodes, whose clients must provide the sample; null for all.</param>
+    /// <param name="isFinal">Whether the caller waits no longer, so that only a real doubt is inconclusive.</param>
+    public static IReadOnlyList<GateResult> Evaluate(
+        RolloutRecord record,
+        IReadOnlyDictionary<string, RolloutSample> samples,
+        IReadOnlyCollection<string>? targets = null,
+        bool isFinal = false
+    )
     {
         (string Node, RolloutSample Sample)[] placed =
         [
@@ -47,8 +63,25 @@ public static class GateRules
             results.Add(DescribeHealth([.. placed.Select(node => node.Sample.New!)]));
 
         RolloutSample[] current = [.. samples.Values.Where(IsCurrent)];
-        if (current.Any(sample => sample.ExpectsRequests))
-            return [.. results, .. CompareRequests(new GateComparison(record.Gates, current, isLocal: false))];
+        var data = new GateComparison(record.Gates, current, isLocal: false) { IsFinal = isFinal };
+        IEnumerable<GateResult> memory = OnEachNode(sample => IsCurrent(sample) ? MemoryGate.Evaluate(data, sample) : null)
+            .OrderByDescending(result => result.Outcome)
+            .ThenByDescending(result => result.Value)
+            .Take(1);
+        if (data.Serving.Count > 0)
+        {
+            (string Node, RolloutSample Sample)[] serving =
+            [
+                .. placed.Where(node => IsCurrent(node.Sample) && node.Sample.ExpectsRequests),
+            ];
+            if (SampleGate.Evaluate(record.Gates, [.. serving.Where(node => targets?.Contains(node.Node) != false)]) is { } lack)
+                results.Add(lack);
+            results.AddRange(
+                OnEachNode(sample => IsCurrent(sample) && sample.ExpectsRequests ? LatencyGate.FindSlowNode(data, sample) : null)
+                    .Take(1)
+            );
+            return [.. results, .. CompareRequests(data), .. RouteGate.Evaluate(data, serving), .. memory];
+        }
 
         GateResult[] probes =
         [
@@ -56,7 +89,12 @@ public static class GateRules
                 IsCurrent(sample) && sample.New is { } now ? ProbeGate.Evaluate(record.Gates, sample, now) : null
             ),
         ];
-        return [.. results, .. probes.OrderByDescending(result => result.Outcome).ThenBy(result => result.Sample).Take(1)];
+        return
+        [
+            .. results,
+            .. probes.OrderByDescending(result => result.Outcome).ThenBy(result => result.Sample).Take(1),
+            .. memory,
+        ];
 
         bool IsCurrent(RolloutSample sample) => sample.Id == record.Id && sample.Step == record.Step;
 
@@ -69,14 +107,15 @@ public static class GateRules
         results.Select(result => result.Outcome).DefaultIfEmpty(GateOutcome.Inconclusive).Max();
 
     /// <summary>The gate that fails so clearly that a node may act on its own sample; null if none does.</summary>
-    public static GateResult? FindLocalFailure(GatePolicy policy, RolloutSample sample)
+    public static GateResult? FindLocalFailure(GatePolicy policy, RolloutSample sample, bool withRoutes = true)
     {
         if (HealthGate.Evaluate(policy, sample) is { Outcome: GateOutcome.Failed } failed)
             return failed;
-        return sample.ExpectsRequests
-            ? CompareRequests(new GateComparison(policy, [sample], isLocal: true))
-                .FirstOrDefault(result => result.Outcome == GateOutcome.Failed)
-            : null;
+        var data = new GateComparison(policy, [sample], isLocal: true);
+        IEnumerable<GateResult?> requests = sample.ExpectsRequests
+            ? CompareRequests(data).Concat(withRoutes ? RouteGate.Evaluate(data, []) : [])
+            : [];
+        return requests.Append(MemoryGate.Evaluate(data, sample)).FirstOrDefault(result => result?.Outcome == GateOutcome.Failed);
     }
 
     private static IEnumerable<GateResult> CompareRequests(GateComparison data)

@@ -8,7 +8,6 @@ internal static class LatencyGate
 {
     private const int MinimumRequests = 5;
     private const double WarmUpSeconds = 5;
-    private const double WarmUpSecondsAgainstHistory = 15;
     private const double BrokenBaselinePercent = 20;
 
     // A busy host delays some requests, and a slow release delays even the fastest. The lower quartile tells them apart.
@@ -39,8 +38,23 @@ internal static class LatencyGate
             && data.New.Recent.Count >= Math.Max(MinimumRequests, data.Policy.MinimumSample)
             && data.New.Recent.Latency.Quantile(0.9) < whole.Value
             && Judge(data, data.New.Recent, data.Baseline) is { Outcome: GateOutcome.Passed } recent
-            ? recent
+            ? recent.Note("Earlier requests were slower, as after a cold start.")
             : whole;
+    }
+
+    /// <summary>Holds a step if one node is slower than both it was and the others are, which their sum would hide.</summary>
+    public static GateResult? FindSlowNode(GateComparison data, RolloutSample node)
+    {
+        if (node is not { New.Requests: var now, Old.Requests.Earlier: var earlier })
+            return null;
+        RequestStatistics[] baselines = [earlier, data.New.Current.Since(now.Current)];
+        if (
+            !baselines.All(old =>
+                GateComparison.IsUsable(old) && Quartile.Evidence(now.Recent, old, data) >= data.EvidenceToFail / 2
+            )
+        )
+            return null;
+        return Describe(Quartile, data, now.Recent, earlier).Inconclusive("The other nodes are faster. It may be a busy host.");
     }
 
     private static string? WhyNotCompared(GateComparison data) =>
@@ -56,13 +70,29 @@ internal static class LatencyGate
     private static GateResult Judge(GateComparison data, RequestStatistics now, RequestStatistics old)
     {
         if (Checks.FirstOrDefault(check => Exceeds(check, old) && !IsUsualHere(check)) is { } slow)
-            return Describe(slow, data, now, old).Inconclusive("It may be a cold start or a busy host.");
+            return Describe(slow, data, now, old)
+                .Inconclusive(
+                    data.IsConcurrent
+                        ? "It may be a cold start or a busy host."
+                        : "The old version has too few clients now to show whether the release or the host is slow."
+                );
 
         // A load spike adds the same delay to both versions, which hides their ratio.
         GateResult result = Describe(Median, data, now, old);
         return data.IsUnderScrutiny && GateComparison.IsUsable(data.History) && Exceeds(Quartile, data.History)
             ? result.Inconclusive("Both versions are slower than before.")
-            : result;
+            : result.Explain(
+                Exceeds(Median, old)
+                    ? Invariant(
+                        $"That baseline is from other nodes; here the old version took {data.History.Latency.Quantile(0.5):0.##} ms."
+                    )
+                    : Invariant(
+                        $"Only {100 * now.Latency.CountAbove(result.Limit ?? 0) / now.Count:0} % of the requests exceed the limit, and the gate "
+                    )
+                        + Invariant(
+                            $"allows {100 * (Median.Quantile + Median.Tolerance):0} %, because the median jumps between fast and slow routes."
+                        )
+            );
 
         bool Exceeds(Check check, RequestStatistics baseline) => check.Evidence(now, baseline, data) > 0;
 
@@ -71,12 +101,11 @@ internal static class LatencyGate
 
     private static bool Fails(Check check, GateComparison data)
     {
-        double warmUp = (data.IsConcurrent ? WarmUpSeconds : WarmUpSecondsAgainstHistory) * (data.IsLocal ? 2 : 1);
+        double warmUp = WarmUpSeconds * (data.IsLocal ? 2 : 1);
 
         // Requests that take seconds would need minutes to fill the sample.
-        // Against history, the middle quantiles follow the load.
-        bool applies = check == Outliers || (data.HasSample && (data.IsConcurrent || check == Quartile));
-        return applies
+        return data.IsConcurrent
+            && (check == Outliers || data.HasSample)
             && data.New.Seconds >= warmUp
             && check.Evidence(data.New.Current, data.Baseline, data) >= data.EvidenceToFail
             && Persists(check, data)

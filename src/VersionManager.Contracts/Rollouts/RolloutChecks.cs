@@ -39,6 +39,9 @@ public static class RolloutChecks
                 $"more than one member has the address {twins.Key}.",
             { Gates: not { MinimumSample: >= 0, MaxErrorIncrease: >= 0 and <= 100, MaxLatencyRatio: >= 1, MaxRestarts: >= 0 } } =>
                 "a limit of gates is out of range.",
+            { Gates.MaxMemoryRatio: < 1 } => "maxMemoryRatio must be at least 1.",
+            _ when record.Gates.Accepted?.Any(rule => rule is null || StatusRule.Parse($"{rule}") != rule) == true =>
+                "an accepted status is malformed.",
             _ => Fault(record.Canary),
         };
 

@@ -31,7 +31,7 @@ public sealed record RolloutSample(
 /// <param name="Reason">The output of its health hook if the last run failed, or why it is down.</param>
 /// <param name="Restarts">Its crashes during the rollout.</param>
 /// <param name="UptimeSeconds">How long the daemon has seen it run.</param>
-/// <param name="Requests">Requests through the gateway.</param>
+/// <param name="Requests">Requests through the gateway, without successful health checks and requests for bad URLs.</param>
 /// <param name="Probes">Runs of the health hook; null without a hook.</param>
 public sealed record VersionSample(
     Version Version,
@@ -41,7 +41,14 @@ public sealed record VersionSample(
     double UptimeSeconds,
     Observations Requests,
     Observations? Probes
-);
+)
+{
+    /// <summary>Its responses by route; null without a gateway that counts them.</summary>
+    public RouteSample? Routes { get; init; }
+
+    /// <summary>Its memory; null if that is unknown.</summary>
+    public MemorySample? Memory { get; init; }
+}
 
 /// <summary>The requests or probes of a version.</summary>
 /// <param name="Current">Those of the current step.</param>
@@ -56,3 +63,27 @@ public sealed record Observations(
     LatencyHistogram Waiting,
     double Seconds
 );
+
+/// <summary>The responses of a version by route.</summary>
+/// <param name="Current">Those since the new version's first request in the rollout.</param>
+/// <param name="Recent">The old version's since a minute or two before the rollout; empty for the new one.</param>
+/// <param name="Total">The old version's since the gateway started; empty for the new one.</param>
+/// <param name="ClientRequests">How many of the current step count towards the minimum sample.</param>
+/// <param name="Seconds">The time since the new version's first response in the rollout.</param>
+public sealed record RouteSample(
+    IReadOnlyList<RouteCount> Current,
+    IReadOnlyList<RouteCount> Recent,
+    IReadOnlyList<RouteCount> Total,
+    long ClientRequests,
+    double Seconds = 0
+);
+
+/// <summary>The memory of a version's processes in bytes, without page cache and shared memory.</summary>
+/// <param name="Bytes">Now.</param>
+/// <param name="Lowest">The least in the last <see cref="Seconds"/>.</param>
+/// <param name="Peak">The most during the rollout.</param>
+public sealed record MemorySample(long Bytes, long Lowest, long Peak)
+{
+    /// <summary>The period of <see cref="Lowest"/>.</summary>
+    public const double Seconds = 5;
+}

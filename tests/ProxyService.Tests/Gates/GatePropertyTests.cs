@@ -96,9 +96,9 @@ public sealed class GatePropertyTests
     }
 
     [Theory]
-    [InlineData(MemberStage.Canary, 15)]
-    [InlineData(MemberStage.Promoted, 60)]
-    public void Guard_Slowdown_FailsOnlyIfItLasts(MemberStage stage, int seconds)
+    [InlineData(MemberStage.Canary, 5, 15)]
+    [InlineData(MemberStage.Promoted, 100, 100)]
+    public void Guard_Slowdown_FailsOnlyIfItLastsBesideTheOldVersion(MemberStage stage, int earliest, int latest)
     {
         var fleet = new ModelFleet(1, 1, new(1), new(1));
         fleet.RunStep(1, stage);
@@ -106,7 +106,7 @@ public sealed class GatePropertyTests
 
         fleet.New = new(10);
 
-        Assert.InRange(fleet.Guard(100, tick: 1) ?? 100, 5, seconds);
+        Assert.InRange(fleet.Guard(100, tick: 1) ?? 100, earliest, latest);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class GatePropertyTests
             }
         );
 
-    // The baseline is the same node, other nodes, or history.
+    // The baseline is the same node, other nodes, or history. Latency against history only pauses.
     private static void AssertFails(Service old, Service candidate, string gate)
     {
         foreach (
@@ -137,8 +137,9 @@ public sealed class GatePropertyTests
             ForEachSeed(
                 seed => new(seed, nodes, old, candidate),
                 fleet =>
-                    fleet.RunStep(1, stage) == GateOutcome.Failed
-                    && fleet.Results.Any(result => result.Gate == gate && result.Outcome == GateOutcome.Failed)
+                    fleet.RunStep(1, stage) is var outcome
+                    && outcome == (nodes == 1 && gate == GateRules.Latency ? GateOutcome.Inconclusive : GateOutcome.Failed)
+                    && fleet.Results.Any(result => result.Gate == gate && result.Outcome == outcome)
             );
     }
 

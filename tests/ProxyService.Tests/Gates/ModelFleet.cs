@@ -1,4 +1,5 @@
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Gates;
@@ -36,6 +37,15 @@ internal sealed class ModelFleet
         Advance(seconds: 5);
     }
 
+    public ModelFleet(Site site, int seed, int nodes, int requestsPerSecond)
+    {
+        (_random, Old, New, _rate, Policy) = (new Random(seed), new(0), new(0), requestsPerSecond, new() { MaxMemoryRatio = 3 });
+        _nodes = [.. Enumerable.Range(0, nodes).Select(i => new Node($"n{i + 1}") { Site = new(site, i, _random) })];
+        Advance(seconds: 20);
+    }
+
+    public int Affected => _nodes.Sum(node => node.Site!.Affected);
+
     public Service? Old { get; set; }
 
     public Service New { get; set; }
@@ -47,20 +57,48 @@ internal sealed class ModelFleet
     public IReadOnlyList<GateResult> Results { get; private set; } = [];
 
     /// <summary>Raises the first nodes to a stage, which loads the host for up to 4 s, and polls as an operator does.</summary>
-    public GateOutcome RunStep(int nodes, MemberStage stage)
+    public GateOutcome RunStep(int nodes, MemberStage stage, double observe = 0, double tick = Tick)
     {
+        string[] targets = [.. _nodes.Take(nodes).Where(node => node.Stage < stage).Select(node => node.Name)];
         (_step, _spikeEnd) = (_step + 1, _now + (4 * _random.NextDouble()));
         foreach (Node node in _nodes.Take(nodes))
             (node.Stage, node.Started) = (stage, node.Started ?? _now);
         RolloutMember[] members = [.. _nodes.Select(node => new RolloutMember(node.Name, "", node.Stage))];
         var record = new RolloutRecord("shop", "", 1, new(2, 0), 0, RolloutState.Running, members, Policy) { Step = _step };
-        for (double end = _now + 60; _now < end; Advance(Tick))
+        for (double start = _now; ; Advance(tick))
         {
-            Results = GateRules.Evaluate(record, _nodes.ToDictionary(node => node.Name, node => Snapshot(node).OfStep()));
-            if (GateRules.Outcome(Results) != GateOutcome.Inconclusive)
+            bool isFinal = _now >= start + observe + 60;
+            Dictionary<string, RolloutSnapshot> snapshots = _nodes.ToDictionary(node => node.Name, Snapshot);
+            Results =
+            [
+                .. GateRules.Evaluate(
+                    record,
+                    snapshots.ToDictionary(node => node.Key, node => node.Value.OfStep()),
+                    targets,
+                    isFinal
+                ),
+                .. _nodes
+                    .Take(nodes)
+                    .Where(node => node.Site is not null)
+                    .Select(node => RolloutGuard.FindFailure(snapshots[node.Name]))
+                    .OfType<GateResult>(),
+            ];
+            GateOutcome outcome = GateRules.Outcome(Results);
+            if (isFinal || outcome == GateOutcome.Failed || (outcome == GateOutcome.Passed && _now >= start + observe))
                 break;
         }
         return GateRules.Outcome(Results);
+    }
+
+    /// <summary>The default plan of Invoke-AppUpgrade. Inconclusive means paused.</summary>
+    public GateOutcome RollOut(bool splitsClients = false)
+    {
+        GateOutcome outcome = splitsClients ? RunStep(1, MemberStage.Canary, observe: 3, tick: 1) : GateOutcome.Passed;
+        if (outcome == GateOutcome.Passed)
+            outcome = RunStep(1, MemberStage.Promoted, observe: 3, tick: 1);
+        return outcome == GateOutcome.Passed && _nodes.Length > 1
+            ? RunStep(_nodes.Length, MemberStage.Promoted, tick: 1)
+            : outcome;
     }
 
     /// <summary>The seconds until the first node's guard fails the version; null if it does not in that time.</summary>
@@ -83,8 +121,10 @@ internal sealed class ModelFleet
     private RolloutSnapshot Snapshot(Node node)
     {
         bool serves = node.Stage >= MemberStage.Canary;
-        var latest = new ReadingPair(node.New.History.Latest, node.Old.History.Latest);
-        node.Window = (node.Window ?? new("", _step, latest, latest)).Advance(_step, latest, node.Old.History, serves);
+        var latest = new ReadingPair(Latest(node.New), Latest(node.Old));
+        node.Window = (node.Window ?? new("", _step, latest, latest))
+            .Advance(_step, latest, node.Old.History, serves)
+            .WithMemory(TimeSpan.FromSeconds(_now), node.Site?.Memory(isNew: true), node.Site?.Memory(isNew: false));
         return new(
             new RolloutSample(
                 "",
@@ -103,6 +143,22 @@ internal sealed class ModelFleet
         );
     }
 
+    private static Reading Latest(VersionHealth version) => version.History.Latest with { Routes = version.Routes?.Latest ?? [] };
+
+    private VersionHealth Collect(VersionHealth version, GatewayVersionUsage usage) =>
+        version.AfterRequests(
+            version.History.Latest with
+            {
+                At = TimeSpan.FromSeconds(_now),
+            },
+            usage,
+            usage with
+            {
+                Requests = version.History.Latest.AllRequests,
+                Background = version.History.Latest.Background,
+            }
+        );
+
     private void Advance(double seconds)
     {
         _now += seconds;
@@ -115,6 +171,12 @@ internal sealed class ModelFleet
                 _ => 0,
             };
             int requests = (int)((_rate * seconds) + _random.NextDouble());
+            if (node.Site is { } site)
+            {
+                site.Run(seconds, requests, share, inRollout: _step > 0);
+                (node.Old, node.New) = (Collect(node.Old, site.Usage(isNew: false)), Collect(node.New, site.Usage(isNew: true)));
+                continue;
+            }
             int selected = Enumerable.Range(0, requests).Count(_ => _random.NextDouble() < share);
             int hung = Enumerable.Range(0, selected).Count(_ => _random.NextDouble() < New.Hangs);
             node.Hung.AddRange(Enumerable.Repeat(_now, hung));
@@ -157,6 +219,7 @@ internal sealed class ModelFleet
     {
         public string Name => name;
         public MemberStage Stage { get; set; }
+        public ModelSite? Site { get; init; }
         public double? Started { get; set; }
         public SampleWindow? Window { get; set; }
         public VersionHealth Old { get; set; } = Running(1);

@@ -47,8 +47,9 @@ internal sealed class GateSection : IReportSection
         };
         Func<double?, string> format = gate.Gate switch
         {
-            GateRules.Errors or GateRules.Probes or ShadowPlan.ComparisonGate => Figures.Percent,
+            GateRules.Errors or GateRules.Routes or GateRules.Probes or ShadowPlan.ComparisonGate => Figures.Percent,
             GateRules.Latency => Figures.Milliseconds,
+            GateRules.Memory => megabytes => FormattableString.Invariant($"{megabytes:0} MB"),
             _ => Figures.Number,
         };
         return $"""

@@ -20,6 +20,10 @@ internal static class PlanText
         GatePolicy gates = record.Gates;
         yield return $"Gates: at most {gates.MaxRestarts} crashes, {gates.MaxErrorIncrease} percentage points more errors and "
             + $"{gates.MaxLatencyRatio} times the latency; minimum sample {gates.MinimumSample}.";
+        if (gates.MaxMemoryRatio is { } memory)
+            yield return $"Memory: at most {memory} times the old version's.";
+        if (gates.Accepted is { } accepted)
+            yield return $"Accepted responses: {string.Join(", ", accepted)}.";
         if (plan.Shadow is { } shadow)
         {
             if (shadow.Comparison is { } comparison)

@@ -8,6 +8,8 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Turns a release, a fleet and the operator's choices into the first record of a rollout. It is pure.</summary>
 internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot fleet, RolloutOptions options)
 {
+    private const double DefaultMemoryRatio = 3;
+
     public NodeSnapshot[] Pending { get; } = fleet.Pending(release.Version);
 
     /// <summary>Whether clients move only by cutover. An earlier release can require that too.</summary>
@@ -89,8 +91,6 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
                 node.Active == release.Version ? MemberStage.Promoted : MemberStage.Waiting
             )),
         ];
-        // A new application has no clients yet.
-        GatePolicy gates = IsFirstDeployment ? options.Gates with { MinimumSample = 0 } : options.Gates;
         var record = new RolloutRecord(
             release.Application,
             id,
@@ -99,12 +99,28 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             Publication(),
             RolloutState.Running,
             members,
-            gates
+            Gates()
         );
         return record.Enter(plan, 0);
     }
 
     private static string[] Names(IEnumerable<NodeSnapshot> nodes) => [.. nodes.Select(node => node.Name)];
+
+    private GatePolicy Gates()
+    {
+        // With these statuses, a version that has yet to receive the data leaves a read to the older one.
+        IEnumerable<int> fallbacks =
+            !IsCutover && release is { Strategy: null, State.Count: > 0, Gateway: { Program: null } gateway }
+                ? gateway.Older
+                : [];
+        return options.Gates.Accepting([.. fallbacks.Select(status => new StatusRule(null, "/*", $"{status}"))]) with
+        {
+            // A new application has no clients yet.
+            MinimumSample = IsFirstDeployment ? 0 : options.Gates.MinimumSample,
+            // Copying the data fills a database's caches.
+            MaxMemoryRatio = options.Gates.MaxMemoryRatio ?? (IsCutover ? null : DefaultMemoryRatio),
+        };
+    }
 
     private List<PlanStep> UpgradeSteps(WaveLayout layout)
     {
@@ -112,9 +128,16 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
         NodeSnapshot first = layout.Canaries.Concat(layout.Waves.SelectMany(wave => wave)).First(node => node.Error is null);
         // The shadows' nodes get it now, so that a shell without the release can start them.
         NodeSnapshot[] shadows = ShadowNodes;
+        // A load balancer sends the requests for the canary's assets to any node.
+        IEnumerable<NodeSnapshot> assetNodes = Pending.Where(node =>
+            release.Gateway?.Assets is not null && node is { Error: null, Active: not null }
+        );
         List<PlanStep> steps =
         [
-            new(StepKind.Upload, Names(Pending.Where(node => node == first || node.HasOtherRelease).Union(shadows))),
+            new(
+                StepKind.Upload,
+                Names(Pending.Where(node => node == first || node.HasOtherRelease).Union(shadows).Union(assetNodes))
+            ),
         ];
         if (shadows.Length > 0)
             steps.Add(new PlanStep(StepKind.Shadow, Names(shadows)));

@@ -41,7 +41,7 @@ internal sealed class GateSampler
             cancellation
         );
 
-    public async Task<IReadOnlyList<GateResult>> EvaluateAsync(CancellationToken cancellation)
+    public async Task<IReadOnlyList<GateResult>> EvaluateAsync(bool isFinal, CancellationToken cancellation)
     {
         MemberLink[] idle = [.. _requests.Keys.Where(link => _requests[link].IsCompleted && _context.IsHealthy(link))];
         foreach (MemberLink link in idle)
@@ -55,7 +55,7 @@ internal sealed class GateSampler
             .Where(entry => _context.IsHealthy(entry.Key) && _context.Clock.GetElapsedTime(entry.Value.Time) < SampleLifetime)
             .OrderBy(entry => entry.Key.Name, StringComparer.Ordinal)
             .ToDictionary(entry => entry.Key.Name, entry => entry.Value.Sample);
-        IReadOnlyList<GateResult> results = GateRules.Evaluate(_context.Record, samples);
+        IReadOnlyList<GateResult> results = GateRules.Evaluate(_context.Record, samples, _context.Step.Nodes, isFinal);
         if (_context.Plan.FailureBudget > 0 && GateRules.Outcome(results) == GateOutcome.Failed)
             return [.. results, .. FailuresByNode(samples).Except(results)];
         string[] missing = [.. _placed.Where(_context.IsHealthy).Select(link => link.Name).Except(samples.Keys)];

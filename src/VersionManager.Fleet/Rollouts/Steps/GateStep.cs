@@ -17,7 +17,7 @@ internal sealed class GateStep(StepContext context)
     {
         // An approved step ran its scripts before it paused.
         if (context.Plan.Approved == context.Record.Step)
-            return await EvaluateAsync(cancellation).ConfigureAwait(false) ?? context.Advance();
+            return await EvaluateAsync(isFinal: true, cancellation).ConfigureAwait(false) ?? AcceptChanges(context.Advance());
 
         var observation = TimeSpan.FromSeconds(context.Plan.ObservationOf(context.Step));
         if (
@@ -47,7 +47,7 @@ internal sealed class GateStep(StepContext context)
     {
         while (!until.IsCompleted)
         {
-            if (await EvaluateAsync(cancellation).ConfigureAwait(false) is { } rejected)
+            if (await EvaluateAsync(isFinal: false, cancellation).ConfigureAwait(false) is { } rejected)
                 return rejected;
             await Task.WhenAny(until, _sampler.SleepAsync(isUrgent: false, cancellation)).ConfigureAwait(false);
         }
@@ -61,28 +61,69 @@ internal sealed class GateStep(StepContext context)
         long started = context.Clock.GetTimestamp();
         while (true)
         {
-            if (await EvaluateAsync(cancellation).ConfigureAwait(false) is { } rejected)
+            bool isFinal = context.Clock.GetElapsedTime(started).TotalSeconds >= timeout;
+            if (await EvaluateAsync(isFinal, cancellation).ConfigureAwait(false) is { } rejected)
                 return rejected;
             bool hasPassed = GateRules.Outcome(_results) == GateOutcome.Passed;
             string missing = string.Join(
                 " ",
-                _results.Where(result => result.Outcome != GateOutcome.Passed).Select(result => result.Message).Distinct()
+                _results
+                    .Where(result => result.Outcome != GateOutcome.Passed)
+                    .Select(result => result.Node is null ? result.Message : $"{result.Node}: {result.Message}")
+                    .Distinct()
             );
-            if (hasPassed || context.Clock.GetElapsedTime(started).TotalSeconds >= timeout)
+            if (hasPassed || isFinal)
             {
                 context.Reporter.Judged(context.Record, _results);
                 return hasPassed
                     ? context.Advance()
-                    : context.Record.Pause($"The gates had too little data after {timeout} s. {missing}{SelectionHint}");
+                    : context.Record.Pause(
+                        _results.Any(result => result.Outcome == GateOutcome.Inconclusive && result.Value > result.Limit)
+                            ? $"The gates were inconclusive after {timeout} s. {missing}"
+                            : $"The gates had too little data after {timeout} s. {missing}{SelectionHint}"
+                    );
             }
             context.Reporter.Waiting($"Collecting samples. {missing}");
             await _sampler.SleepAsync(isUrgent: true, cancellation).ConfigureAwait(false);
         }
     }
 
-    private async Task<RolloutRecord?> EvaluateAsync(CancellationToken cancellation)
+    // Routes are judged over the whole rollout, so an approved change would pause every later step again.
+    private RolloutRecord AcceptChanges(RolloutRecord next)
     {
-        _results = await _sampler.EvaluateAsync(cancellation).ConfigureAwait(false);
+        if (context.Step.Kind == StepKind.Approval)
+            return next;
+        GateResult[] changes =
+        [
+            .. _results.Where(result =>
+                result is { Outcome: GateOutcome.Inconclusive, Status: < 500 }
+                && result.Route?.Contains('*', StringComparison.Ordinal) == false
+            ),
+        ];
+        if (changes.Length > 0)
+            context.Reporter.Judged(
+                context.Record,
+                [
+                    .. changes.Select(change =>
+                        change with
+                        {
+                            Outcome = GateOutcome.Passed,
+                            Message = $"The approval accepts {change.Route} {change.Status} for this rollout.",
+                        }
+                    ),
+                ]
+            );
+        return next with
+        {
+            Gates = next.Gates.Accepting([
+                .. changes.Select(change => StatusRule.Parse($"{change.Route} {change.Status}")).OfType<StatusRule>(),
+            ]),
+        };
+    }
+
+    private async Task<RolloutRecord?> EvaluateAsync(bool isFinal, CancellationToken cancellation)
+    {
+        _results = await _sampler.EvaluateAsync(isFinal, cancellation).ConfigureAwait(false);
         return _sampler.Reject(_results);
     }
 

@@ -65,6 +65,24 @@ internal static class ControlGroup
             File.WriteAllText(file, "10");
     }
 
+    /// <summary>Whether the kernel has killed a process of a group for lack of memory.</summary>
+    public static bool RanOutOfMemory(string path)
+    {
+        try
+        {
+            return Folders(path)
+                .SelectMany(folder => new[] { $"{folder}/memory.events", $"{folder}/memory.oom_control" })
+                .Where(File.Exists)
+                .SelectMany(File.ReadAllLines)
+                .Any(line => line.Split(' ') is ["oom_kill", not "0"]);
+        }
+        catch (IOException)
+        {
+            // The group has gone in the meantime.
+            return false;
+        }
+    }
+
     /// <summary>The processes in a group, in any hierarchy.</summary>
     public static IReadOnlyList<int> Processes(string path) => [.. Folders(path).SelectMany(ProcessesIn).Distinct()];
 

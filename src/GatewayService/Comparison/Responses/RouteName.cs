@@ -1,6 +1,6 @@
-using VersionManager.GatewayService.Comparison.Responses;
+using System.Buffers;
 
-namespace VersionManager.GatewayService.Comparison.Findings;
+namespace VersionManager.GatewayService.Comparison.Responses;
 
 /// <summary>Groups requests by their method and path.</summary>
 internal static class RouteName
@@ -8,13 +8,18 @@ internal static class RouteName
     private const int MaxSegments = 12;
     private const int MaxSegmentLength = 40;
 
+    private static readonly SearchValues<char> Letters = SearchValues.Create(
+        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+    );
+
     /// <summary>The path with placeholders for ids: <c>/orders/{id}</c>.</summary>
     public static string Template(string path) =>
         string.Join('/', path.Split('/', MaxSegments).Select(segment => IsId(segment) ? "{id}" : segment));
 
-    private static bool IsId(string segment) =>
+    /// <summary>Whether a segment of a path is data.</summary>
+    public static bool IsId(ReadOnlySpan<char> segment) =>
         segment.Length > MaxSegmentLength
-        || segment.AsSpan().ContainsAny('%', ';', '=')
+        || segment.ContainsAny('%', ';', '=')
         || IdShapes.IsIdentifier(segment)
         || (
             segment is not ['v' or 'V', >= '0' and <= '9', ..]
@@ -24,5 +29,5 @@ internal static class RouteName
         );
 
     // Such as oauth2 or s3, as opposed to item-7 or a1b2.
-    private static bool IsName(string segment) => segment[..^1].All(char.IsAsciiLetter);
+    private static bool IsName(ReadOnlySpan<char> segment) => !segment[..^1].ContainsAnyExcept(Letters);
 }
