@@ -89,7 +89,8 @@ command dnsmasq = dnsmasq-base'
 safety_needs='command openssl = openssl
 command pgbackrest = pgbackrest
 command xz = xz-utils'
-long_test_needs='command gawk = gawk
+long_test_needs='file /usr/bin/rq = python3-rq
+command gawk = gawk
 command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server
 command chromium = chromium

@@ -59,6 +59,7 @@ param(
     [switch] $RequireApproval,
     [int] $ApprovalTimeoutSec,
     [switch] $Retire,
+    [int] $Keep,
     [string] $SigningKey
 )
 

@@ -72,6 +72,9 @@ public sealed class GuestManager : IAsyncDisposable
         remove => _supervisor.Failed -= value;
     }
 
+    /// <summary>A guest's worker has exited with this status, and its agent restarts it.</summary>
+    public event Action<Guest, int>? WorkerCrashed;
+
     /// <summary>The list of guests, or the state of one, has changed.</summary>
     public event Action? Changed
     {
@@ -190,6 +193,8 @@ public sealed class GuestManager : IAsyncDisposable
 
     /// <summary>Stops watching the guests, which go on; the next daemon takes them over.</summary>
     public ValueTask DisposeAsync() => _supervisor.DisposeAsync();
+
+    internal void ReportWorkerCrash(Guest guest, int status) => WorkerCrashed?.Invoke(guest, status);
 
     internal void Report(Guest guest, GuestStage stage) => _starter.Report(guest, stage);
 }

@@ -15,6 +15,7 @@ internal sealed class VersionEndpoints(
     TombstoneAdmission tombstones,
     VersionRollback rollback,
     StopRunner stops,
+    VersionPruner pruner,
     VersionDrain drain
 ) : Endpoints
 {
@@ -23,6 +24,7 @@ internal sealed class VersionEndpoints(
         routes.MapGet("/v1/versions", Ok(Json.IReadOnlyListAppVersionInfo, ListAsync));
         routes.MapPost("/v1/versions/{application}/rollback", Ok(Json.RollBackResult, RollBackAsync));
         routes.MapPost("/v1/versions/{application}/{version}/stop", Accepted(StopAsync));
+        routes.MapPost("/v1/versions/{application}/{version}/prune", NoContent(PruneAsync));
         routes.MapDelete("/v1/versions/{application}/{version}/clients", NoContent(DisconnectAsync));
     }
 
@@ -48,6 +50,8 @@ internal sealed class VersionEndpoints(
         await tombstones.AdmitAsync(key, request, http.RequestAborted);
         await stops.StopAsync(key, request);
     }
+
+    private Task PruneAsync(HttpContext http) => pruner.RunAsync(Requests.Key(http), http.RequestAborted);
 
     private async Task DisconnectAsync(HttpContext http)
     {

@@ -144,6 +144,7 @@ internal static class FeatureServices
             .AddAlias<IRoutePublisher, RouteGenerations>()
             .AddSingleton<ClientCloser>()
             .AddSingleton<TrafficHooks>()
+            .AddSingleton<WorkerSwitch>()
             .AddSingleton<TrafficReconciler>()
             .AddSingleton<StatusBoard>()
             .AddSingleton<FollowTable>()
@@ -215,6 +216,7 @@ internal static class FeatureServices
             .AddSingleton<VersionRemoval>()
             .AddSingleton<StopRunner>()
             .AddSingleton<VersionRollback>()
+            .AddSingleton<VersionPruner>()
             .AddSingleton<IReplacedVersion, ReplacedVersion>()
             .AddSingleton<ReleaseUploads>()
             .AddFactory<ReleaseKey, StopOperation>();

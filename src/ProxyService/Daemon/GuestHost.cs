@@ -31,11 +31,16 @@ internal sealed class GuestHost : IGuestHost
             if (guest.Spec.Shadow is null)
                 Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it ended.");
         };
+        guests.WorkerCrashed += (guest, status) =>
+            WorkerCrashed?.Invoke(new ReleaseKey(guest.Application, guest.Version), $"The worker exited with status {status}.");
         guests.Changed += () => Changed?.Invoke();
     }
 
     /// <inheritdoc/>
     public event Action<ReleaseKey, string>? Ended;
+
+    /// <inheritdoc/>
+    public event Action<ReleaseKey, string>? WorkerCrashed;
 
     /// <inheritdoc/>
     public event Action? Changed;

@@ -101,6 +101,7 @@ internal static class RequestEvents
             "DELETE /v1/upgrades/{application}/{version}" => $"Cancel the upgrade to {target}",
             "POST /v1/versions/{application}/rollback" => $"Roll back {target}",
             "POST /v1/versions/{application}/{version}/stop" => $"Stop {target}",
+            "POST /v1/versions/{application}/{version}/prune" => $"Prune {target}",
             "DELETE /v1/versions/{application}/{version}/clients" => $"Disconnect the clients of {target}",
             "POST /v1/guests" => $"Start a guest of {target}",
             "DELETE /v1/guests/{application}/{version}" => $"Remove the guest of {target}",

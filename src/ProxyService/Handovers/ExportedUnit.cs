@@ -101,6 +101,7 @@ internal sealed class ExportedUnit(
         !HostShell.HasSystemd ? "the host does not run systemd"
         : release.Root is not null ? "it has an image"
         : release.Hooks.Activate is not null ? "it has an activate hook"
+        : release.Worker is not null ? "it has a worker"
         : folders.SocketsOf(release.Application) is [var socket, ..] ? $"it has the socket {socket}"
         : release.Gateway is { } gateway && gateway.Listen != $"tcp/{gateway.Upstream}"
             ? $"its clients connect to {gateway.Listen}, where only the gateway listens"

@@ -36,6 +36,7 @@ internal sealed class HealthMonitor(
             requests.SkipBacklog(key.Application);
         table.Changed += Log;
         guests.Ended += CountCrash;
+        guests.WorkerCrashed += CountCrash;
         lock (_lock)
         {
             versions.Changed += Follow;
@@ -51,6 +52,7 @@ internal sealed class HealthMonitor(
         versions.Changed -= Follow;
         gateways.Changed -= Follow;
         guests.Ended -= CountCrash;
+        guests.WorkerCrashed -= CountCrash;
         await _tasks.DisposeAsync();
         await base.StopAsync(cancellationToken);
     }
@@ -60,6 +62,9 @@ internal sealed class HealthMonitor(
     {
         await requests.CollectAllAsync(stoppingToken);
         table.Prune();
+        // Without a health hook, no probe clears the crash of a worker.
+        foreach (VersionHealth known in table.All.Where(health => health is { IsRunning: true, Hook: null, Failure: not null }))
+            table.Update(known.Key, (health, _) => health.IsRunning ? health with { Failure = null } : health);
         storage.Run();
         await Task.Delay(Interval, Clock, stoppingToken);
     }

@@ -11,6 +11,9 @@ internal interface IGuestHost
     /// <summary>An application or its isolation ended by itself; the text says how.</summary>
     event Action<ReleaseKey, string>? Ended;
 
+    /// <summary>A release's worker crashed, and its guest keeps running; the text says how.</summary>
+    event Action<ReleaseKey, string>? WorkerCrashed;
+
     /// <summary>A guest came, went, or changed its state.</summary>
     event Action? Changed;
 

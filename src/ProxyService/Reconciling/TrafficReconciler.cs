@@ -31,6 +31,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
     private readonly PublishedRoutes _gateways;
     private readonly ClientCloser _closer;
     private readonly TrafficHooks _hooks;
+    private readonly WorkerSwitch _workers;
     private readonly SocketLinks _sockets;
     private readonly ILogger _log;
     private readonly BackgroundTasks _tasks = new();
@@ -55,6 +56,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
         PublishedRoutes gateways,
         ClientCloser closer,
         TrafficHooks hooks,
+        WorkerSwitch workers,
         GrantStore grants,
         SocketLinks sockets,
         StatusBoard board,
@@ -66,7 +68,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
         (_versions, _guests, _store, _generations, _tables) = (versions, guests, store, generations, tables);
         (_path, _gateways, _closer, _hooks, _log) = (path, gateways, closer, hooks, log);
         (_closures, _roles) = (new(_tasks, board, clock, log), new(_tasks, board, clock, log));
-        _sockets = sockets;
+        (_sockets, _workers) = (sockets, workers);
         grants.Changed += () => generations.Request();
         versions.Changed += () => Reconcile();
         guests.Changed += () => Reconcile(force: true);
@@ -252,7 +254,11 @@ internal sealed class TrafficReconciler : SupervisedLoop
         if (step.Interrupts)
             await _hooks.KillAsync(key, TrafficHooks.RoleCommand, cancellation);
         if (step.Target.ActiveIn is null)
+        {
+            // A cutover must copy the writes of the last job. Otherwise, a long job must not delay the next worker.
+            await _workers.StopAsync(key, waits: _versions.View.TrafficOf(key.Application).IsExclusive, cancellation);
             await WaitForAdmissionAsync(key, cancellation);
+        }
         // Where clients are held, a cutover has deactivated its source already.
         else if (Reconcile()?.PlanOf(key.Application) is { HoldsClients: false })
             await Deadline.TryWaitAsync(
@@ -262,8 +268,10 @@ internal sealed class TrafficReconciler : SupervisedLoop
                 cancellation
             );
         await _hooks.RunRoleAsync(key, step.Target, _versions.View.TrafficOf(key.Application), cancellation);
-        if (step.Target.ActiveIn is { } epoch)
-            _versions.Apply(key.Application, new TrafficEvent.Activated(epoch));
+        if (step.Target.ActiveIn is not { } epoch)
+            return;
+        await _workers.StartAsync(key, cancellation);
+        _versions.Apply(key.Application, new TrafficEvent.Activated(epoch));
     }
 
     private void AfterPause(string application, Action action) =>

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -45,6 +46,10 @@ internal sealed class VersionReport(
         UpgradeInfo? upgrade = upgrades.Find(key)?.Info;
         (AppVersionState state, string? reason, DateTimeOffset since) = State(key, view, life, upgrade, release);
         VersionHealth? checks = state == AppVersionState.Running ? health.Find(key) : null;
+        bool isRestartable = release is not null && !life.IsMarked && IsRestartable(release, view);
+        bool isReplaced = key.Version < view.TrafficOf(key.Application).Active;
+        if (state == AppVersionState.Available && isRestartable && isReplaced)
+            reason = "kept for a rollback.";
         return new AppVersionInfo(
             key.Application,
             key.Version,
@@ -67,9 +72,23 @@ internal sealed class VersionReport(
             HasServed = release?.HasServed == true,
             StatePath = data.StorageOf(key).Folders is [_, ..] folders ? [.. folders.Select(folder => folder.Path)] : null,
             IsRollbackTarget = IsRollbackTarget(key, view),
-            Warning = checks?.Warning,
+            IsRestartable = isRestartable,
+            StopsJobs = release?.Manifest.StopsJobs() == true,
+            HasLog = File.Exists(guests.LogPath(key)),
+            Warning = checks?.Warning ?? (state == AppVersionState.Running && isReplaced ? JobWarning(release?.Manifest) : null),
         };
     }
+
+    // Only a cutover copies back the writes that a version missed while it was stopped.
+    private static bool IsRestartable(Release release, VersionView view) =>
+        view.TrafficOf(release.Key.Application) is { IsExclusive: true } traffic
+            ? view.IsDefault(release.Key) || traffic.Previous.Contains(release.Key.Version)
+            : (view.IsDefault(release.Key) || view.IsInSync(release.Key)) && !release.Manifest.OwnsData();
+
+    private static string? JobWarning(ReleaseManifest? release) =>
+        release is not null && release.HasNoClients() && !release.StopsJobs()
+            ? "It was replaced, but still runs and may take jobs. Stop it, and use New-AppRelease -Worker."
+            : null;
 
     private static bool? IsRollbackTarget(ReleaseKey key, VersionView view) =>
         view.TrafficOf(key.Application) is { IsExclusive: true } traffic

@@ -44,14 +44,18 @@ internal sealed class VersionRemoval(
         ports.ReleaseAll(key);
         // The release goes also where the version was published again elsewhere meanwhile: it is fetched from there.
         if (state is { IsMarked: true } or VersionState.Stopping { Then: StopOutcome.Replaced })
-        {
-            store.Remove(key);
-            await requests.CollectAsync(key.Application, cancellation);
-            if (!await Deadline.TryWaitAsync(token => gateways.ForgetAsync(key, token), GatewayTimeout, clock, cancellation))
-                StopLog.GatewayNotTold(log, key.ToString());
-        }
+            await RemoveReleaseAsync(key, cancellation);
         // Last, so that after a crash every step before is run again.
         versions.SetStopped(key);
         await reconciler.WaitForRoutesAsync(cancellation);
+    }
+
+    /// <summary>Deletes the release of a version without a guest, and has the gateway forget the version.</summary>
+    public async Task RemoveReleaseAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        store.Remove(key);
+        await requests.CollectAsync(key.Application, cancellation);
+        if (!await Deadline.TryWaitAsync(token => gateways.ForgetAsync(key, token), GatewayTimeout, clock, cancellation))
+            StopLog.GatewayNotTold(log, key.ToString());
     }
 }

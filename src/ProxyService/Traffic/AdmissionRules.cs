@@ -105,7 +105,10 @@ internal static class AdmissionRules
     // An owner whose record is unconfirmed stays as it is.
     private static Role? RoleOf(TrafficRecord record, PlacedVersion version) =>
         !version.IsRunning
-        || !(record.IsExclusive || version.Manifest?.Hooks is { Activate: not null } or { Deactivate: not null })
+        || !(
+            record.IsExclusive
+            || version.Manifest is { Worker: not null } or { Hooks: { Activate: not null } or { Deactivate: not null } }
+        )
             ? null
         : version.Version != record.Owner ? new Role(ActiveIn: null)
         : record.Standing == Standing.Confirmed ? new Role(record.Epoch)

@@ -34,7 +34,7 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
         Dictionary<string, object> arguments = deployment.Release.ToArguments();
         if (!arguments.ContainsKey("Image") && !arguments.ContainsKey("Recipe"))
         {
-            if (!arguments.ContainsKey("Start"))
+            if (!arguments.ContainsKey("Start") && !arguments.ContainsKey("Worker"))
                 throw deployment.File.Error(deployment.File["Release"], "Release needs Start, Image or Recipe.");
             if (!Directory.Exists(_folder))
                 throw deployment.File.Error(null, $"Release.Path '{_folder}' does not exist. Build the application first.");

@@ -163,7 +163,7 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     public SwitchParameter Retire { get; set; }
 
-    /// <summary>How long -Retire waits for open connections, in seconds. The default is 10.</summary>
+    /// <summary>How long -Keep and -Retire wait for open connections, in seconds. The default is 10.</summary>
     [Parameter]
     [ValidateRange(0, 3600)]
     [NumberTransformation]
@@ -205,6 +205,8 @@ public sealed partial class InvokeAppUpgradeCommand
             FailureBudget = FailureBudget,
             RequireApproval = RequireApproval,
             Retire = Retire,
+            Keep = Keep,
+            RemoveState = RemoveState,
             AcceptDataLoss = AcceptDataLoss,
             Shadow = ShadowFor(release),
             Times = new RolloutTimes(

@@ -62,6 +62,11 @@ public abstract class CutoverCmdlet : ApplicationActionCmdlet
             Report(ErrorRecords.Of(error, error.Node));
             return null;
         }
+        catch (ProblemException error)
+        {
+            Report(ErrorRecords.Of(error, error.Node));
+            return null;
+        }
     }
 
     /// <summary>Shows the notes of confirmed cutovers, runs them, and reports their errors.</summary>

@@ -142,6 +142,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// guest sees the programs and libraries of its node.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
+    [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfWorker)]
     [ValidateNotNullOrEmpty]
     public string? Root { get; set; }
 

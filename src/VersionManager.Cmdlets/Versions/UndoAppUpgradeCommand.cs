@@ -7,10 +7,11 @@ using VersionManager.Fleet.Rollbacks;
 namespace VersionManager.Cmdlets;
 
 /// <summary>
-/// Goes back to the older version, which still runs: the fleet's newest version is stopped at once and withdrawn from every node,
+/// Goes back to the older version: the fleet's newest version is stopped at once and withdrawn from every node,
 /// and an upgrade or migration to it is cancelled. No node upgrades to it again until it is published again.
 /// </summary>
 /// <remarks>
+/// A version that Invoke-AppUpgrade -Keep has stopped is started first, and must become healthy on every node.
 /// One question shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not answer are reported and delay no other; they go back when they hear of the mark.
 /// With the single strategy, requests in flight get up to 10 s to finish.
@@ -78,8 +79,8 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
                 $"Planning the rollback of {application.Key}",
                 work => new RollbackPlanner(Options, work).PlanUndoAsync(application.Key, nodes, versions, Obsolete, AllowMixed)
             );
-            if (plan is { Nodes.Count: > 0 } && IsConfirmed(plan))
-                RollBack(plan);
+            if (plan is { Nodes.Count: > 0 } && IsConfirmed(plan) && StartKept(plan, nodes) is { } ready)
+                RollBack(ready);
         }
         _advice =
             $"Nodes that were told go back. See them with Get-AppVersion -Application {Application}; "
@@ -91,6 +92,22 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     {
         string description = plan.Describe(Obsolete);
         return (Force && !IsWhatIf) || ShouldProcess(description, description, $"Go back from {plan.Application} {plan.From}?");
+    }
+
+    private RollbackPlan? StartKept(RollbackPlan plan, NodeReference[] nodes)
+    {
+        if (plan.Restarts.Count == 0)
+            return plan;
+        _advice = $"The kept version goes on starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
+        RollbackPlan? ready = Prepare(
+            $"Starting the kept version of {plan.Application}",
+            work => new KeptRestart(plan, Options, work).RunAsync(nodes, Obsolete, AllowMixed)
+        );
+        // The first question could not show the cutovers' pauses and losses.
+        if (ready is not { Cutovers.Count: > 0 } || IsConfirmed(ready))
+            return ready;
+        RunWorkflow(work => new KeptRestart(plan, Options, work).RevertAsync());
+        return null;
     }
 
     private void RollBack(RollbackPlan plan)

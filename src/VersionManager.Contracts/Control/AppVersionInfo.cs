@@ -84,6 +84,15 @@ public record AppVersionInfo(
     /// cutover strategy, and from older daemons.</summary>
     public bool? IsRollbackTarget { get; init; }
 
+    /// <summary>Whether a rollback may start it again after a stop: it has had clients, and would not serve stale data.</summary>
+    public bool IsRestartable { get; init; }
+
+    /// <summary>Whether its release has a worker or a deactivate hook, so that its jobs stop when it is not active.</summary>
+    public bool StopsJobs { get; init; }
+
+    /// <summary>Whether its log is on the node; false from older daemons.</summary>
+    public bool HasLog { get; init; }
+
     /// <summary>What may be lost although the version runs, such as files outside its state folders; null for nothing.</summary>
     public string? Warning { get; init; }
 }

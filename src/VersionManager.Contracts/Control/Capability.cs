@@ -64,6 +64,9 @@ public static class Capability
     /// <summary>Supports <c>metricsListen</c> in <c>vmproxy.json</c>.</summary>
     public const string MetricsListener = "metrics-listener";
 
+    /// <summary>Reports which versions a rollback can restart, and prunes stopped ones.</summary>
+    public const string Prune = "prune";
+
     /// <summary>Supports <c>clustered</c> in <c>release.json</c>.</summary>
     public const string ReleaseClustered = "release-clustered";
 
@@ -90,6 +93,9 @@ public static class Capability
 
     /// <summary>Supports the startup and stop timeouts in <c>release.json</c>.</summary>
     public const string ReleaseTimeouts = "release-timeouts";
+
+    /// <summary>Supports <c>worker</c> in <c>release.json</c>.</summary>
+    public const string ReleaseWorker = "release-worker";
 
     /// <summary>Supports <c>workingFolder</c> in <c>release.json</c>.</summary>
     public const string ReleaseWorkingFolder = "release-working-folder";
@@ -150,6 +156,7 @@ public static class Capability
         HostFolders,
         Handovers,
         MetricsListener,
+        Prune,
         ReleaseClustered,
         ReleaseHostPorts,
         ReleaseLabel,
@@ -159,6 +166,7 @@ public static class Capability
         ReleaseReadOnlyRoot,
         ReleaseRoot,
         ReleaseTimeouts,
+        ReleaseWorker,
         ReleaseWorkingFolder,
         Rollouts,
         SettingRollback,

@@ -1,6 +1,6 @@
 namespace VersionManager.Contracts.Releases;
 
-/// <summary>Checks <c>cpus</c> and <c>stopSignal</c>.</summary>
+/// <summary>Checks <c>worker</c>, <c>cpus</c> and <c>stopSignal</c>.</summary>
 internal static class ProcessFields
 {
     // The kernel's smallest quota is 1 ms, and the period is 100 ms.
@@ -9,6 +9,11 @@ internal static class ProcessFields
 
     public static IEnumerable<ReleaseFault> Find(ReleaseManifest manifest)
     {
+        if (manifest.IsWorkerOnly() && (!manifest.HasNoClients() || manifest.Hooks.Stop is not null))
+            yield return new(
+                "worker",
+                "is the only program, so the release cannot have ports, a gateway or a stop hook. Name the server in 'start'."
+            );
         if (manifest.Cpus is not (null or (>= MinCpus and <= MaxCpus)))
             yield return new(
                 "cpus",

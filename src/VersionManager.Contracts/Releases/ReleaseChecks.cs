@@ -25,6 +25,8 @@ public static class ReleaseChecks
         if (manifest.Predecessor is { } predecessor)
             Check("predecessor", ReleaseRules.Predecessor(predecessor, manifest.Version));
         Check("start", Command(manifest.Start));
+        if (manifest.Worker is { } worker)
+            Check("worker", Command(worker));
         Check("user", ReleaseRules.User(manifest.User));
         foreach (KeyValuePair<string, string> variable in manifest.Environment)
             Check(

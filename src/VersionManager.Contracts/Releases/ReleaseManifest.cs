@@ -22,6 +22,10 @@ public sealed record ReleaseManifest
     /// <summary>The application's command line; the program's path is absolute, or relative to <see cref="Path"/>.</summary>
     public required IReadOnlyList<string> Start { get; init; }
 
+    /// <summary>A command line that runs only while the version is active, such as a queue worker; absent for none. If it equals
+    /// <see cref="Start"/>, it is the release's only program.</summary>
+    public IReadOnlyList<string>? Worker { get; init; }
+
     /// <summary>The user that runs the application, a user of the node and of its guests; <c>root</c> when absent.</summary>
     [AllowNull]
     public string User

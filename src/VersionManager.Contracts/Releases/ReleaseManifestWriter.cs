@@ -31,6 +31,7 @@ public static class ReleaseManifestWriter
             if (manifest.Predecessor is { } predecessor)
                 json.WriteString("predecessor", predecessor.ToString());
             Strings(json, "start", manifest.Start);
+            Strings(json, "worker", manifest.Worker);
             json.WriteString("user", manifest.User);
             json.WriteStartObject("environment");
             foreach (KeyValuePair<string, string> variable in manifest.Environment.OrderBy(v => v.Key, StringComparer.Ordinal))

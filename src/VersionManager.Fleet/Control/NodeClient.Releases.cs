@@ -71,6 +71,10 @@ internal sealed partial class NodeClient
         CancellationToken cancellation
     ) => PostAsync($"/v1/versions/{Version(application, version)}/stop", request, cancellation);
 
+    /// <summary>Deletes the release and the log of a stopped version.</summary>
+    public Task PruneVersionAsync(string application, Version version, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, $"/v1/versions/{Version(application, version)}/prune", null, VerificationTime, cancellation);
+
     /// <summary>Resets the client connections of a version that is not the default.</summary>
     public Task DisconnectClientsAsync(string application, Version version, CancellationToken cancellation) =>
         DeleteAsync($"/v1/versions/{Version(application, version)}/clients", cancellation);

@@ -86,6 +86,7 @@ internal sealed class ImageRelease
         return given with
         {
             Start = Resolve(start, isGiven: given.Start.Count > 0),
+            Worker = given.Worker is [_, ..] worker ? Resolve(worker, isGiven: true) : given.Worker,
             User = _root.User,
             Environment = environment,
             WorkingFolder = folder,

@@ -100,6 +100,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseProcess, $"the user '{release.Manifest.User}' in release.json");
         if (release.Manifest.Environment.Keys.FirstOrDefault(name => !ReleaseRules.IsShellName(name)) is { } variable)
             capabilities.Require(Capability.ReleaseProcess, $"the variable name '{variable}' in release.json");
+        if (release.Manifest.Worker is not null)
+            capabilities.Require(Capability.ReleaseWorker, "'worker' in release.json");
         if (release.Manifest.WorkingFolder is not null)
             capabilities.Require(Capability.ReleaseWorkingFolder, "'workingFolder' in release.json");
         if ((release.Manifest.StartupTimeoutSeconds ?? release.Manifest.StopTimeoutSeconds) is not null)

@@ -35,6 +35,8 @@ internal static class ScriptUses
     )
     {
         yield return ("start", manifest.Start, manifest.WorkingFolder);
+        if (!manifest.IsWorkerOnly())
+            yield return ("worker", manifest.Worker, manifest.WorkingFolder);
         foreach ((string name, IReadOnlyList<string>? command) in manifest.Hooks.ByName())
             yield return ("hooks." + name, command, manifest.WorkingFolder);
         yield return ("gateway.program", manifest.Gateway?.Program, null);

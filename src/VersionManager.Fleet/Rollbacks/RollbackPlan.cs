@@ -23,6 +23,9 @@ internal sealed record RollbackPlan(
     /// <summary>The nodes that are still switching to the version. Their cutovers are cancelled first.</summary>
     public IReadOnlyList<NodeReference> Switching { get; init; } = [];
 
+    /// <summary>The nodes that must start a kept version first. Cutovers can be planned only after that.</summary>
+    public IReadOnlyList<Step> Restarts => [.. Nodes.Where(step => step.IsKept)];
+
     /// <summary>Makes the plan.</summary>
     /// <param name="survey">The nodes.</param>
     /// <param name="named">The version to leave; null for the newest that runs, is upgrading or failed on any node.</param>
@@ -42,8 +45,12 @@ internal sealed record RollbackPlan(
             throw Refuse(
                 NodeErrorKind.AmbiguousRollback,
                 ahead.Name,
-                $"{ahead.Name} runs a version of {application} that is newer than {from}. Go back from that one first, "
-                    + $"or end {from} alone with Stop-AppVersion {application} {from}."
+                $"{ahead.Name} runs a version of {application} that is newer than {from}. "
+                    + (
+                        taking.Any(a => a.Versions.Any(v => v.Version == from && RollbackTargets.IsKept(v)))
+                            ? $"Name the version to leave. To return to this one, first run New-VmGuest {application} {from}."
+                            : $"Go back from that one first, or end {from} alone with Stop-AppVersion {application} {from}."
+                    )
             );
         }
         if (named is not null && !taking.Any(a => a.Versions.Any(v => v.Version == from)))
@@ -57,7 +64,15 @@ internal sealed record RollbackPlan(
             );
         }
         Step[] steps = [.. taking.Select(a => StepOf(a, from))];
-        RefuseLoss(application, from, steps);
+        RefuseLoss(application, from, steps, taking);
+        if (steps.Any(step => step.IsKept) && Names(survey.Failures.Select(f => f.Node)) is { Length: > 0 } down)
+        {
+            throw Refuse(
+                NodeErrorKind.NoOlderVersion,
+                down,
+                $"the kept version cannot be started on {down}. Leave out nodes that are down with -Exclude."
+            );
+        }
         if (!allowMixed)
             RefuseMixture(application, from, steps);
         return new RollbackPlan(application, from, steps, absent, [.. survey.Failures.Select(f => f.Node.Name)]);
@@ -93,10 +108,14 @@ internal sealed record RollbackPlan(
             ? "mark it obsolete on every node, for good"
             : "withdraw it from every node, until it is published anew";
         string[] cancel = Switching.Count == 0 ? [] : [$"Cancel the cutover to {From} on {Names(Switching)}."];
-        string stop = Cutovers.Count == 0 ? $"Stop {Application} {From} at once" : $"Then stop {Application} {From}";
+        IEnumerable<string> start = Restarts
+            .GroupBy(step => step.To, step => step.Node)
+            .Select(nodes => $"Start the kept version {nodes.Key} on {Names(nodes)}, and move the clients once it is healthy.");
+        string stop =
+            Cutovers.Count + Restarts.Count == 0 ? $"Stop {Application} {From} at once" : $"Then stop {Application} {From}";
         return string.Join(
             Environment.NewLine,
-            [.. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
+            [.. start, .. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
         );
     }
 
@@ -128,16 +147,18 @@ internal sealed record RollbackPlan(
                 .Where(v => v.Version == from && v.State is not (AppVersionState.Running or AppVersionState.Available))
                 .Select(v => $" ({from} {v.State})")
         );
+        Version? kept = RollbackTargets.Kept(versions, from);
         return new Step(
             node.Node,
             (now.Length == 0 ? "nothing" : now) + apart,
             versions.Any(v => v.Version == from && RollbackTargets.Serves(v)),
-            RollbackTargets.Of(versions, from),
-            RollbackTargets.Unused(versions, from)
+            kept ?? RollbackTargets.Of(versions, from),
+            RollbackTargets.Unused(versions, from),
+            IsKept: kept is not null
         );
     }
 
-    private static void RefuseLoss(string application, Version from, Step[] steps)
+    private static void RefuseLoss(string application, Version from, Step[] steps, NodeTraffic[] nodes)
     {
         Step[] losing = [.. steps.Where(s => s.Loses && s.To is null)];
         if (losing.Length == 0)
@@ -154,7 +175,7 @@ internal sealed record RollbackPlan(
         }
         string way = steps.FirstOrDefault(s => s.To is not null) is { } other
             ? $"Start one there first (Sync-AppVersion {application} {other.To} -Node {names} -Source {other.Node.Name})"
-            : "Start an older one first (Publish-AppVersion, or New-VmGuest where its release is on the node)";
+            : WayBack(nodes.SelectMany(node => node.Versions), from);
         throw Refuse(
             NodeErrorKind.NoOlderVersion,
             names,
@@ -162,6 +183,16 @@ internal sealed record RollbackPlan(
                 + $"every node. {way}, or end {from} anyway with Stop-AppVersion {application} {from} -Force."
         );
     }
+
+    private static string WayBack(IEnumerable<AppVersionInfo> versions, Version from) =>
+        versions.Where(v => v.Version < from && v.State != AppVersionState.Withdrawn).MaxBy(v => v.Version) switch
+        {
+            { State: AppVersionState.Obsolete } old => $"{old.Version} was retired permanently; Invoke-AppUpgrade -Keep leaves "
+                + $"a way back. Deploy the old files with a version above {from}",
+            { State: AppVersionState.Available } old => $"{old.Version} is stopped, and any data of its own lacks the writes "
+                + $"since then. To accept that, start it with New-VmGuest {old.Application} {old.Version} and run this again",
+            _ => "Start an older release beside it with Publish-AppVersion and run this again",
+        };
 
     private static void RefuseMixture(string application, Version from, Step[] steps)
     {
@@ -198,5 +229,6 @@ internal sealed record RollbackPlan(
     /// <param name="Loses">Whether the version to leave runs there.</param>
     /// <param name="To">The older version that gets clients then; null for none.</param>
     /// <param name="Unused">See <see cref="RollbackTargets.Unused"/>.</param>
-    internal sealed record Step(NodeReference Node, string Now, bool Loses, Version? To, Version? Unused);
+    /// <param name="IsKept">Whether <paramref name="To"/> has to be started first.</param>
+    internal sealed record Step(NodeReference Node, string Now, bool Loses, Version? To, Version? Unused, bool IsKept);
 }

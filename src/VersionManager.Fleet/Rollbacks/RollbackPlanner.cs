@@ -41,7 +41,7 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             string message = $"no version of {application} runs or is upgrading there. Get-AppVersion shows its versions.";
             work.Fail(NodeErrorKind.NothingToUndo.At(node.Name, message), node.Name);
         }
-        if (!survey.NeedsCutover)
+        if (!survey.NeedsCutover || plan.Restarts.Count > 0)
             return plan;
         foreach (NodeTraffic node in survey.Admitted.Where(node => node.HoldsData(plan.From)))
         {

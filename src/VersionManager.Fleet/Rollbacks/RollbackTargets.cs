@@ -16,6 +16,19 @@ internal static class RollbackTargets
             .FirstOrDefault()
             ?.Version;
 
+    /// <summary>The version to restart if no older one can take the clients; null for none.</summary>
+    public static Version? Kept(IReadOnlyList<AppVersionInfo> versions, Version from) =>
+        Of(versions, from) is null && versions.Any(v => v.Version == from && v.IsDefault)
+            ? versions
+                // An interrupted rollback leaves it starting.
+                .Where(v => v.Version < from && (IsKept(v) || v is { IsRestartable: true, State: AppVersionState.Upgrading }))
+                .Max(v => v.Version)
+            : null;
+
+    /// <summary>Whether a version is stopped, and a rollback may start it.</summary>
+    public static bool IsKept(AppVersionInfo version) =>
+        version is { IsRestartable: true, State: AppVersionState.Available or AppVersionState.Failed };
+
     /// <summary>The target that a rollout stores before it starts, so that any shell can roll back.</summary>
     public static Version? Baseline(IReadOnlyList<AppVersionInfo> versions, Version? active, Version from) =>
         active != from ? active

@@ -81,7 +81,7 @@ internal sealed class RolloutLoop(
             StepKind.Upload => new UploadStep(context).RunAsync(cancellation),
             StepKind.Shadow => new ShadowStep(context).RunAsync(cancellation),
             StepKind.Switch => new SwitchStep(context).RunAsync(cancellation),
-            StepKind.Retire => new RetireStep(context).RunAsync(cancellation),
+            StepKind.Retire or StepKind.Prune => new RetireStep(context).RunAsync(cancellation),
             StepKind.Approval => new GateStep(context).RunAsync(cancellation),
             StepKind.Complete => Task.FromResult(context.Advance()),
             _ => new StageStep(context).RunAsync(cancellation),

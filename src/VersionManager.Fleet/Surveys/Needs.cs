@@ -16,6 +16,7 @@ internal static class Needs
     public static (string Capability, string Feature)? NeededCapability(this ReleaseManifest release) =>
         release switch
         {
+            { Worker: not null } => (Capability.ReleaseWorker, "'worker' in release.json"),
             { Strategy: ReleaseStrategy.Single } => (Capability.SingleStrategy, "the single strategy"),
             { Strategy: ReleaseStrategy.Cutover } => (Capability.Cutover, "the cutover strategy"),
             { Strategy: null, Hooks: { Activate: null, Deactivate: null } } => null,

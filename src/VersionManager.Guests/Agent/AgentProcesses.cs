@@ -78,7 +78,11 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
             return $"The release tree is not at {spec.Path} in the guest, or '{spec.User}' cannot reach it.";
         if (!_hasWorkingFolder)
             return $"'workingFolder' is '{WorkingFolder}', which the guest does not have. Name another in release.json.";
-        return Resolve(spec.Start[0], out string? why) is null ? why : null;
+        return
+            Resolve(spec.Start[0], out string? why) is null
+            || (spec.Worker is [var worker, ..] && Resolve(worker, out why) is null)
+            ? why
+            : null;
     }
 
     /// <summary>Starts a command line.</summary>

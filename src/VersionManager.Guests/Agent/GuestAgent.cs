@@ -39,6 +39,7 @@ internal sealed class GuestAgent : IDisposable
     private readonly LogPipe _log;
     private FolderHandle[]? _stateLocks;
     private ChildProcess? _application;
+    private volatile WorkerSupervisor? _worker;
     private GuestStage _stage = GuestStage.Booted;
     private volatile GuestCommand _signalledStop = GuestCommand.Stop([], SignalledStopTimeout);
     private bool _stopping;
@@ -158,6 +159,9 @@ internal sealed class GuestAgent : IDisposable
                 GuestCommandKind.Run => Execute(command),
                 GuestCommandKind.End => End(command),
                 GuestCommandKind.Stop => Stop(command),
+                GuestCommandKind.StartWorker or GuestCommandKind.DrainWorker or GuestCommandKind.StopWorker => _worker?.Apply(
+                    command
+                ) ?? CommandResult.NotDone("The guest has not started."),
                 _ => CommandResult.NotDone($"The guest's agent does not know '{command.Kind}'."),
             };
         }
@@ -190,18 +194,21 @@ internal sealed class GuestAgent : IDisposable
 
     private CommandResult Start(GuestCommand command)
     {
-        ChildProcess application;
+        ChildProcess? application;
         lock (_lock)
         {
             if (_stopping)
                 return CommandResult.NotDone("The guest is stopping.");
-            if (_application is not null && _stage == GuestStage.Started)
+            if (_stage == GuestStage.Started)
                 return CommandResult.Done;
             // Never released: the agent's exit ends every process of the guest.
             _stateLocks ??= [.. (_spec.Locks ?? []).Select(FolderHandle.Lock)];
-            application = _application = _processes.Start(_spec.Start, command.Environment, pipes: null);
+            _worker ??= SuperviseWorker(command.Environment);
+            application = _application = _spec.IsWorkerOnly
+                ? null
+                : _processes.Start(_spec.Start, command.Environment, pipes: null);
         }
-        if (application.ExitsWithin(TimeSpan.FromMilliseconds(_spec.ObservedMilliseconds)))
+        if (application is not null && application.ExitsWithin(TimeSpan.FromMilliseconds(_spec.ObservedMilliseconds)))
         {
             lock (_lock)
                 _application = null;
@@ -210,8 +217,24 @@ internal sealed class GuestAgent : IDisposable
         _signalledStop = GuestCommand.Stop(_spec.StopHook ?? [], SignalledStopTimeout) with { Environment = command.Environment };
         lock (_lock)
             _stage = GuestStage.Started;
-        AgentThread.Start("watch", () => Watch(application));
+        if (application is not null)
+            AgentThread.Start("watch", () => Watch(application));
         return CommandResult.Done;
+    }
+
+    // The worker keeps the settings of the guest's start, so that a rollback returns to what has worked.
+    private WorkerSupervisor? SuperviseWorker(IReadOnlyDictionary<string, string> settings)
+    {
+        if (_spec.Worker is not { } arguments)
+            return null;
+        var worker = new WorkerSupervisor(
+            _spec,
+            () => _processes.Start(arguments, settings, pipes: null),
+            _log.Say,
+            exit => TrySend("/v1/guest/worker-crashed", JsonSerializer.SerializeToUtf8Bytes(exit, AgentJson.Default.AgentEnd))
+        );
+        AgentThread.Start("worker", worker.Run);
+        return worker;
     }
 
     private void Watch(ChildProcess application)
@@ -266,6 +289,7 @@ internal sealed class GuestAgent : IDisposable
         }
         long start = Stopwatch.GetTimestamp();
         bool killed = false;
+        _worker?.Close(command.Timeout);
         if (application is not null)
         {
             // Many programs take a second signal as the request to exit without saving.
@@ -276,6 +300,7 @@ internal sealed class GuestAgent : IDisposable
             if (killed)
                 application.Tree.Kill();
         }
+        _worker?.WaitForExit();
         _log.Say(killed ? "The application was killed: it did not end in time." : "The guest was stopped.");
         return CommandResult.Done with { TimedOut = killed };
     }

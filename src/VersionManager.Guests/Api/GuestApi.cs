@@ -46,6 +46,7 @@ public static class GuestApi
         routes.MapPost("/v1/guest/command/{id:long}/output", For(guests, PassAsync));
         routes.MapPost("/v1/guest/command/{id:long}/attach", For(guests, AttachAsync));
         routes.MapPost("/v1/guest/ended", For(guests, EndAsync));
+        routes.MapPost("/v1/guest/worker-crashed", For(guests, (http, guest) => WorkerCrashedAsync(http, guests, guest)));
         routes.MapPost("/v1/ports/{protocol}/{port}", For(guests, (http, guest) => PortAsync(http, guest, ports.RegisterAsync)));
         routes.MapDelete(
             "/v1/ports/{protocol}/{port}",
@@ -89,6 +90,8 @@ public static class GuestApi
                     || manifest.State.Any(state => folder.StartsWith(state + "/", StringComparison.Ordinal))
                 ),
             Start = guest.Spec.Manifest.Start,
+            Worker = guest.Spec.Manifest.Worker,
+            IsWorkerOnly = guest.Spec.Manifest.IsWorkerOnly(),
             User = guest.Spec.Manifest.User,
             Environment = GuestLayout.Environment(guest),
             ObservedMilliseconds = (int)guest.Folders.Options.ObservedStart.TotalMilliseconds,
@@ -160,6 +163,15 @@ public static class GuestApi
             return;
         // The reason is shown on terminals, and written to logs and state files. Any process of the guest may send one.
         guest.EndReason = string.Concat(TerminalText.EscapeLine(end.Reason).Take(MaximalReason));
+        http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private static async Task WorkerCrashedAsync(HttpContext http, GuestManager guests, Guest guest)
+    {
+        if (await ReadAsync(http, AgentJson.Default.AgentEnd) is not { } end)
+            return;
+        if (guest.Spec.Manifest.Worker is not null)
+            guests.ReportWorkerCrash(guest, end.ExitCode);
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 

@@ -118,6 +118,7 @@ public sealed record GuestCommand(
             Identity = new CommandIdentity(name, ""),
         };
 
-    private static GuestCommand Of(GuestCommandKind kind, TimeSpan timeout) =>
+    /// <summary>A command without a command line.</summary>
+    internal static GuestCommand Of(GuestCommandKind kind, TimeSpan timeout) =>
         new(0, kind, [], ImmutableDictionary<string, string>.Empty, timeout.TotalSeconds);
 }

@@ -21,4 +21,13 @@ public enum GuestCommandKind
     /// <summary>End a named command, and all of its processes.</summary>
     [JsonStringEnumMemberName("EndJob")]
     End,
+
+    /// <summary>Keep the release's worker running.</summary>
+    StartWorker,
+
+    /// <summary>Signal the worker, and kill it after the timeout; done once it has the signal.</summary>
+    DrainWorker,
+
+    /// <summary>As <see cref="DrainWorker"/>, but done once the worker has exited.</summary>
+    StopWorker,
 }

@@ -29,6 +29,13 @@ internal sealed record AgentSpec
 
     public required IReadOnlyList<string> Start { get; init; }
 
+    /// <summary>The release's worker; null for none.</summary>
+    public IReadOnlyList<string>? Worker { get; init; }
+
+    /// <summary>Whether <see cref="Start"/> runs only as the worker.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsWorkerOnly { get; init; }
+
     public required string User { get; init; }
 
     /// <summary>All of the application's environment but <c>HOME</c>, <c>USER</c> and <c>LOGNAME</c>.</summary>

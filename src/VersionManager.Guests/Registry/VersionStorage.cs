@@ -148,6 +148,13 @@ internal sealed record VersionStorage(string Root)
         FolderTree.Delete(Root);
     }
 
+    /// <summary>Deletes the version's folder if nothing is in it.</summary>
+    public void DeleteIfEmpty()
+    {
+        if (Directory.Exists(Root) && Entries(Root) is [])
+            Directory.Delete(Root);
+    }
+
     private void FinishMove(int index)
     {
         FileSystemCalls.Rename(MoveLink(index), Entry(index));

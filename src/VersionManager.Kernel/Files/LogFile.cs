@@ -41,6 +41,15 @@ internal static class LogFile
         open.SetLength(0);
     }
 
+    /// <summary>Deletes the log and its copy, if there are any.</summary>
+    public static void Delete(string path)
+    {
+        if (!File.Exists(path))
+            return;
+        File.Delete(path + ".1");
+        File.Delete(path);
+    }
+
     // The log may have grown far beyond its limit since somebody looked.
     private static void CopyEnd(string path, string copy, long length)
     {

@@ -86,6 +86,7 @@ public sealed class ControlApiTests
         "POST /v1/upgrades",
         "POST /v1/versions/{application}/rollback",
         "POST /v1/versions/{application}/verify-key",
+        "POST /v1/versions/{application}/{version}/prune",
         "POST /v1/versions/{application}/{version}/stop",
         "POST /v1/writes/{application}/{version}/plan",
         "POST /v1/writes/{application}/{version}/repairs",

@@ -18,6 +18,8 @@ internal sealed class FakeGuestHost : IGuestHost
 
     public event Action<ReleaseKey, string>? Ended;
 
+    public event Action<ReleaseKey, string>? WorkerCrashed;
+
     public event Action? Changed;
 
     /// <summary>Called before each step: throws to make it fail, or waits to hold it.</summary>
@@ -202,6 +204,8 @@ internal sealed class FakeGuestHost : IGuestHost
         Lose(key, reason);
         Ended?.Invoke(key, reason);
     }
+
+    public void CrashWorker(ReleaseKey key) => WorkerCrashed?.Invoke(key, "The worker exited with status 1.");
 
     /// <summary>Ends a guest without an event.</summary>
     public void Lose(ReleaseKey key, string reason)

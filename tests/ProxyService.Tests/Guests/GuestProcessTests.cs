@@ -109,6 +109,47 @@ public sealed class GuestProcessTests
         Assert.EndsWith("end", await node.ShellAsync(guest, "head -c 20000000 /dev/zero; echo end"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Worker_ThatIgnoresItsSignal_GetsItOnceAndIsKilledAlone()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        ReleaseManifest manifest = Script("exec sleep 600") with { Worker = ["/bin/sh", "-c", $"trap 'echo term' TERM; {Idle}"] };
+        Guest guest = await node.RunAsync(node.Release(manifest, Isolation.Namespace), Cancellation);
+        await SendAsync(GuestCommandKind.StartWorker);
+        await SendAsync(GuestCommandKind.StartWorker);
+        await LoggedAsync(guest, "ready");
+
+        await SendAsync(GuestCommandKind.DrainWorker);
+        await LoggedAsync(guest, "term");
+        await SendAsync(GuestCommandKind.StopWorker);
+
+        Assert.StartsWith("ready\nterm\nvmproxy init: The worker is killed", Log(guest), StringComparison.Ordinal);
+        Assert.False(guest.Ended.IsCompleted);
+
+        Task SendAsync(GuestCommandKind kind) =>
+            node.Guests.RunAsync(guest, GuestCommand.Of(kind, TimeSpan.FromSeconds(3)), Cancellation);
+    }
+
+    [Fact]
+    public async Task Worker_ThatCrashes_IsReportedAndRestarted()
+    {
+        await using GuestNode node = await GuestNode.StartAsync();
+        var crashed = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Guests.WorkerCrashed += (_, status) => crashed.TrySetResult(status);
+        ReleaseManifest manifest = Script($"mkdir /srv/state/once && exit 3; trap 'sleep 0.2; echo done; exit' TERM; {Idle}");
+        Guest guest = await node.RunAsync(
+            node.Release(manifest with { Worker = manifest.Start }, Isolation.Namespace),
+            Cancellation
+        );
+
+        await node.Guests.RunAsync(guest, GuestCommand.Of(GuestCommandKind.StartWorker, Timeout), Cancellation);
+
+        Assert.Equal(3, await crashed.Task.WaitAsync(Timeout, Cancellation));
+        await LoggedAsync(guest, "ready");
+        await node.Guests.StopAsync(guest, Timeout, Cancellation);
+        Assert.Contains("ready\ndone\n", Log(guest), StringComparison.Ordinal);
+    }
+
     private static ReleaseManifest Script(string script) =>
         new()
         {

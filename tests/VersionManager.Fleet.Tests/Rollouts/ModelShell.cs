@@ -62,6 +62,8 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
             ? throw new InvalidOperationException("It has an old version.")
             : throw new ProblemException(member, StopProblem);
 
+    public Task PruneAsync(CancellationToken cancellation) => RetireAsync(Fleets.Old, cancellation);
+
     public Task RetireAsync(Version version, CancellationToken cancellation) =>
         Task.WhenAll(fleet.Nodes.Select(node => CallAsync(node, () => node.IsRetired = true, cancellation)));
 

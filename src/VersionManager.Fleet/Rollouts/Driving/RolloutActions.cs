@@ -87,7 +87,7 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
         var request = new StopVersionRequest(
             Plan.Times.Drain,
             Obsolete: true,
-            RemoveState: false,
+            RemoveState: Plan.Pruning is { RemoveState: true },
             Force: false,
             $"{target.Record.Version} was rolled out."
         );
@@ -102,6 +102,13 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             )
             .ConfigureAwait(false);
     }
+
+    public Task PruneAsync(CancellationToken cancellation) =>
+        new FleetPruning(_application, Plan.Times.Drain, target.Author.Signer, Step(cancellation)).RunAsync(
+            Nodes,
+            Plan.Pruning!.Kept,
+            Plan.Pruning.Pruned
+        );
 
     public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) =>
         new RolloutShadow(target, Plan, Step(cancellation)).RunAsync(members);

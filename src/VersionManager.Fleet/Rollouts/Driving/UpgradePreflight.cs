@@ -65,6 +65,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         await new DataLossWarning(work)
             .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
             .ConfigureAwait(false);
+        // Nothing shows whether a server also runs background jobs.
+        if (new RolloutPlanner(release.Manifest, fleet, options) is { Pending: [_, ..], Old.Working: [_, ..] working })
+            work.Output.WriteHost($"Without -Keep, {NodeNames.Of(working)} will keep running, with any background jobs.");
         if (reader.UnsignedNodes > Publication.MostUnsigned)
             work.Output.WriteWarning($"{reader.UnsignedNodes} nodes run unsigned releases. See Install-VmNode -AllowedSigner.");
         return new PreparedUpgrade(TargetOf(Plan(fleet)), fleet, IsNew: true, [.. checks.Warnings(), .. shadows.Warnings()]);
@@ -74,7 +77,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     }
 
     private bool IsRetiring(FleetSnapshot fleet, RolloutRecord record) =>
-        options.Retire && !record.IsFinished() && fleet.Pending(record.Version).Length == 0;
+        (options.Retire || options.Keep is not null) && !record.IsFinished() && fleet.Pending(record.Version).Length == 0;
 
     private RolloutEnvelope Plan(FleetSnapshot fleet)
     {

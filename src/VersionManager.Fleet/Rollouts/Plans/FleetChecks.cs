@@ -12,7 +12,7 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
     private readonly Version _version = release.Version;
 
     public IEnumerable<string> Problems() =>
-        [.. Membership(), .. Versions(), .. _planner.Pending.Length > 0 ? Safety() : Service()];
+        [.. Membership(), .. Versions(), .. _planner.Old.Problems(), .. _planner.Pending.Length > 0 ? Safety() : Service()];
 
     public IEnumerable<string> Warnings()
     {
@@ -24,6 +24,8 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
                 yield return $"The rollout completed without {behind}. Get-AppUpgrade and Get-AppTraffic show why.";
             yield break;
         }
+        foreach (string warning in _planner.Old.Warnings())
+            yield return warning;
         if (fleet.OutsidePeers.Any())
             yield return $"The peers {NodeNames.Of(fleet.OutsidePeers)} are outside the rollout. {_version} cannot reach them "
                 + "while it is open, and they follow without gates on completion.";
@@ -52,9 +54,12 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         foreach (var twins in fleet.Addressed.GroupBy(node => node.Address).Where(same => same.Count() > 1))
             yield return $"{NodeNames.Of(twins)} have the same address, {twins.Key}. Give each node once.";
         string[] outside = [.. fleet.OutsidePeers, .. fleet.Nodes.Except(fleet.Addressed).Select(node => node.Name)];
-        if (outside.Length > 0 && (_planner.SwitchesTogether || _planner.Retired.Length > 0))
-            yield return (_planner.SwitchesTogether ? "A clustered cutover" : "-Retire")
-                + $" affects every node of the application, but these are outside the rollout: {NodeNames.Of(outside)}.";
+        if (outside.Length > 0 && (_planner.SwitchesTogether || _planner.Old is { Retired.Length: > 0 } or { Pruning: not null }))
+            yield return (
+                _planner.SwitchesTogether ? "A clustered cutover"
+                : options.Retire ? "-Retire"
+                : "-Keep"
+            ) + $" affects every node of the application, but these are outside the rollout: {NodeNames.Of(outside)}.";
     }
 
     private IEnumerable<string> Versions()
@@ -65,11 +70,16 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
                 + "or roll it back with Stop-AppRollout.";
         if (Where(node => node.Find(_version)?.State == AppVersionState.Obsolete) is { } retired)
             yield return $"{_version} is obsolete on {retired}. Give the release a higher version.";
-        if (Where(node => node.Active > _version || node.LiveVersions.Any(other => other > _version)) is { } newer)
-            yield return $"A version newer than {_version} runs on {newer}. Use a higher version, or Undo-AppUpgrade to go back.";
+        else if (Where(node => node.Active > _version || node.LiveVersions.Any(other => other > _version)) is { } newer)
+            yield return $"A version newer than {_version} runs on {newer}. Use a higher version, or {WayBack()}.";
         if (Where(HasConflict) is { } conflicts)
             yield return $"A different release of {_version} has run on {conflicts}. Give this one a higher version.";
     }
+
+    private string WayBack() =>
+        Where(node => node.Find(_version) is not ({ State: AppVersionState.Running } or { IsRestartable: true })) is null
+            ? "Undo-AppUpgrade to go back"
+            : $"start {_version} beside it with Publish-AppVersion and then go back with Undo-AppUpgrade";
 
     // With nothing left to do, the command would report success.
     private IEnumerable<string> Service() =>

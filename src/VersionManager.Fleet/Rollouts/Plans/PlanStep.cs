@@ -33,6 +33,7 @@ internal enum StepKind
     Approval,
     Complete,
     Retire,
+    Prune,
 }
 
 /// <summary>When gates run. The names are stored in records and passed to gate scripts.</summary>

@@ -58,13 +58,25 @@ internal static class PlanText
             StepKind.Observe => $"{step.Gate}: check the gates on {nodes}{time}.",
             StepKind.Approval => "Wait for approval.",
             StepKind.Complete => $"Complete the rollout, which lets {record.Version} spread to other nodes.",
-            _ => $"Retire {string.Join(", ", plan.Retired)} permanently, on every node.",
+            StepKind.Prune => (
+                Clause("Stop and keep for a rollback", plan.Pruning!.Kept, maxNames)
+                + Clause("Prune the releases and logs of", plan.Pruning.Pruned, maxNames)
+            ).TrimStart(),
+            _ => $"Retire {NodeNames.Of(plan.Retired, maxNames)} permanently, on every node"
+                + (plan.Pruning is { RemoveState: true } ? ", and delete the state folders." : "."),
         };
     }
+
+    /// <summary>What became of the older versions. Each sentence starts with a space.</summary>
+    public static string Outcome(RolloutPlan plan) =>
+        Clause("Retired", plan.Retired) + Clause("Kept", plan.Pruning?.Kept) + Clause("Pruned", plan.Pruning?.Pruned);
 
     /// <summary>Text from a node or script, as a sentence of bounded length.</summary>
     public static string Sentence(string text, int max) =>
         text.Length > max ? $"{text[..max]}..." : text.TrimEnd().TrimEnd('.') + ".";
+
+    private static string Clause(string label, IReadOnlyList<Version>? versions, int maxNames = NodeNames.InMessages) =>
+        versions is [_, ..] ? $" {label}: {NodeNames.Of(versions, maxNames)}." : "";
 
     private static string Purpose(ShadowPlan shadow) =>
         shadow.Comparison is { } comparison

@@ -14,7 +14,7 @@ internal static class Revisions
         && (
             record.IsAborted
             || RolloutPlan.Read(record) is not { } plan
-            || !plan.Steps.Skip(record.Step).Any(step => step.Kind == StepKind.Retire)
+            || !plan.Steps.Skip(record.Step).Any(step => step.Kind is StepKind.Retire or StepKind.Prune)
         );
 
     /// <summary>Whether it waits for an operator.</summary>
@@ -24,11 +24,7 @@ internal static class Revisions
     public static RolloutRecord Enter(this RolloutRecord record, RolloutPlan plan, int index)
     {
         if (index == plan.Steps.Count)
-            return record with
-            {
-                Step = index,
-                Message = $"{record.Version} is rolled out. Retired: {string.Join(", ", plan.Retired)}.",
-            };
+            return record with { Step = index, Message = $"{record.Version} is rolled out.{PlanText.Outcome(plan)}" };
         PlanStep step = plan.Steps[index];
         HashSet<string> raised = [.. step.Nodes.Except(plan.Failures.Keys)];
         return record with
@@ -36,7 +32,7 @@ internal static class Revisions
             Step = index,
             State = step.Kind switch
             {
-                StepKind.Complete or StepKind.Retire => RolloutState.Completed,
+                StepKind.Complete or StepKind.Retire or StepKind.Prune => RolloutState.Completed,
                 StepKind.Approval when plan.Approved != index => RolloutState.Paused,
                 _ => RolloutState.Running,
             },

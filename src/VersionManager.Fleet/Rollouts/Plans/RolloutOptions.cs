@@ -15,6 +15,8 @@ internal sealed record RolloutOptions
     public string FailureBudget { get; init; } = "0";
     public bool RequireApproval { get; init; }
     public bool Retire { get; init; }
+    public int? Keep { get; init; }
+    public bool RemoveState { get; init; }
     public bool AcceptDataLoss { get; init; }
     public RolloutTimes Times { get; init; } = new();
     public ShadowPlan? Shadow { get; init; }

@@ -39,6 +39,9 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
     /// <summary>The versions to retire, oldest first.</summary>
     public IReadOnlyList<Version> Retired { get; init; } = [];
 
+    /// <summary>The work of the <see cref="StepKind.Prune"/> step; null if there is none.</summary>
+    public PrunePlan? Pruning { get; init; }
+
     /// <summary>The options of the <see cref="StepKind.Shadow"/> step; null if there is none.</summary>
     public ShadowPlan? Shadow { get; init; }
 
@@ -96,13 +99,21 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
                     Retired: not null,
                     Failures: not null
                 }
-            && Steps is [.., { Kind: StepKind.Complete or StepKind.Retire }]
+            && Steps is [.., { Kind: StepKind.Complete or StepKind.Retire or StepKind.Prune }]
+            && (
+                Pruning is null
+                    ? Steps.All(step => step?.Kind != StepKind.Prune)
+                    : Pruning is { Kept: not null, Pruned: not null }
+            )
             && names.Count == record.Members.Count
             && Steps.All(step =>
                 step?.Nodes?.All(names.Contains) == true && (step.Kind == StepKind.Split) == (step.Clients is not null)
             )
             && (Shadow is { Request: not null } || Steps.All(step => step.Kind != StepKind.Shadow))
-            && Retired.Concat(Baselines.Values).All(old => old is not null && old < record.Version)
+            && Retired
+                .Concat(Baselines.Values)
+                .Concat(Pruning?.Kept.Concat(Pruning.Pruned) ?? [])
+                .All(old => old is not null && old < record.Version)
             && record.Step < Steps.Count + (record.IsOpen ? 0 : 1);
     }
 }

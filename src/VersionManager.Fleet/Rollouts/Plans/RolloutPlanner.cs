@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollbacks;
@@ -26,21 +25,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
 
     public WaveLayout Layout => SwitchesTogether ? new WaveLayout(Pending, []) : WaveLayout.Of(Pending, options);
 
-    public Version[] Retired =>
-        options.Retire
-            ?
-            [
-                .. fleet
-                    .Nodes.SelectMany(node => node.Versions)
-                    .Where(known =>
-                        known.State is AppVersionState.Running or AppVersionState.Upgrading or AppVersionState.Stopping
-                    )
-                    .Select(known => known.Version)
-                    .Where(version => version < release.Version)
-                    .Distinct()
-                    .Order(),
-            ]
-            : [];
+    public OldVersions Old => field ??= new(release, fleet, options, IsCutover);
 
     /// <summary>The nodes that run the rollout's shadow. A shadow reaches only other shadows, so peers need one too.</summary>
     public NodeSnapshot[] ShadowNodes
@@ -68,8 +53,10 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
         WaveLayout layout = Layout;
         List<PlanStep> steps = Pending.Length == 0 ? [] : UpgradeSteps(layout);
         steps.Add(new PlanStep(StepKind.Complete, []));
-        if (Retired.Length > 0)
+        if (Old.Retired.Length > 0)
             steps.Add(new PlanStep(StepKind.Retire, []));
+        if (Old.Pruning is not null)
+            steps.Add(new PlanStep(StepKind.Prune, []));
         var plan = new RolloutPlan(digest, steps, options.Times)
         {
             Canaries = Names(layout.Canaries),
@@ -80,7 +67,8 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             Newcomers = IsCutover ? [] : Names(Pending.Where(node => node is { Error: null, Active: null })),
             SwitchesTogether = SwitchesTogether,
             RollbackLosesData = LacksReverseHook && options.AcceptDataLoss,
-            Retired = Retired,
+            Retired = Old.Retired,
+            Pruning = Old.Pruning,
             Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,
         };
         RolloutMember[] members =

@@ -30,6 +30,9 @@ internal interface IRolloutActions
 
     Task RetireAsync(Version version, CancellationToken cancellation);
 
+    /// <summary>Carries out <see cref="RolloutPlan.Pruning"/> on every member.</summary>
+    Task PruneAsync(CancellationToken cancellation);
+
     /// <summary>Runs a gate script. Returns why it failed, or null.</summary>
     Task<string?> RunGateAsync(int index, GateContext context, CancellationToken cancellation);
 

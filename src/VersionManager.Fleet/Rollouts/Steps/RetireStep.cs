@@ -2,7 +2,7 @@ using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Fleet.Rollouts;
 
-/// <summary>Stops the old versions permanently.</summary>
+/// <summary>Retires the old versions, or stops and prunes them, once no member can need them.</summary>
 internal sealed class RetireStep(StepContext context)
 {
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(15);
@@ -13,28 +13,31 @@ internal sealed class RetireStep(StepContext context)
             .Session.Links.Where(link => link is not { IsInSync: true, Status.Reached: MemberStage.Promoted })
             .Select(link => link.Name);
 
+    private bool Prunes => context.Step.Kind == StepKind.Prune;
+
     private string? Waiting => context.Session.Links.Select(link => link.Status?.Waiting).FirstOrDefault(why => why is not null);
 
     public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
     {
         if (!await context.Session.Changed.UntilAsync(() => !Behind.Any(), CatchUpTimeout, cancellation).ConfigureAwait(false))
             throw NotRetired($"It may still be needed on {NodeNames.Of(Behind)}. {Waiting}".TrimEnd());
-        foreach (Version old in context.Plan.Retired)
-        {
-            if (
-                await context
-                    .Session.TryAsync(() => context.Actions.RetireAsync(old, cancellation), cancellation)
-                    .ConfigureAwait(false) is
-                { } failure
-            )
-                throw NotRetired(failure);
-        }
+        if (Prunes)
+            await RequireAsync(() => context.Actions.PruneAsync(cancellation), cancellation).ConfigureAwait(false);
+        else
+            foreach (Version old in context.Plan.Retired)
+                await RequireAsync(() => context.Actions.RetireAsync(old, cancellation), cancellation).ConfigureAwait(false);
         return context.Advance();
+    }
+
+    private async Task RequireAsync(Func<Task> action, CancellationToken cancellation)
+    {
+        if (await context.Session.TryAsync(action, cancellation).ConfigureAwait(false) is { } failure)
+            throw NotRetired(failure);
     }
 
     private NodeException NotRetired(string reason) =>
         context.Session.Fleet.Interrupted(
-            $"{context.Record.Application} {context.Record.Version} is rolled out, but the old version is not retired. "
-                + $"{reason} Resume-AppRollout tries again."
+            $"{context.Record.Application} {context.Record.Version} is rolled out, but the old version is not "
+                + $"{(Prunes ? "stopped or pruned" : "retired")}. {reason} Resume-AppRollout tries again."
         );
 }

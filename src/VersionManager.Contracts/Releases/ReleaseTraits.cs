@@ -1,0 +1,18 @@
+namespace VersionManager.Contracts.Releases;
+
+/// <summary>What follows from several fields of a release.</summary>
+public static class ReleaseTraits
+{
+    /// <summary>Whether each version has its own copy of the data, on disk or in memory.</summary>
+    public static bool OwnsData(this ReleaseManifest release) =>
+        release is { State.Count: > 0 } or ({ Strategy: null } and ({ Hooks.Migrate: not null } or { Gateway: not null }));
+
+    /// <summary>Whether it has neither ports nor a gateway, so that moving clients takes no work from it.</summary>
+    public static bool HasNoClients(this ReleaseManifest release) => release is { Ports.Count: 0, Gateway: null };
+
+    /// <summary>Whether it stops its jobs when it loses the active role.</summary>
+    public static bool StopsJobs(this ReleaseManifest release) => (release.Worker ?? release.Hooks.Deactivate) is not null;
+
+    /// <summary>Whether the worker is its only program.</summary>
+    public static bool IsWorkerOnly(this ReleaseManifest release) => release.Worker?.SequenceEqual(release.Start) == true;
+}

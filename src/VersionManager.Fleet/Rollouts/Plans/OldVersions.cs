@@ -1,0 +1,96 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Rollbacks;
+
+namespace VersionManager.Fleet.Rollouts;
+
+/// <summary>Decides which older versions a rollout keeps, retires, prunes or leaves running. It is pure.</summary>
+internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, RolloutOptions options, bool isCutover)
+{
+    private const int MostRunning = 2;
+
+    private readonly AppVersionInfo[] _older =
+    [
+        .. fleet.Nodes.SelectMany(node => node.Versions).Where(known => known.Version < release.Version),
+    ];
+
+    /// <summary>The versions that get a final migration and a tombstone.</summary>
+    public Version[] Retired =>
+        options.Retire ? Where(known => IsLive(known) || RollbackTargets.IsKept(known))
+        : options.Keep is null ? []
+        : [.. Where(NeedsTombstone).Except(Kept)];
+
+    /// <summary>Null without <c>-Keep</c>, or if it has nothing to do.</summary>
+    public PrunePlan? Pruning =>
+        options.Keep is not null && (Pruned.Length > 0 || _older.Any(IsLive)) ? new(Kept, Pruned, options.RemoveState) : null;
+
+    /// <summary>The versions that still run after the rollout, and whose jobs nothing stops.</summary>
+    public Version[] Working =>
+        StopsAll || release.Hooks.Deactivate is not null ? [] : Where(known => Runs(known) && !known.StopsJobs);
+
+    private bool StopsAll => options.Retire || options.Keep is not null;
+
+    // A node that missed a rollback may still run the version.
+    private Version[] Kept => [.. Where(CanKeep).Except(Where(HasTombstone)).TakeLast(options.Keep ?? 0)];
+
+    private Version[] Pruned =>
+        [.. Where(known => !HasTombstone(known) || known.HasLog || known.ReleaseBytes > 0).Union(Retired).Except(Kept).Order()];
+
+    public IEnumerable<string> Problems()
+    {
+        if (options.Keep is null)
+        {
+            if (options.RemoveState)
+                yield return "-RemoveState deletes the state folders of the versions that -Keep prunes. Add -Keep.";
+            yield break;
+        }
+        if (options.Retire)
+            yield return "-Retire stops all older versions permanently, so none can be kept. Use either -Keep or -Retire.";
+        if (fleet.Reachable.Where(node => !node.SupportsPruning).ToArray() is [_, ..] outdated)
+            yield return $"The daemon on {NodeNames.Of(outdated)} does not support -Keep. Upgrade it with Install-VmNode.";
+        else if (
+            options.Keep > 0
+            && !isCutover
+            && (release.OwnsData() || _older.Any(known => known.IsDefault && !CanKeep(known)))
+        )
+            yield return "Each version has its own data, so a kept one would miss writes and then serve stale data. Use -Keep 0, "
+                + "-Strategy Cutover, or -Strategy Single without -State. See docs/reference/stopping.md.";
+        if (
+            options is { RemoveState: true, AcceptDataLoss: false }
+            && release.Hooks.Migrate is null
+            && Where(known => known is { IsDefault: true, StatePath: not null }).Intersect(Retired).Any()
+        )
+            yield return "The release has no migrate hook, so -RemoveState would delete the only copy of the data. "
+                + "Add one, or use -AcceptDataLoss.";
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        if (!StopsAll && Where(Runs) is { Length: > MostRunning } running)
+            yield return $"{running.Length} older versions will still run and use memory, from {running[0]} to {running[^1]}. "
+                + "Stop and prune them with -Keep.";
+        if ((release.HasNoClients() || release.Worker is not null) && Working is [_, ..] working)
+            yield return $"{string.Join<Version>(", ", working)} will still run after the rollout, and may take jobs. "
+                + "Stop old versions with -Keep, and declare workers with New-AppRelease -Worker.";
+        if (Kept.Length > 0 && release.Hooks.Follow is not null)
+            yield return $"A stopped version does not follow {release.Version}, so a rollback will copy all data.";
+    }
+
+    private static bool Runs(AppVersionInfo known) => known.State is AppVersionState.Running or AppVersionState.Upgrading;
+
+    private static bool IsLive(AppVersionInfo known) => Runs(known) || known.State == AppVersionState.Stopping;
+
+    private static bool HasTombstone(AppVersionInfo known) =>
+        known.State is AppVersionState.Withdrawn or AppVersionState.Obsolete;
+
+    private bool CanKeep(AppVersionInfo known) => known.IsRestartable || (isCutover && known.IsDefault);
+
+    // Other versions leave no trace, and can be published again.
+    private bool NeedsTombstone(AppVersionInfo known) =>
+        HasTombstone(known)
+            ? options.RemoveState && known.StatePath is not null
+            : isCutover || release.OwnsData() || known.StatePath is not null || (Runs(known) && !known.IsRestartable);
+
+    private Version[] Where(Func<AppVersionInfo, bool> matches) =>
+        [.. _older.Where(matches).Select(known => known.Version).Distinct().Order()];
+}

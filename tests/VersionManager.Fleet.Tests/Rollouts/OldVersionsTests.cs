@@ -1,0 +1,94 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Rollouts;
+
+namespace VersionManager.Fleet.Tests.Rollouts;
+
+public sealed class OldVersionsTests
+{
+    private static readonly AppVersionInfo[] History =
+    [
+        Known(1, AppVersionState.Available) with
+        {
+            IsRestartable = true,
+        },
+        Known(2, AppVersionState.Running) with
+        {
+            IsRestartable = true,
+        },
+        Known(3, AppVersionState.Withdrawn) with
+        {
+            ReleaseBytes = 0,
+        },
+        Known(4, AppVersionState.Running) with
+        {
+            IsRestartable = true,
+            IsDefault = true,
+        },
+        Known(5, AppVersionState.Withdrawn) with
+        {
+            ReleaseBytes = 0,
+            HasLog = true,
+        },
+        Known(6, AppVersionState.Available),
+    ];
+
+    private static readonly AppVersionInfo[] WithData = [.. History.Select(known => known with { StatePath = ["/data"] })];
+
+    [Theory]
+    [InlineData(0, " Pruned: 1.1, 1.2, 1.4, 1.5, 1.6.")]
+    [InlineData(2, " Kept: 1.2, 1.4. Pruned: 1.1, 1.5, 1.6.")]
+    [InlineData(9, " Kept: 1.1, 1.2, 1.4. Pruned: 1.5, 1.6.")]
+    public void Plan_WithKeep_KeepsOnlyVersionsThatHadClients(int keep, string expected) =>
+        Assert.Equal(expected, Outcome(History, Fleets.Web, new() { Keep = keep }));
+
+    [Theory]
+    [InlineData(false, " Retired: 1.1, 1.2, 1.6. Kept: 1.4.")]
+    [InlineData(true, " Retired: 1.1, 1.2, 1.3, 1.5, 1.6. Kept: 1.4.")]
+    public void Plan_OfADatabase_RetiresWhatItPrunes(bool removeState, string expected) =>
+        Assert.StartsWith(
+            expected,
+            Outcome(WithData, Fleets.Store, new() { Keep = 1, RemoveState = removeState }),
+            StringComparison.Ordinal
+        );
+
+    [Fact]
+    public void Plan_WithRetire_IncludesKeptVersions() =>
+        Assert.Equal(" Retired: 1.1, 1.2, 1.4.", Outcome(History, Fleets.Web, new() { Retire = true }));
+
+    [Fact]
+    public void Problems_OfUnsafeChoices_NameTheCause()
+    {
+        ReleaseManifest stateful = Fleets.Web with { State = ["/data"] };
+        AssertProblem("stale data", Fleet(WithData), stateful, new() { Keep = 1 });
+        AssertProblem("stale data", Fleet([History[3] with { IsRestartable = false }]), Fleets.Web, new() { Keep = 1 });
+        AssertProblem("only copy", Fleet(WithData), stateful, new() { Keep = 0, RemoveState = true });
+        AssertProblem("Add -Keep", Fleet(History), Fleets.Web, new() { RemoveState = true });
+        AssertProblem("either", Fleet(History), Fleets.Web, new() { Keep = 1, Retire = true });
+        AssertProblem("Install-VmNode", Fleets.Of(1), Fleets.Web, new() { Keep = 1 });
+    }
+
+    [Fact]
+    public void Warnings_WithoutKeep_NameThePileAndTheJobs()
+    {
+        FleetSnapshot fleet = Fleet([.. History, Known(7, AppVersionState.Running) with { StopsJobs = true }]);
+
+        Assert.Collection(
+            new FleetChecks(Fleets.Web, fleet, new()).Warnings(),
+            pile => Assert.StartsWith("3 older versions", pile, StringComparison.Ordinal),
+            jobs => Assert.StartsWith("1.2, 1.4 will still run", jobs, StringComparison.Ordinal)
+        );
+        Assert.Empty(new FleetChecks(Fleets.Web, fleet, new() { Keep = 1 }).Warnings());
+    }
+
+    private static void AssertProblem(string text, FleetSnapshot fleet, ReleaseManifest release, RolloutOptions options) =>
+        Assert.Contains(text, Assert.Single(new FleetChecks(release, fleet, options).Problems()), StringComparison.Ordinal);
+
+    private static string Outcome(AppVersionInfo[] versions, ReleaseManifest release, RolloutOptions options) =>
+        PlanText.Outcome(RolloutPlan.Require(Fleet(versions).Plan(release, options)));
+
+    private static AppVersionInfo Known(int minor, AppVersionState state) => Fleets.Known(new Version(1, minor), state);
+
+    private static FleetSnapshot Fleet(AppVersionInfo[] versions) =>
+        Fleets.Of(1).With("n1", node => node with { Versions = versions, Active = new Version(1, 4), SupportsPruning = true });
+}
