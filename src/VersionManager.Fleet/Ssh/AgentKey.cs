@@ -22,6 +22,13 @@ internal sealed class AgentKey(HostAlgorithm key, string comment, List<string> n
     {
         try
         {
+            // Windows disables its agent by default, and connecting to a missing pipe would wait for the whole timeout.
+            if (
+                socket is not null
+                && OperatingSystem.IsWindows()
+                && !AgentAddress.Exists(socket, Directory.EnumerateFiles(AgentAddress.Pipes))
+            )
+                throw new IOException("it is not running");
             SshAgentPrivateKey[] keys = socket is null ? [] : new SshAgent(socket, Timeout).RequestIdentities();
             return [.. keys.Select(key => new AgentKey(key.HostKeyAlgorithms.First(), key.Comment, notes))];
         }
@@ -58,6 +65,7 @@ internal sealed class AgentKey(HostAlgorithm key, string comment, List<string> n
             is SshAgentException
                 or SshException
                 or IOException
+                or UnauthorizedAccessException
                 or SocketException
                 or TimeoutException
                 or NotSupportedException

@@ -47,7 +47,12 @@ internal sealed partial class SshSettingsBuilder(
             IdentityFiles = [.. identities.Where(file => File.Exists(file) || !IsDefaultIdentity(file))],
             CertificateFiles = Paths(Values("CERTIFICATEFILE")),
             IdentitiesOnly = Value("IDENTITIESONLY")?.ToUpperInvariant() is "YES" or "TRUE",
-            IdentityAgent = Agent(Value("IDENTITYAGENT"), Expand),
+            IdentityAgent = AgentAddress.Of(
+                Value("IDENTITYAGENT"),
+                Expand,
+                Environment.GetEnvironmentVariable,
+                OperatingSystem.IsWindows()
+            ),
             KnownHostsFiles = Paths([
                 .. First("USERKNOWNHOSTSFILE")?.Arguments ?? ["~/.ssh/known_hosts", "~/.ssh/known_hosts2"],
                 .. First("GLOBALKNOWNHOSTSFILE")?.Arguments ?? ["/etc/ssh/ssh_known_hosts"],
@@ -90,18 +95,6 @@ internal sealed partial class SshSettingsBuilder(
                     $"{line.Place}: StrictHostKeyChecking is yes, ask, accept-new, no or off, not '{line.Arguments[0]}'."
                 ),
             };
-
-    private static string? Agent(string? value, Func<string, string> expand)
-    {
-        string? socket = value switch
-        {
-            null or "SSH_AUTH_SOCK" => Environment.GetEnvironmentVariable("SSH_AUTH_SOCK"),
-            "none" => null,
-            ['$', not '{', ..] => Environment.GetEnvironmentVariable(value[1..]),
-            _ => expand(value),
-        };
-        return string.IsNullOrEmpty(socket) ? null : socket;
-    }
 
     private int? Number(string keyword, int least, int most)
     {
