@@ -3,7 +3,7 @@
 # The build also links those files into the checkout's root, so that this file can be imported from there.
 @{
     # First: it lets the cmdlets find what they need.
-    NestedModules        = @('bin/VersionManager.Loading.dll')
+    NestedModules        = @('bin/VersionManager.Loading.dll', 'VersionManager.Aliases.psm1')
     RootModule           = 'bin/VersionManager.Cmdlets.dll'
     ModuleVersion        = '0.3.0'
     GUID                 = '5b0a3f0e-7c53-4c5b-9a39-0f9f6a2f7c11'
@@ -33,7 +33,7 @@
     )
     FunctionsToExport    = @()
     VariablesToExport    = @()
-    AliasesToExport      = @()
+    AliasesToExport      = @('Get-AppGuest')
     CmdletsToExport      = @(
         'Approve-AppRollout'
         'Compare-AppVersion'

@@ -4,6 +4,8 @@ using VersionManager.Fleet;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Gets the guests of nodes.</summary>
+/// <remarks>VMware PowerCLI also has a Get-VMGuest, and the module that was imported last gets the name. If you use both, call
+/// this cmdlet by its alias Get-AppGuest, and PowerCLI's as VMware.VimAutomation.Core\Get-VMGuest.</remarks>
 /// <example>
 /// <code>Get-VmNode | Get-VmGuest sourcerouter</code>
 /// <para>Shows the guests of an application on every node: during an upgrade, one of each version.</para>

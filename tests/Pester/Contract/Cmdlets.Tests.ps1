@@ -3,7 +3,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $all = Get-Command -Module VersionManager
+    $all = Get-Command -Module VersionManager -CommandType Cmdlet
     $commands = $all | ForEach-Object { @{ Name = $_.Name; Command = $_ } }
     # Cmdlets with these verbs only read or wait; Connect changes only this session. A rehearsal runs hooks on nodes.
     $changing = $commands |

@@ -3,7 +3,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $commands = Get-Command -Module VersionManager
+    $commands = Get-Command -Module VersionManager -CommandType Cmdlet
     $cases = foreach ($command in $commands) {
         $completed = 'Node', 'Application', 'Version', 'Source', 'To', 'From' |
             Where-Object { $command.Parameters.ContainsKey($_) }

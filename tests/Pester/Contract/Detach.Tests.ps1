@@ -87,7 +87,7 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
 
 Describe 'Ctrl-C' -Tag Unit -ForEach @{ Tested = $cases.Name } {
     It 'is tested with every cmdlet that gives advice after it' {
-        $saying = Get-Command -Module VersionManager | Where-Object {
+        $saying = Get-Command -Module VersionManager -CommandType Cmdlet | Where-Object {
             $_.ImplementingType.GetProperty('DetachAdvice', [Reflection.BindingFlags]'Instance, NonPublic, DeclaredOnly')
         }
         $saying.Name | Should -Be ($Tested | Sort-Object)

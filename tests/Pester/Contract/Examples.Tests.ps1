@@ -4,7 +4,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $examples = foreach ($command in Get-Command -Module VersionManager) {
+    $examples = foreach ($command in Get-Command -Module VersionManager -CommandType Cmdlet) {
         foreach ($example in (Get-Help $command.Name -Full).examples.example) { @{ Name = $command.Name; Code = $example.code } }
     }
     # The lines of a block of the topic are run together.

@@ -103,7 +103,7 @@ function Find-Type([string] $Name) {
 }
 
 Import-Module "$Root/out/module/VersionManager/VersionManager.psd1"
-$commands = Get-Command -Module VersionManager
+$commands = Get-Command -Module VersionManager -CommandType Cmdlet
 $objects = Get-ReachableType ($commands.OutputType.Type + $commands.ParameterSets.Parameters.ParameterType | Where-Object { $_ })
 $context = (Find-Type Contracts.ContractsJson)::Default
 $messages = $context.psobject.Properties.Value | Where-Object { $_.Type.Namespace -like 'VersionManager*' }

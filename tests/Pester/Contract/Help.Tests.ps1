@@ -3,7 +3,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $commands = Get-Command -Module VersionManager | ForEach-Object { @{ Name = $_.Name; Command = $_ } }
+    $commands = Get-Command -Module VersionManager -CommandType Cmdlet | ForEach-Object { @{ Name = $_.Name; Command = $_ } }
 }
 
 Describe 'The help of <Name>' -Tag Unit -ForEach $commands {

@@ -4,7 +4,7 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
     $manifest = (Resolve-Path "$PSScriptRoot/../../../out/module/VersionManager/VersionManager.psd1").Path
-    $commands = Get-Command -Module VersionManager | Sort-Object Name
+    $commands = Get-Command -Module VersionManager -CommandType Cmdlet | Sort-Object Name
 
     # A cmdlet's surface: its output, and its parameters with their types, aliases and binding.
     function Get-Surface($Command) {
@@ -28,7 +28,7 @@ Describe 'The module' -Tag Unit {
         { Test-ModuleManifest $manifest -ErrorAction Stop } | Should -Not -Throw
     }
 
-    It 'exports a cmdlet for each of its cmdlet classes, and nothing else' {
+    It 'exports a cmdlet for each of its cmdlet classes, and one alias' {
         $listed = (Import-PowerShellDataFile $manifest).CmdletsToExport
         $classes = $commands[0].ImplementingType.Assembly.GetExportedTypes() | Where-Object { -not $_.IsAbstract } |
             ForEach-Object { $_.GetCustomAttributes([Management.Automation.CmdletAttribute], $false) } |
@@ -36,7 +36,7 @@ Describe 'The module' -Tag Unit {
 
         $commands.Name | Should -Be ($listed | Sort-Object)
         $commands.Name | Should -Be ($classes | Sort-Object)
-        $commands.CommandType | Should -Not -Contain Alias
+        (Get-Module VersionManager).ExportedCommands.Keys | Where-Object { $_ -notin $listed } | Should -Be Get-AppGuest
     }
 
     It 'has the public surface that was reviewed: PublicApi.txt' {
@@ -51,9 +51,19 @@ Describe 'The module' -Tag Unit {
         $usual.Assemblies | ForEach-Object { $_.GetName().Name } | Should -Not -Contain 'Renci.SshNet'
     }
 
+    It 'keeps Get-AppGuest when a module that is imported <When> has a Get-VMGuest, as PowerCLI does' -ForEach @(
+        @{ When = 'earlier' }, @{ When = 'later' }
+    ) {
+        $imports = "New-Module Other { function Get-VMGuest { } } | Import-Module", "Import-Module '$manifest'"
+        if ($When -eq 'later') { [array]::Reverse($imports) }
+        $script = "$($imports -join '; '); try { Get-AppGuest -Node none -ErrorAction Stop } catch { `$_.FullyQualifiedErrorId }"
+
+        & (Join-Path $PSHOME pwsh) -NoProfile -Command $script | Should -BeLike '*,VersionManager.Cmdlets.GetVmGuestCommand'
+    }
+
     It 'can be removed and imported again' {
         $import = "Import-Module '$manifest'"
-        $script = "$import; Remove-Module VersionManager; $import; (Get-Command -Module VersionManager).Count"
+        $script = "$import; Remove-Module VersionManager; $import; (Get-Command -Module VersionManager -CommandType Cmdlet).Count"
 
         & (Join-Path $PSHOME pwsh) -NoProfile -Command $script | Should -Be $commands.Count
     }

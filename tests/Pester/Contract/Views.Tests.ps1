@@ -3,7 +3,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $types = (Get-Command -Module VersionManager).OutputType.Type |
+    $types = (Get-Command -Module VersionManager -CommandType Cmdlet).OutputType.Type |
         Where-Object { $_ -notin [bool], [string], [byte[]], [IO.FileInfo] } |
         Sort-Object FullName -Unique
     # A node has no public constructor. Steps are shown as a part of an upgrade.

@@ -3,7 +3,7 @@
 BeforeDiscovery {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    $changing = Get-Command -Module VersionManager | Where-Object { $_.Parameters.ContainsKey('WhatIf') } |
+    $changing = Get-Command -Module VersionManager -CommandType Cmdlet | Where-Object { $_.Parameters.ContainsKey('WhatIf') } |
         ForEach-Object { @{ Name = $_.Name; Command = $_ } }
 }
 
