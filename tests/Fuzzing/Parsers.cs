@@ -34,6 +34,7 @@ public static class Parsers
             ["archive-command"] = RecipeParsers.ReadArchiveCommand,
             ["connection-info"] = RecipeParsers.ReadConnectionInfo,
             ["datagram-header"] = ReadDatagramHeader,
+            ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
             ["elf"] = ReadElf,
             ["etcd"] = EtcdParsers.Read,
@@ -41,6 +42,7 @@ public static class Parsers
             ["ignore-pattern"] = ReadIgnorePattern,
             ["ignore-rule"] = ReadIgnoreRule,
             ["image"] = ReadImage,
+            ["image-reference"] = RegistryParsers.ReadReference,
             ["inventory"] = ReadInventory,
             ["journal-damage"] = Journals.ReadDamaged,
             ["journal-lines"] = Journals.ReadLines,
@@ -294,7 +296,8 @@ public static class Parsers
                 Version = new Version(1, 0),
                 Start = [],
             };
-            ImageRelease.Write(image, Path.Combine(folder, "release"), given, null, _ => { }, CancellationToken.None);
+            using var opened = new ImageArchive(image);
+            ImageRelease.Write(opened, Path.Combine(folder, "release"), given, null, _ => { }, CancellationToken.None);
         }
         catch (ReleaseException)
         {

@@ -67,6 +67,7 @@ internal sealed class VersionReport(
         )
         {
             Label = release?.Manifest.Label,
+            Image = release?.Manifest.Image,
             Health = checks?.State,
             PendingSettings = guests.All.Of(key) is { } guest && settings.PendingIn(guest) is [_, ..] names ? names : null,
             HasServed = release?.HasServed == true,

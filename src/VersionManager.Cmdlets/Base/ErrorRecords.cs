@@ -126,10 +126,14 @@ internal static class ErrorRecords
     private static ErrorCategory CategoryOf(ReleaseErrorKind kind) =>
         kind switch
         {
-            ReleaseErrorKind.ReleaseFolderNotFound or ReleaseErrorKind.ManifestNotFound or ReleaseErrorKind.RecipeNotFound =>
-                ErrorCategory.ObjectNotFound,
+            ReleaseErrorKind.ReleaseFolderNotFound
+            or ReleaseErrorKind.ManifestNotFound
+            or ReleaseErrorKind.RecipeNotFound
+            or ReleaseErrorKind.ImageNotFound => ErrorCategory.ObjectNotFound,
             ReleaseErrorKind.ManifestExists or ReleaseErrorKind.RecipeConflict => ErrorCategory.ResourceExists,
             ReleaseErrorKind.SigningToolMissing => ErrorCategory.NotInstalled,
+            ReleaseErrorKind.RegistryAccessDenied => ErrorCategory.AuthenticationError,
+            ReleaseErrorKind.ImagePullFailed => ErrorCategory.ConnectionError,
             ReleaseErrorKind.SigningFailed => ErrorCategory.SecurityError,
             _ => ErrorCategory.InvalidData,
         };

@@ -3,7 +3,6 @@ using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet;
-using VersionManager.Fleet.Images;
 using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Releases;
 
@@ -79,9 +78,10 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public string[] Start { get; set; } = [];
 
     /// <summary>
-    /// A container image for Linux: a tar archive or folder that 'docker save', 'podman save' or 'skopeo copy' has
-    /// written. Its files become the guest's root, as root.tar in the folder. What other parameters do not say of the release,
-    /// the image says: command line, user, variables, ports, state folders (its volumes), working folder and health check.
+    /// A container image for Linux: a registry reference with a tag or digest, such as ghcr.io/acme/shop:2.0, or a tar archive or
+    /// folder from 'docker save', 'podman save' or 'skopeo copy'. A reference is pulled with your Docker credentials, and its
+    /// digest is recorded. The image's files become the guest's root, as root.tar in the folder. It also supplies the default
+    /// command line, user, variables, ports, state folders (its volumes), working folder and health check.
     /// </summary>
     [Parameter(Mandatory = true, ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
     [ValidateNotNullOrEmpty]
@@ -286,25 +286,4 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
             Progress = (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
             Warn = WriteWarning,
         }.Build(ParameterSetName == OfImage ? ManifestOfImage(folder, recipe) : Manifest(recipe?.Defaults), Cancellation);
-
-    private ReleaseManifest ManifestOfImage(string folder, Recipe? recipe)
-    {
-        ImageRelease release = ImageRelease.Write(
-            SessionState.Path.GetUnresolvedProviderPathFromPSPath(Image),
-            folder,
-            Manifest(recipe?.Defaults) with
-            {
-                Path = GuestPath ?? ImageRelease.TreePath,
-                // A recipe's start script does not expect the image's signal.
-                StopSignal = StopSignal ?? (recipe is null ? null : recipe.Defaults.StopSignal ?? "SIGTERM"),
-            },
-            User ?? recipe?.User,
-            done => Progress.Report(folder, "Putting the image's layers together", done),
-            Cancellation,
-            NodeArchitecture.Find(Architecture)
-        );
-        foreach (string warning in release.Warnings)
-            WriteWarning(warning);
-        return release.Manifest;
-    }
 }

@@ -68,6 +68,9 @@ public record AppVersionInfo(
     /// <summary>The release's label; null if it has none.</summary>
     public string? Label { get; init; }
 
+    /// <summary>The reference and digest of the image that was pulled from a registry; null if none was.</summary>
+    public string? Image { get; init; }
+
     /// <summary>Whether a running version works; null for others, and from older daemons.</summary>
     public HealthState? Health { get; init; }
 

@@ -16,6 +16,9 @@ public sealed record ReleaseManifest
     /// <summary>Free text shown beside the version, such as a commit hash. It does not identify or order releases.</summary>
     public string? Label { get; init; }
 
+    /// <summary>The reference and digest of the image that was pulled from a registry; null if none was.</summary>
+    public string? Image { get; init; }
+
     /// <summary>The version before this one; lower than <see cref="Version"/>.</summary>
     public Version? Predecessor { get; init; }
 

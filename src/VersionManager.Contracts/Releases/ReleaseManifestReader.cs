@@ -104,6 +104,7 @@ public static class ReleaseManifestReader
         {
             Application = application ?? "",
             Version = version ?? new Version(0, 0),
+            Image = TreeSection.ReadImage(fields),
             Label = fields.String("label"),
             Predecessor = predecessor,
             Start = fields.Strings("start") ?? [],

@@ -6,13 +6,14 @@ namespace VersionManager.Contracts.Releases;
 /// <remarks>
 /// Empty folders are stored under <c>$schema</c>, the only field whose content 0.1.0 daemons ignore. Those daemons always ran
 /// such applications without the folders. A new top-level field would make them reject the release, and it could not be removed
-/// for them without breaking the signature.
+/// for them without breaking the signature. The image that the files came from is stored there for the same reason.
 /// </remarks>
 internal static class TreeSection
 {
     public const string EmptyFoldersField = Optional + "." + EmptyFolders;
 
     private const string Optional = "$schema",
+        Image = "image",
         EmptyFolders = "emptyFolders";
 
     public static ReleaseFile[] ReadFiles(ReleaseCursor fields) =>
@@ -37,6 +38,13 @@ internal static class TreeSection
         && fields.Section(Optional, known: null) is { } optional
         && IsWithinLimit(optional, EmptyFolders)
             ? optional.Strings(EmptyFolders)
+            : null;
+
+    public static string? ReadImage(ReleaseCursor fields) =>
+        fields[Optional] is { ValueKind: JsonValueKind.Object } optional
+        && optional.TryGetProperty(Image, out JsonElement image)
+        && image.ValueKind == JsonValueKind.String
+            ? image.GetString()
             : null;
 
     public static void Write(Utf8JsonWriter json, ReleaseManifest manifest)
@@ -64,10 +72,13 @@ internal static class TreeSection
             }
             json.WriteEndArray();
         }
-        if (manifest.EmptyFolders.Count > 0)
+        if (manifest.EmptyFolders.Count > 0 || manifest.Image is not null)
         {
             json.WriteStartObject(Optional);
-            ReleaseManifestWriter.Strings(json, EmptyFolders, [.. manifest.EmptyFolders.Order(StringComparer.Ordinal)]);
+            if (manifest.Image is not null)
+                json.WriteString(Image, manifest.Image);
+            if (manifest.EmptyFolders.Count > 0)
+                ReleaseManifestWriter.Strings(json, EmptyFolders, [.. manifest.EmptyFolders.Order(StringComparer.Ordinal)]);
             json.WriteEndObject();
         }
     }

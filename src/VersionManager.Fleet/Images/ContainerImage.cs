@@ -9,6 +9,8 @@ namespace VersionManager.Fleet.Images;
 /// <param name="Layers">The names of the layers' archives.</param>
 internal sealed record ContainerImage(ImageArchive Archive, ImageProcess Process, IReadOnlyList<string?> Layers)
 {
+    private const int MaxIndexDepth = 16;
+
     private const string Index = "index.json",
         DockerManifest = "manifest.json",
         // The provenance of an image, which BuildKit stores like another image.
@@ -20,13 +22,14 @@ internal sealed record ContainerImage(ImageArchive Archive, ImageProcess Process
     {
         ImagePlatform wanted = new("linux", architecture.Name);
         string? configuration;
-        IReadOnlyList<string?> layers;
+        // Lazy, so that the layers of another platform are not downloaded.
+        IEnumerable<string?> layers;
         if (archive.Has(Index))
         {
             ImageManifest manifest = Parse(archive, Find(archive, Index, wanted), ImageJson.Default.ImageManifest);
             (configuration, layers) = (
                 BlobOf(archive, manifest.Config),
-                [.. (manifest.Layers ?? []).Select(layer => BlobOf(archive, layer))]
+                (manifest.Layers ?? []).Select(layer => BlobOf(archive, layer, isLayer: true))
             );
         }
         else if (archive.Has(DockerManifest))
@@ -43,15 +46,19 @@ internal sealed record ContainerImage(ImageArchive Archive, ImageProcess Process
             );
         }
         ImageConfiguration image = Parse(archive, configuration, ImageJson.Default.ImageConfiguration);
+        if (string.IsNullOrEmpty(image.Os))
+            throw archive.Fault("names no operating system. It may be another kind of artifact, such as a Helm chart.");
         ImagePlatform platform = new(image.Os, image.Architecture);
         if (platform != wanted)
             throw OtherPlatforms(archive, [platform], wanted);
-        return new ContainerImage(archive, image.Config ?? new ImageProcess(), layers);
+        return new ContainerImage(archive, image.Config ?? new ImageProcess(), [.. layers]);
     }
 
     /// <summary>The name of the manifest that an index, or an index in it, has for nodes.</summary>
-    private static string Find(ImageArchive archive, string index, ImagePlatform wanted)
+    private static string Find(ImageArchive archive, string index, ImagePlatform wanted, int depth = 0)
     {
+        if (depth > MaxIndexDepth)
+            throw archive.Fault($"has indexes nested more than {MaxIndexDepth} deep.");
         ImageDescriptor[] all =
         [
             .. (Parse(archive, index, ImageJson.Default.ImageIndex).Manifests ?? [])
@@ -60,26 +67,34 @@ internal sealed record ContainerImage(ImageArchive Archive, ImageProcess Process
         ];
         ImageDescriptor[] images =
         [
-            .. all.Where(image => image.Platform is null || image.Platform == wanted).DistinctBy(image => image.Digest),
+            .. all.Where(image => image.Platform is null || image.Platform with { Variant = null } == wanted)
+                .DistinctBy(image => image.Digest),
         ];
         if (images.Length == 0 && all.Length > 0)
-            throw OtherPlatforms(archive, [.. all.Select(image => image.Platform!).Distinct()], wanted);
+            throw OtherPlatforms(archive, [.. all.Select(image => image.Platform! with { Variant = null }).Distinct()], wanted);
+        // The baseline runs on every processor of the architecture.
+        if (Array.FindAll(images, image => image.Platform?.Variant is null or "" or "v1" or "v8") is [var baseline])
+            images = [baseline];
         if (images.Length != 1)
             throw Several(archive, images.Length, wanted);
         string name = BlobOf(archive, images[0]);
         return
             images[0].MediaType?.Contains("index", StringComparison.Ordinal) == true
             || images[0].MediaType?.Contains("manifest.list", StringComparison.Ordinal) == true
-            ? Find(archive, name, wanted)
+            ? Find(archive, name, wanted, depth + 1)
             : name;
     }
 
     private static ReleaseException Several(ImageArchive archive, int count, ImagePlatform wanted) =>
-        archive.Fault($"has {count} images for {wanted}. Save exactly one, by its name and tag.");
+        archive.Fault(
+            $"has {count} images for {wanted}. "
+                + (archive.Reference is null ? "Save exactly one, by its name and tag." : "Name one by its digest.")
+        );
 
     private static ReleaseException OtherPlatforms(ImageArchive archive, ImagePlatform[] found, ImagePlatform wanted) =>
         archive.Fault(
-            $"is for {string.Join(", ", found.AsEnumerable())}, not for {wanted}. Save the image for that platform"
+            $"is for {string.Join(", ", found.AsEnumerable())}, not for {wanted}. "
+                + $"{(archive.Reference is null ? "Save" : "Push")} the image for that platform"
                 + (
                     NodeArchitecture.All.FirstOrDefault(other => found.Contains(wanted with { Architecture = other.Name }))
                         is { } usable
@@ -88,10 +103,13 @@ internal sealed record ContainerImage(ImageArchive Archive, ImageProcess Process
                 )
         );
 
-    private static string BlobOf(ImageArchive archive, ImageDescriptor? file) =>
-        file?.Digest?.Split(':') is [("sha256" or "sha512") and var algorithm, string digest]
-            ? $"blobs/{algorithm}/{digest}"
-            : throw archive.Fault($"names a file by '{file?.Digest}', which is no digest. Save the image again.");
+    private static string BlobOf(ImageArchive archive, ImageDescriptor? file, bool isLayer = false)
+    {
+        if (file?.Digest?.Split(':') is not [("sha256" or "sha512") and var algorithm, string digest])
+            throw archive.Fault($"names a file by '{file?.Digest}', which is no digest. Save the image again.");
+        archive.Fetch?.Invoke(file, isLayer);
+        return $"blobs/{algorithm}/{digest}";
+    }
 
     private static T Parse<T>(ImageArchive archive, string? name, JsonTypeInfo<T> type)
     {

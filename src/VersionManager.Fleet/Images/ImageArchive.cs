@@ -21,7 +21,10 @@ internal sealed class ImageArchive : IDisposable
         if (Directory.Exists(path))
             return;
         if (!File.Exists(path))
-            throw Fault("does not exist. Save an image first, as with 'docker save NAME -o image.tar'.");
+            throw Fault(
+                "does not exist. Save an image first, as with 'docker save NAME -o image.tar'. "
+                    + "To pull one from a registry, write docker://NAME:TAG."
+            );
         FileStream archive = File.OpenRead(path);
         _reader = new TarReader(archive);
         try
@@ -42,6 +45,12 @@ internal sealed class ImageArchive : IDisposable
 
     /// <summary>The path of the folder or archive.</summary>
     public string Location { get; }
+
+    /// <summary>The registry reference with its digest; null for a saved image.</summary>
+    public string? Reference { get; init; }
+
+    /// <summary>Downloads a file into the folder, given whether it is a layer; null for a saved image.</summary>
+    public Action<ImageDescriptor, bool>? Fetch { get; init; }
 
     /// <summary>Whether a <see cref="TarReader"/>, or what decompresses for it, throws this at an archive that it cannot read.
     /// Their documentation names only some of them.</summary>
@@ -91,7 +100,7 @@ internal sealed class ImageArchive : IDisposable
     /// <param name="why">What follows the image's path in the message, and what to do.</param>
     /// <param name="cause">The cause; null for none.</param>
     public ReleaseException Fault(string why, Exception? cause = null) =>
-        new(ReleaseErrorKind.InvalidImage, Location, $"The image '{Location}' {why}", cause);
+        new(ReleaseErrorKind.InvalidImage, Reference ?? Location, $"The image '{Reference ?? Location}' {why}", cause);
 
     /// <inheritdoc/>
     public void Dispose()

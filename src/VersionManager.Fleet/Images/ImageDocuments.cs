@@ -11,6 +11,8 @@ internal sealed record ImageDescriptor(string? Digest)
 {
     public string? MediaType { get; init; }
 
+    public long Size { get; init; }
+
     public ImagePlatform? Platform { get; init; }
 
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
@@ -19,6 +21,9 @@ internal sealed record ImageDescriptor(string? Digest)
 /// <summary>The system that an image is for.</summary>
 internal sealed record ImagePlatform(string Os, string Architecture)
 {
+    /// <summary>The processor level, such as v3.</summary>
+    public string? Variant { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"{Os} on {Architecture}";
 }

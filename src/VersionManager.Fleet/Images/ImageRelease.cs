@@ -35,7 +35,7 @@ internal sealed class ImageRelease
     public IReadOnlyList<string> Warnings => _warnings;
 
     /// <summary>Describes the release of an image, and writes its root into a folder.</summary>
-    /// <param name="path">The image: a folder or tar archive, as container engines save it.</param>
+    /// <param name="archive">The image.</param>
     /// <param name="folder">The release's folder; it is made where there is none.</param>
     /// <param name="given">What the operator says, which goes before what the image says.</param>
     /// <param name="user">The user whom the operator names; null for the image's own.</param>
@@ -44,7 +44,7 @@ internal sealed class ImageRelease
     /// <param name="architecture">The architecture of the nodes; null for amd64.</param>
     /// <exception cref="ReleaseException">The image cannot be used; the folder is as before.</exception>
     public static ImageRelease Write(
-        string path,
+        ImageArchive archive,
         string folder,
         ReleaseManifest given,
         string? user,
@@ -53,7 +53,6 @@ internal sealed class ImageRelease
         NodeArchitecture? architecture = null
     )
     {
-        using ImageArchive archive = new(path);
         ContainerImage image = ContainerImage.In(archive, architecture ?? NodeArchitecture.Amd64);
         ImageRoot root = new(image, user, cancellation);
         ImageRelease release = new(image, root, given);
@@ -91,6 +90,7 @@ internal sealed class ImageRelease
             Environment = environment,
             WorkingFolder = folder,
             Root = RootName,
+            Image = _archive.Reference,
             Ports = given.Ports.Count > 0 ? given.Ports : [.. Ports().Except(GatewayPorts(given))],
             State = given.State.Count > 0 ? given.State : Volumes(),
             StopSignal = UnlessDefault(given.StopSignal ?? _image.StopSignal),

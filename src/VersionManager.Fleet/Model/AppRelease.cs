@@ -24,6 +24,9 @@ public sealed record AppRelease(
     /// <summary>The release's label; null if it has none.</summary>
     public string? Label { get; init; }
 
+    /// <summary>The reference and digest of the image that was pulled from a registry; null if none was.</summary>
+    public string? Image { get; init; }
+
     internal static AppRelease Of(ReleaseManifest manifest, string path, bool isSigned) =>
         new(
             manifest.Application,
@@ -36,5 +39,6 @@ public sealed record AppRelease(
         )
         {
             Label = manifest.Label,
+            Image = manifest.Image,
         };
 }

@@ -49,6 +49,15 @@ public enum ReleaseErrorKind
 
     /// <summary>The deployment file is unreadable or invalid.</summary>
     InvalidDeploymentFile,
+
+    /// <summary>The registry has no such image, or lacks one of its files.</summary>
+    ImageNotFound,
+
+    /// <summary>The registry's credentials are missing, unreadable or rejected.</summary>
+    RegistryAccessDenied,
+
+    /// <summary>The registry is unreachable or untrusted, or a download failed.</summary>
+    ImagePullFailed,
 }
 
 /// <summary>A release in a folder cannot be made or read; the message says why and what to do.</summary>

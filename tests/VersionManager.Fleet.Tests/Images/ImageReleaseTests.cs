@@ -199,15 +199,14 @@ public sealed class ImageReleaseTests : IDisposable
         foreach (string architecture in new[] { "amd64", "arm64" })
             manifests.Add(WritePlatform(image, architecture, [FileOf("run", architecture)]));
         File.WriteAllText(index, new JsonObject { ["manifests"] = manifests }.ToJsonString());
-        ImageRelease Make() =>
-            ImageRelease.Write(image, In("release"), Given, null, _ => { }, default, NodeArchitecture.Find(wanted));
+        ImageRelease Import() => Make(image, architecture: NodeArchitecture.Find(wanted));
 
-        Make();
+        Import();
 
         Assert.EndsWith(wanted, Assert.Single(Unpack()), StringComparison.Ordinal);
         manifests.RemoveAt(wanted == "amd64" ? 0 : 1);
         File.WriteAllText(index, manifests.Root.ToJsonString());
-        Assert.Contains($"not for linux on {wanted}", Assert.Throws<ReleaseException>(Make).Message, StringComparison.Ordinal);
+        Assert.Contains($"not for linux on {wanted}", Assert.Throws<ReleaseException>(Import).Message, StringComparison.Ordinal);
     }
 
     private static ReleaseManifest Given { get; } =
@@ -220,8 +219,24 @@ public sealed class ImageReleaseTests : IDisposable
 
     private string In(string name) => Path.Combine(_folder, name);
 
-    private ImageRelease Make(string image, ReleaseManifest? given = null, string? user = null) =>
-        ImageRelease.Write(image, In("release"), given ?? Given, user, _ => { }, TestContext.Current.CancellationToken);
+    private ImageRelease Make(
+        string image,
+        ReleaseManifest? given = null,
+        string? user = null,
+        NodeArchitecture? architecture = null
+    )
+    {
+        using var archive = new ImageArchive(image);
+        return ImageRelease.Write(
+            archive,
+            In("release"),
+            given ?? Given,
+            user,
+            _ => { },
+            TestContext.Current.CancellationToken,
+            architecture
+        );
+    }
 
     /// <summary>The files and links of the root.</summary>
     private string[] Unpack()

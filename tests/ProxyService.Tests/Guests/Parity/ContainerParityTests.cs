@@ -114,7 +114,8 @@ public sealed class ContainerParityTests
             Cpus = 1.5,
         };
         GuestSpec spec = node.Release(given, Isolation.Namespace);
-        var release = ImageRelease.Write(image, spec.ReleaseTree, given, user: null, _ => { }, Cancellation);
+        using var opened = new ImageArchive(image);
+        var release = ImageRelease.Write(opened, spec.ReleaseTree, given, user: null, _ => { }, Cancellation);
         Assert.Empty(release.Warnings);
         GuestException exit = await Assert.ThrowsAsync<GuestException>(() =>
             node.RunAsync(spec with { Manifest = release.Manifest }, Cancellation)

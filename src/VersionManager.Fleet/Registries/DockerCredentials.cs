@@ -1,0 +1,118 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Security.Authentication;
+using System.Text.Json;
+using OrasProject.Oras.Registry.Remote.Auth;
+
+namespace VersionManager.Fleet.Registries;
+
+/// <summary>Gets the user's credential from Docker's file or credential helper, once the registry asks for it.</summary>
+/// <param name="folder">The user's Docker folder.</param>
+/// <param name="registry">The registry.</param>
+internal sealed class DockerCredentials(string folder, string registry) : ICredentialProvider
+{
+    private readonly string _file = Path.Combine(folder, "config.json");
+    private string? _helper;
+    private Credential? _found;
+
+    /// <summary>Where the credential is looked up, for messages.</summary>
+    public string Source => _helper ?? _file;
+
+    /// <summary>Whether the lookup succeeded and found nothing.</summary>
+    public bool IsMissing => _found is { } found && found.IsEmpty();
+
+    /// <inheritdoc/>
+    public async Task<Credential> ResolveCredentialAsync(string hostname, CancellationToken cancellationToken = default)
+    {
+        if (_found is { } found)
+            return found;
+        try
+        {
+            byte[] content = File.Exists(_file)
+                ? await File.ReadAllBytesAsync(_file, cancellationToken).ConfigureAwait(false)
+                : [];
+            (string? helper, Credential stored) = DockerConfig.Find(content, registry);
+            _helper = helper is null ? null : "docker-credential-" + helper;
+            _found = _helper is null ? stored : await AskAsync(Locate(_helper), cancellationToken).ConfigureAwait(false);
+            return _found.Value;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            throw new AuthenticationException(error.Message, error);
+        }
+    }
+
+    private async Task<Credential> AskAsync(string program, CancellationToken cancellation)
+    {
+        var start = new ProcessStartInfo(program, ["get"])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            StandardOutputEncoding = System.Text.Encoding.UTF8,
+        };
+        using Process process = Process.Start(start)!;
+        try
+        {
+            Task<string[]> reading = Task.WhenAll(
+                process.StandardOutput.ReadToEndAsync(cancellation),
+                process.StandardError.ReadToEndAsync(cancellation)
+            );
+            Send(process.StandardInput);
+            await process.WaitForExitAsync(cancellation).ConfigureAwait(false);
+            string[] output = await reading.WaitAsync(cancellation).ConfigureAwait(false);
+            if (process.ExitCode == 0)
+                return Parse(output[0]);
+            // Helpers print errors on either stream. JSON is left out, because it may hold the secret.
+            string reason = string.Join(' ', output.Select(text => text.Split('{')[0].Trim())).Trim();
+            return reason.Contains("credentials not found", StringComparison.Ordinal)
+                ? default
+                : throw new AuthenticationException($"it exited with status {process.ExitCode} ({reason})");
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw new AuthenticationException("it did not finish in time");
+        }
+    }
+
+    private void Send(StreamWriter input)
+    {
+        try
+        {
+            using (input)
+                input.Write(DockerConfig.KeyOf(registry));
+        }
+        catch (IOException)
+        {
+            // The helper exited without reading. Its status and output decide.
+        }
+    }
+
+    private static Credential Parse(string output)
+    {
+        try
+        {
+            using JsonDocument response = JsonDocument.Parse(output);
+            string? user = response.RootElement.GetProperty("Username").GetString(),
+                secret = response.RootElement.GetProperty("Secret").GetString();
+            return user == "<token>" ? new Credential(RefreshToken: secret) : new Credential(user, secret);
+        }
+        catch (Exception error) when (error is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            throw new AuthenticationException("its output is not JSON with Username and Secret");
+        }
+    }
+
+    // Process.Start would look in the current folder first, and would miss gcloud's .cmd file on Windows.
+    private static string Locate(string program)
+    {
+        string[] extensions = OperatingSystem.IsWindows() ? [".exe", ".cmd", ".bat"] : [""];
+        return (Environment.GetEnvironmentVariable("PATH") ?? "")
+                .Split(Path.PathSeparator)
+                .Where(Path.IsPathFullyQualified)
+                .SelectMany(path => extensions.Select(extension => Path.Combine(path, program + extension)))
+                .FirstOrDefault(File.Exists)
+            ?? throw new AuthenticationException("Docker's config.json names this program, but it is not on PATH");
+    }
+}
