@@ -209,3 +209,25 @@ Describe 'A registry with a token service, and storage that breaks each first do
         Assert-Failure RegistryAccessDenied "$hosted/shop:1" '*docker-credential-test*401*'
     }
 }
+
+Describe 'A pulled image on a node' -Tag Recipes {
+    BeforeAll {
+        $PSNativeCommandUseErrorActionPreference = $false
+        $env:TMPDIR = $before[2]
+        $node = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "registry-$PID" -Nodes 1 | Connect-VmNode
+        $null = $node | Install-VmNode
+    }
+
+    AfterAll {
+        $node | Disconnect-VmNode
+        & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name "registry-$PID"
+    }
+
+    It 'runs, and shows its digest' {
+        New-AppRelease "$folder/served" shop 1.0 /busybox, httpd, '-f', '-p', 8000 -Port tcp/8000 -Image "$open/shop:1" |
+            Publish-AppVersion -Node $node | Wait-AppUpgrade
+
+        curl -fsS --max-time 30 "http://$($node.IPAddress):8000/platform" | Should -Be amd64
+        ($node | Get-AppVersion shop).Image | Should -Be "$open/shop:1@$digest"
+    }
+}

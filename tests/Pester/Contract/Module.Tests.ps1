@@ -56,7 +56,7 @@ Describe 'The module' -Tag Unit {
     ) {
         $imports = "New-Module Other { function Get-VMGuest { } } | Import-Module", "Import-Module '$manifest'"
         if ($When -eq 'later') { [array]::Reverse($imports) }
-        $script = "$($imports -join '; '); try { Get-AppGuest -Node none -ErrorAction Stop } catch { `$_.FullyQualifiedErrorId }"
+        $script = "$($imports -join '; '); try { Get-AppGuest -NoSuchParameter } catch { `$_.FullyQualifiedErrorId }"
 
         & (Join-Path $PSHOME pwsh) -NoProfile -Command $script | Should -BeLike '*,VersionManager.Cmdlets.GetVmGuestCommand'
     }
