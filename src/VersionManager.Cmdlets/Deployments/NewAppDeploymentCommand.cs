@@ -98,7 +98,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
             bool isRelative = !KeyFolder.StartsWith('~') && !System.IO.Path.IsPathRooted(KeyFolder);
             string written = isRelative ? System.IO.Path.GetRelativePath(file.DirectoryName!, keys) : KeyFolder;
             File.WriteAllText(file.FullName, Content(application, written.TrimEnd('/', '\\')));
-            WriteObject(new FileInfo(file.FullName));
+            WriteObject(InvokeProvider.Item.Get([file.FullName], force: true, literalPath: true)[0]);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ReleaseException)
         {

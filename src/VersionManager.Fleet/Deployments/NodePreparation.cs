@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Deployments;
 
@@ -38,7 +39,7 @@ internal sealed class NodePreparation
         FleetWork work
     )
     {
-        var survey = await work.AskAsync(nodes, (node, token) => node.Client.GetSettingsAsync(token)).ConfigureAwait(false);
+        var survey = await work.AskAsync(nodes, ReadSettingsAsync).ConfigureAwait(false);
         var result = new NodePreparation(application);
         foreach ((NodeReference node, Exception error) in survey.Failures)
             (error is NodeException { Kind: NodeErrorKind.DaemonNotInstalled } ? result.Bare : result.Unreachable).Add(node);
@@ -74,6 +75,24 @@ internal sealed class NodePreparation
             foreach ((_, string name, SetSettingRequest? request) in byNode[node.Name])
                 await node.Client.SetSettingAsync(_application, name, request!, cancellation).ConfigureAwait(false);
             return true;
+        }
+    }
+
+    // A package or an interrupted installation leaves a program that has never run. A daemon that was stopped is left alone.
+    private static async Task<IReadOnlyList<SettingInfo>> ReadSettingsAsync(VmNode node, CancellationToken cancellation)
+    {
+        try
+        {
+            return await node.Client.GetSettingsAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (NodeException error) when (error.Kind == NodeErrorKind.DaemonNotRunning)
+        {
+            const string isUnused = """test ! -e "$1" && { test ! -e "$2" || { files=$(ls -A "$2") && test -z "$files"; }; }""";
+            NodeLayout layout = node.Connection.Layout;
+            string command = ShellText.Join("sh", "-c", isUnused, "sh", layout.ConfigurationPath, layout.StateFolder);
+            if ((await node.Connection.RunAsync(command, null, cancellation).ConfigureAwait(false)).ExitStatus != 0)
+                throw;
+            throw NodeErrorKind.DaemonNotInstalled.At(node.Name, "its daemon has never run.", error);
         }
     }
 

@@ -148,7 +148,7 @@ Describe 'A deployment file' -Tag Unit {
         $null = New-AppDeployment $folder df1 @arguments 6>$null
         $keys = (Get-ChildItem -LiteralPath "$folder/keys" | Get-FileHash).Hash
         Assert-OneError DeploymentFileExists New-AppDeployment { New-AppDeployment $folder df2 @arguments }
-        $null = New-AppDeployment $folder df1, df2 @arguments -Force
+        New-AppDeployment $folder df1, df2 @arguments -Force | Get-Content -Raw | Should -BeLike "*'df1', 'df2'*"
         $connected = Connect-VmNode $folder -ConfigPath $nodes[0].configPath
 
         $result = Invoke-Deployment @{ Version = '2.0'; Node = $connected; ObserveSec = 0 }
