@@ -139,13 +139,13 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                     # Asset    = @{ '/assets' = 'public/assets' }
                 }
 
-                # Environment variables. List secrets by name only: each value comes from $env:{{NodePreparation.SecretPrefix}}NAME.
+                # Environment variables. Secrets are names only: values come from $env:{{NodePreparation.SecretPrefix}}NAME.
                 Settings    = @{}
                 Secrets     = @()
 
                 # Parameters of Invoke-AppUpgrade.
                 Rollout     = @{
-                    # Keep = 2
+                    Keep = 2
                     # MinimumSample = 0    # for a site without traffic, whose rollout would pause
                 }
             }

@@ -66,10 +66,9 @@ public sealed partial class InvokeAppUpgradeCommand
         if (Version is null && Release is not null)
             throw Refusal("-Release needs -Version.");
         // These are alternatives, so either one on the command line overrides both.
-        bool isGiven = Retire || MyInvocation.BoundParameters.ContainsKey("Keep");
         _fromFile = _deployment.Rollout.ApplyDefaults(
-            Retire ? ["Keep", "RemoveState"]
-            : isGiven ? [nameof(Retire)]
+            Retire ? [nameof(Keep), nameof(RemoveState)]
+            : Keep is not null ? [nameof(Retire)]
             : []
         );
         if (_deployment.Nodes.IsPresent && Node?.All(node => node.Node is not null) != true)

@@ -151,7 +151,7 @@ Describe 'A deployment file' -Tag Unit {
         New-AppDeployment $folder df1, df2 @arguments -Force | Get-Content -Raw | Should -BeLike "*'df1', 'df2'*"
         $connected = Connect-VmNode $folder -ConfigPath $nodes[0].configPath
 
-        $result = Invoke-Deployment @{ Version = '2.0'; Node = $connected; ObserveSec = 0 }
+        $result = Invoke-Deployment @{ Version = '2.0'; Node = $connected; ObserveSec = 0; Retire = $true }
 
         $result.Errors | Should -BeNullOrEmpty
         "$($result.Warnings)" | Should -BeLike '*Install.FleetKey is not in effect on df1, df2*'
