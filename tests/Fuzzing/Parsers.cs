@@ -53,6 +53,7 @@ public static class Parsers
             ["marks"] = ReadMarks,
             ["offload-message"] = ReadOffloadMessage,
             ["outbound-rule"] = ReadOutboundRule,
+            ["page"] = Pages.Compare,
             ["pause-limit"] = ReadPauseLimit,
             ["redaction"] = Redactions.Redact,
             ["release"] = ReadRelease,

@@ -54,6 +54,16 @@ internal sealed class Exchange
     /// <summary>Whether it may be sent to the active version again.</summary>
     public bool IsRepeatable => !IsWrite && Method is "GET" or "HEAD" && Body is not { IsEmpty: false };
 
+    /// <summary>The values of a request header.</summary>
+    public StringValues this[string name] =>
+        Array.Find(Headers, header => header.Key.Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
+
+    /// <summary>Whether the request has a cookie that an earlier response introduced.</summary>
+    public bool ReturnsCookieOf(Exchange earlier) =>
+        earlier.Response["Set-Cookie"] is { Count: > 0 } set
+        && set.Select(cookie => CookieComparison.Returned(cookie!))
+            .Any(cookie => HasCookie(cookie) && !earlier.HasCookie(cookie));
+
     /// <summary>The approximate memory of headers, in bytes.</summary>
     public static int SizeOf(KeyValuePair<string, StringValues>[] headers)
     {
@@ -66,4 +76,6 @@ internal sealed class Exchange
         }
         return size;
     }
+
+    private bool HasCookie(string cookie) => this["Cookie"].ToString().Contains(cookie, StringComparison.Ordinal);
 }

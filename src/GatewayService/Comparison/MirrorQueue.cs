@@ -2,7 +2,7 @@ namespace VersionManager.GatewayService.Comparison;
 
 /// <summary>
 /// Starts mirrored requests in the order in which their clients got their responses. A request that began after another had
-/// ended waits for that one, unless both are reads.
+/// ended waits for that one, unless both are reads. It always waits for the shadow's counterpart of its cookie.
 /// </summary>
 internal sealed class MirrorQueue : IDisposable
 {
@@ -134,7 +134,7 @@ internal sealed class MirrorQueue : IDisposable
                     && (next.Path != earlier.Path || next.Method == "POST" && earlier.Method == "POST"),
                 _ => overlapped,
             };
-            if (!mayOverlap)
+            if (!mayOverlap || next.ReturnsCookieOf(earlier))
                 return false;
         }
         return _running.Count < _options.Concurrency;

@@ -153,7 +153,8 @@ internal sealed class MirrorSender : IDisposable
                 continue;
             headers.Add(new(name, [.. values.Select(value => toShadow ? TranslateHeader(name, value!) : value!)]));
         }
-        byte[] body = TranslateBody(exchange.Body ?? default);
+        bool isForm = exchange[HeaderNames.ContentType].ToString().Contains("urlencoded", StringComparison.OrdinalIgnoreCase);
+        byte[] body = TranslateBody(exchange.Body ?? default, isForm);
         string target = toShadow ? _ids.TranslateTarget(exchange.Target) : exchange.Target;
         return new TranslatedRequest(exchange.Method, target, headers, new BufferedBody(body, null, body.Length, null), []);
     }
@@ -171,13 +172,13 @@ internal sealed class MirrorSender : IDisposable
         : DescribesOrigin(name) || Is(name, HeaderNames.UserAgent) ? value
         : _ids.Translate(value);
 
-    private byte[] TranslateBody(ReadOnlyMemory<byte> body)
+    private byte[] TranslateBody(ReadOnlyMemory<byte> body, bool isForm)
     {
         // Binary formats have lengths and checksums that a replacement would break.
         if (body.Length is > 0 and <= ResponseSnapshot.MaxBodyBytes && !body.Span.Contains((byte)0) && Utf8.IsValid(body.Span))
         {
             string text = Encoding.UTF8.GetString(body.Span);
-            if (_ids.Translate(text) is var translated && translated != text)
+            if (_ids.Translate(text, isForm) is var translated && translated != text)
                 return Encoding.UTF8.GetBytes(translated);
         }
         return MemoryMarshal.TryGetArray(body, out ArraySegment<byte> part) && part.Array?.Length == part.Count

@@ -78,6 +78,7 @@ internal sealed class ResponseJudge : IDisposable
             // Ids at the same place in responses that differ may belong to different things.
             if (exchange.IsWrite || differences.All(difference => _noise.IsNoise(trial.Route, difference.Field)))
                 _ids.Learn(comparison.Values.Pairs, exchange.IsWrite);
+            _ids.LearnCredentials(comparison.Values.Credentials);
             foreach ((string field, string reason) in exchange.Source is null ? [] : comparison.Tolerated.ToArray())
                 trial.Ledger.Tolerate(trial.Route, field, reason, trial.Filter);
         }
@@ -117,6 +118,8 @@ internal sealed class ResponseJudge : IDisposable
             Ids = _ids,
             Target = exchange.Target,
             RequestBody = exchange.Body ?? default,
+            Now = _time.GetUtcNow(),
+            Cookies = exchange["Cookie"],
             MayCreate = exchange.IsWrite && exchange.Method == "POST",
             Ignores = ledger.IgnoredIn(exchange.Method, exchange.Path, template),
         };
@@ -158,7 +161,7 @@ internal sealed class ResponseJudge : IDisposable
         // One step, so that the next read does not test the same field again.
         lock (_probing)
         {
-            string[] due = [.. fields.Where(field => _noise.IsDue(trial.Route, field))];
+            string[] due = [.. fields.Where(field => field != PageComparison.Rest && _noise.IsDue(trial.Route, field))];
             if (
                 !(isDoubtful || due.Length > 0)
                 || !trial.Exchange.IsRepeatable

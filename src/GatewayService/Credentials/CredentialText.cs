@@ -30,13 +30,26 @@ internal static partial class CredentialText
     /// <summary>Whether a value has a credential anywhere in it.</summary>
     public static bool Contains(string text) => Shape.IsMatch(text) || AssignedValues(text, Doubt.Keep).Any();
 
+    /// <summary>Where a text has credentials, in any order.</summary>
+    public static IEnumerable<Range> Find(string text, Doubt doubt) =>
+        AssignedValues(text, doubt).Concat(Shape.Matches(text).Select(shape => shape.Index..(shape.Index + shape.Length)));
+
+    /// <summary>Where a text has URL-encoded words with credentials.</summary>
+    public static IEnumerable<Range> FindEncoded(string text)
+    {
+        for (Match word = EncodedWord.Match(text); word.Success; word = word.NextMatch())
+        {
+            if (EncodesCredential(word))
+                yield return word.Index..(word.Index + word.Length);
+        }
+    }
+
     /// <summary>Masks the credentials in a text, and keeps what is around them.</summary>
     public static string Redact(string text, Doubt doubt)
     {
-        IEnumerable<Range> shapes = Shape.Matches(text).Select(shape => shape.Index..(shape.Index + shape.Length));
         var masked = new StringBuilder();
         int end = 0;
-        foreach (Range value in AssignedValues(text, doubt).Concat(shapes).OrderBy(range => range.Start.Value))
+        foreach (Range value in Find(text, doubt).OrderBy(range => range.Start.Value))
         {
             if (value.Start.Value > end || masked.Length == 0)
                 masked.Append(text.AsSpan(end..value.Start)).Append(Mask);
@@ -44,7 +57,7 @@ internal static partial class CredentialText
         }
         return EncodedWord.Replace(
             masked.Append(text.AsSpan(end)).ToString(),
-            word => word.ValueSpan.Contains('%') && Contains(Unescape(word.Value)) ? Mask : word.Value
+            word => EncodesCredential(word) ? Mask : word.Value
         );
     }
 
@@ -95,6 +108,8 @@ internal static partial class CredentialText
 
     /// <summary>Decodes a part of a query or a form.</summary>
     public static string Unescape(string text) => Uri.UnescapeDataString(text.Replace('+', ' '));
+
+    private static bool EncodesCredential(Match word) => word.ValueSpan.Contains('%') && Contains(Unescape(word.Value));
 
     private static bool IsSecret(Match assignment, string text, Doubt doubt)
     {

@@ -44,6 +44,16 @@ internal sealed class KnownCredentials
     public string Redact(string text) =>
         _secrets.Aggregate(text, (rest, secret) => rest.Replace(secret, CredentialText.Mask, StringComparison.Ordinal));
 
+    /// <summary>Where a text has these credentials, in any order.</summary>
+    public IEnumerable<Range> Find(string text)
+    {
+        foreach (string secret in _secrets)
+        {
+            for (int at = 0; (at = text.IndexOf(secret, at, StringComparison.Ordinal)) >= 0; at += secret.Length)
+                yield return at..(at + secret.Length);
+        }
+    }
+
     private static string[] Spellings(string secret) =>
         [
             secret,

@@ -83,7 +83,12 @@ internal sealed class Question
     public bool Agree(Ballot left, Ballot right) => Compare(left, right) is { IsComplete: true, Differences.Count: 0 };
 
     /// <summary>The first field in which two responses differ; null if none is known to.</summary>
-    public string? Difference(Ballot left, Ballot right) => Compare(left, right)?.Differences.FirstOrDefault()?.Field;
+    /// <remarks>A place in a page is named by its content, which events must not have.</remarks>
+    public string? Difference(Ballot left, Ballot right)
+    {
+        string? field = Compare(left, right)?.Differences.FirstOrDefault()?.Field;
+        return field?.StartsWith(PageComparison.Prefix, StringComparison.Ordinal) == true ? "body" : field;
+    }
 
     private ResponseComparison? Compare(Ballot left, Ballot right) =>
         (left.Response, right.Response) is ({ } a, { } b) ? ResponseComparison.Of(a, b, _scope) : null;

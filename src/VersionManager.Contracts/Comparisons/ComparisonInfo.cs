@@ -50,8 +50,8 @@ public sealed record ComparisonInfo(
 
 /// <summary>The requests of one route that differed in one field.</summary>
 /// <param name="Route">The method and path, with placeholders for ids: <c>GET /orders/{id}</c>.</param>
-/// <param name="Field"><c>status</c>, <c>header:NAME</c>, <c>body</c>, <c>response</c> if the shadow gave none, or a JSON path
-/// such as <c>$.items[*].tax</c>.</param>
+/// <param name="Field"><c>status</c>, <c>header:NAME</c>, <c>body</c>, <c>body:PLACE</c> in a page, <c>response</c> if the
+/// shadow gave none, or a JSON path such as <c>$.items[*].tax</c>.</param>
 /// <param name="Count">The number of requests.</param>
 /// <param name="Examples">A few of them, shortened and without credentials.</param>
 public sealed record ResponseDifference(string Route, string Field, long Count, IReadOnlyList<DifferenceExample> Examples);
@@ -66,4 +66,8 @@ public sealed record DifferenceExample(string Request, string? Active, string? S
 /// <param name="Route">The route, as in <see cref="ResponseDifference"/>.</param>
 /// <param name="Field">The field, likewise.</param>
 /// <param name="Reason">Why it is noise, in a few words.</param>
-public sealed record NoisyField(string Route, string Field, string Reason);
+public sealed record NoisyField(string Route, string Field, string Reason)
+{
+    /// <summary>The reason when an ASP.NET Core shadow replaces a cookie that the active version accepts.</summary>
+    public const string UnreadableCookie = "antiforgery cookie that the shadow cannot read";
+}

@@ -12,6 +12,7 @@ public sealed class IgnoreRule
 
     private const int MaxLength = 500;
     private const string HeaderPrefix = "header:";
+    private const string PlacePrefix = "body:";
 
     private readonly string? _method;
     private readonly string? _path;
@@ -52,11 +53,18 @@ public sealed class IgnoreRule
     /// <summary>Whether the rule covers a field, as <see cref="ResponseDifference.Field"/> names it.</summary>
     public bool Covers(string field) =>
         _json is not null ? FieldPath.TryParse(field) is { } path && _json.Covers(path)
-        : _field == "body" ? field is "body" or ['$', ..]
+        : _field == "body" ? field is "body" or ['$', ..] || IsPlace(field)
+        : IsPlace(_field) ? IsPlace(field) && FileSystemName.MatchesSimpleExpression($"*{Steps(_field)}*", Steps(field))
         : FileSystemName.MatchesSimpleExpression(_field, field, ignoreCase: true);
 
     /// <summary>The rule in a form that <see cref="Parse"/> reads.</summary>
     public override string ToString() => string.Join(' ', new[] { _method, _path, _field }.OfType<string>());
+
+    private static bool IsPlace(string field) => field.StartsWith(PlacePrefix, StringComparison.Ordinal);
+
+    // [*] names a missing element. As a wildcard, it would also match the content of the others.
+    private static string Steps(string place) =>
+        $"/{place[PlacePrefix.Length..].Replace("[*]", "[]", StringComparison.Ordinal)}/";
 
     private static IgnoreRule Read(string rest)
     {
@@ -80,6 +88,12 @@ public sealed class IgnoreRule
             throw new FormatException("it names no field; write * for all fields of a route");
         if (field is "*" or "status" or "body" or "response")
             return null;
+        if (IsPlace(field))
+        {
+            return field[PlacePrefix.Length..].Split('/').All(step => step.Length > 0 && !step.Contains(' '))
+                ? null
+                : throw new FormatException("a place such as footer or main/p.price must follow 'body:'");
+        }
         if (field.StartsWith(HeaderPrefix, StringComparison.OrdinalIgnoreCase))
         {
             string name = field[HeaderPrefix.Length..];

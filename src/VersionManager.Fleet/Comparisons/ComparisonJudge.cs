@@ -71,7 +71,11 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
                 ))
                 .OrderByDescending(found => found.Count)
                 .ThenBy(found => found.Route, StringComparer.Ordinal)
-                .ThenBy(found => found.Field, StringComparer.Ordinal),
+                // Places stay in the order of their page.
+                .ThenBy(
+                    found => found.Field.StartsWith("body:", StringComparison.Ordinal) ? "body:" : found.Field,
+                    StringComparer.Ordinal
+                ),
         ];
 
     private IEnumerable<string> Reasons(ResponseDifference[] differences)
@@ -95,6 +99,9 @@ internal sealed class ComparisonJudge(IReadOnlyList<NodeComparison> nodes, Compa
         if (_counts.Any(info => info.IdsWouldDiverge))
             yield return "Each version generates its own ids for a write. Without a strategy, the ids that clients get from one "
                 + "version will be unknown to the other, also after a rollback: see docs/guides/strategies.md.";
+        if (_counts.Any(info => info.Noise.Any(field => field.Reason == NoisyField.UnreadableCookie)))
+            yield return "The shadow could not read an ASP.NET Core cookie. Unless all versions share their Data Protection keys "
+                + "and application name, an upgrade logs users out and rejects their open forms.";
         if (nodes.Any(node => node.ReadsOnly))
             yield return "Only reads were mirrored.";
     }

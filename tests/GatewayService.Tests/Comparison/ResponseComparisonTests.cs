@@ -38,14 +38,24 @@ public class ResponseComparisonTests
     [InlineData("{'a':1,'n':null}", "{'b':1}", "$.a $.b $.n")]
     [InlineData("{'a':[1,{'b':1},null,[1],3]}", "{'a':[2,{'b':'1'},{},{}]}", "$.a[*] $.a[*].b")]
     [InlineData("{'_t':'a','x':1,'a.b':1,'1234':1}", "{'_t':'b','x':2,'a.b':2,'1234':2}", "$.* $._t $.x $['a.b']")]
-    [InlineData("{'a':1,'a':2}", "{'a':1,'a':3}", "body")]
+    [InlineData("{'a':1,'a':2}", "{'a':1,'a':3}", "body:number()[2]")]
     [InlineData("[]", "{}", "$")]
     [InlineData("[9007199254740993]", "[9007199254740992]", "$[*]")]
     [InlineData("['2030-01-01T08:00:00.1Z',1893456005123]", "['2030-01-01T08:00:02Z',1893456005999]", "")]
     [InlineData("['2030-01-01T08:00:00Z']", "['2030-01-01T09:00:00Z']", "$[*]")]
     [InlineData("['2020-01-01T08:00:00Z']", "['2020-01-01T08:00:01Z']", "$[*]")]
     [InlineData($"<a href=/o/{A}>2030-01-01 00:00:01</a>", $"<a href=/o/{B}>2030-01-01 00:00:02</a>", "")]
-    [InlineData($"{A} costs 5", $"{B} costs 6", "body")]
+    [InlineData($"{A} costs 5", $"{B} costs 6", "body:number()")]
+    [InlineData(
+        "<ul id=cart><li>a<li>b 1.50</ul>",
+        "<ul id=cart><li>a<li>b 2<li>c</ul>",
+        "body:ul#cart/li[*] body:ul#cart/li[2]/number()"
+    )]
+    [InlineData("<p class=old>1</p>", "<p class=new>2</p>", "body:p.old/number() body:p.old/tag()")]
+    [InlineData("<b>a</b><i>b</i>", "<i>b</i><b>a</b>", "body:order()")]
+    [InlineData("<a href=/o/9f86d081884c7d65/1999>", "<a href=/o/2c26b46b68ffc68f/2999>", "body:a/tag()")]
+    [InlineData("data:;base64,q8Zr+1xT/b0LkP3vYw7mNA==", "data:;base64,/Hs5dE2aU9jC+o4RfX6gIQ==", "body")]
+    [InlineData("['0HN7K2V9Q1ABC:00000001']", "['0HN7K2V9Q1DEF:0000000A']", "")]
     [InlineData("['ord_9f86d081884c7d65','q8Zr+1xT/b0LkP3vYw7mNA==']", "['ord_2c26b46b68ffc68f','/Hs5dE2aU9jC+o4RfX6gIQ==']", "")]
     [InlineData("['PaymentAuthorized']", "['ShipmentCancelled']", "$[*]")]
     [InlineData("['SKU-2024-000123-A1B2']", "['SKU-2024-000124-A1B2']", "$[*]")]
@@ -54,6 +64,7 @@ public class ResponseComparisonTests
 
     [Theory]
     [InlineData("Date: 1", "X-Request-Id: 2", "")]
+    [InlineData("Policy: 'nonce-0coZYLMq/Uys9q7h0sE3DQ=='", "Policy: 'nonce-/IAPjvQ+6UKrZFT6EwySUw=='", "")]
     [InlineData("ETag: a", "etag: b", "")]
     [InlineData("ETag: a", "Age: 1", "header:ETag")]
     [InlineData("Cache-Control: private", "cache-control: public", "header:Cache-Control")]
@@ -61,6 +72,13 @@ public class ResponseComparisonTests
     [InlineData("Set-Cookie: s=1; Secure", "Set-Cookie: s=1", "header:Set-Cookie")]
     public void Of_Headers_NamesTheDifferingOnes(string left, string right, string expected) =>
         Assert.Equal(expected, Fields(Response("", left), Response("", right)));
+
+    [Theory]
+    [InlineData("1/1/2030 2:00:01 AM", "1/1/2030 2:00:02 AM", "")]
+    [InlineData("2:00:01", "3:00:01", "body:number()")]
+    [InlineData("2:10:01", "2:10:02", "body:number()")]
+    public void Of_TimesOfDay_AgreeOnlyIfCurrent(string left, string right, string expected) =>
+        Assert.Equal(expected, Fields(Response(left), Response(right), Scope with { Now = Scope.Since.AddSeconds(3) }));
 
     [Fact]
     public void Of_IgnoredStatus_StillComparesTheRest()

@@ -12,7 +12,8 @@ internal sealed class ComparisonLedger(IReadOnlyList<IgnoreRule> rules, NoiseTab
 {
     public const string Varies = "changes between reads of the active version";
 
-    private const int MaxGroups = 200;
+    private const int MaxGroups = 1000;
+    private const int MaxListed = 200;
     private const int MaxExamples = 3;
     private const int MaxCombinations = 2000;
     private const int MaxNameLength = 300;
@@ -59,7 +60,7 @@ internal sealed class ComparisonLedger(IReadOnlyList<IgnoreRule> rules, NoiseTab
     {
         lock (_gate)
         {
-            if (_tolerated.Count < MaxGroups && !_tolerated.ContainsKey((route, field)))
+            if (_tolerated.Count < MaxListed && !_tolerated.ContainsKey((route, field)))
                 _tolerated[(route, field)] = new NoisyField(Display(route, filter), Display(field, filter), reason);
         }
     }
@@ -98,8 +99,10 @@ internal sealed class ComparisonLedger(IReadOnlyList<IgnoreRule> rules, NoiseTab
             IEnumerable<ResponseDifference> differences = _groups
                 .Values.Except(noisy)
                 .OrderByDescending(group => group.Count)
+                .Take(MaxListed)
                 .Select(group => new ResponseDifference(group.Route, group.Field, group.Count, [.. group.Examples]));
             IEnumerable<NoisyField> fields = noisy
+                .Take(MaxListed)
                 .Select(group => new NoisyField(group.Route, group.Field, Varies))
                 .Concat(_tolerated.Values)
                 .DistinctBy(field => (field.Route, field.Field));

@@ -14,11 +14,12 @@ internal sealed class CredentialFilter(string method, string target, KnownCreden
     private const int ExcerptLength = 200;
     private const int ExcerptLead = 60;
 
+    private readonly Dictionary<string, MaskedPage> _pages = new(ReferenceEqualityComparer.Instance);
+
     public DifferenceExample Describe(FieldDifference difference)
     {
-        bool isSecret = IsSecret(difference.Field);
-        string? left = difference.Left is null ? null : (isSecret ? CredentialText.Mask : Redact(difference.Left)),
-            right = difference.Right is null ? null : (isSecret ? CredentialText.Mask : Redact(difference.Right));
+        string? left = Show(difference.Field, difference.Left, difference.InLeft),
+            right = Show(difference.Field, difference.Right, difference.InRight);
         int start = Math.Max(0, left.AsSpan().CommonPrefixLength(right) - ExcerptLead);
         string request = $"{method} {Redact(MaskRandomWords(CredentialText.RedactUrl(target)))}";
         return new DifferenceExample(Excerpt(request, 0)!, Excerpt(left, start), Excerpt(right, start));
@@ -27,11 +28,32 @@ internal sealed class CredentialFilter(string method, string target, KnownCreden
     /// <summary>Replaces the credentials that the request and its responses are known to have.</summary>
     public string RedactKnown(string text) => known.Redact(text);
 
-    // Cookies are compared without their values.
+    private string? Show(string field, string? value, Passage? passage)
+    {
+        if (value is null)
+            return null;
+        if (IsSecret(field))
+            return CredentialText.Mask;
+        if (passage is null)
+            return value.Length > ExcerptLength || value.Contains("nonce", StringComparison.Ordinal)
+                ? MaskTokens(Redact(value))
+                : Redact(value);
+        if (!_pages.TryGetValue(value, out MaskedPage? page))
+            _pages[value] = page = new MaskedPage(value, known);
+        return page.Quote(passage);
+    }
+
+    // The excerpt of a long value, such as HTML in JSON, must not stop at a token.
+    private static string MaskTokens(string text) =>
+        IdShapes.Tokens.Replace(text, token => IdShapes.MayBeSecret(token.ValueSpan) ? CredentialText.Mask : token.Value);
+
+    // Cookies are compared without their values. In a page, only the innermost element names the value.
     private static bool IsSecret(string field) =>
-        field.StartsWith(HeaderPrefix, StringComparison.Ordinal)
+        field.StartsWith(PageComparison.Prefix, StringComparison.Ordinal)
+            ? CredentialNames.IsSecret(field.Split('/').LastOrDefault(step => !step.Contains('(')) ?? "", Doubt.Keep)
+        : field.StartsWith(HeaderPrefix, StringComparison.Ordinal)
             ? field != "header:Set-Cookie" && CredentialNames.IsPrivateHeader(field[HeaderPrefix.Length..], Doubt.Mask)
-            : CredentialNames.IsSecret(field, Doubt.Mask);
+        : CredentialNames.IsSecret(field, Doubt.Mask);
 
     private string Redact(string text) => known.Redact(CredentialText.Redact(text, Doubt.Mask));
 

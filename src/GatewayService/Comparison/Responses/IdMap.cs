@@ -16,6 +16,9 @@ internal sealed class IdMap(int capacity = 8 << 20)
 
     // Reads often return ids that nobody uses again, which must not displace those of stored data.
     private readonly Generations _seen = new(capacity / 16);
+
+    // A form is sent long after its page was read.
+    private readonly Generations _credentials = new(capacity / 2);
     private volatile bool _isUsed;
     private volatile bool _hasStored;
 
@@ -61,6 +64,19 @@ internal sealed class IdMap(int capacity = 8 << 20)
         }
     }
 
+    /// <summary>Learns the cookies and form tokens that a read has returned.</summary>
+    public void LearnCredentials(IReadOnlyDictionary<string, string> pairs)
+    {
+        lock (_gate)
+        {
+            foreach ((string left, string right) in pairs)
+            {
+                (_stored.Find(left) is null ? _credentials : _stored).Add(left, right);
+                _isUsed = true;
+            }
+        }
+    }
+
     /// <summary>The counterpart of a value that a write has returned.</summary>
     public string? FindStored(string value)
     {
@@ -72,10 +88,11 @@ internal sealed class IdMap(int capacity = 8 << 20)
     public string? Find(string value)
     {
         lock (_gate)
-            return _stored.Find(value) ?? _seen.Find(value);
+            return _stored.Find(value) ?? _credentials.Find(value) ?? _seen.Find(value);
     }
 
-    public string TranslateTarget(string target) => _isUsed ? TranslateWords(TranslatePath(target, Find)) : target;
+    public string TranslateTarget(string target) =>
+        _isUsed ? TranslateWords(TranslatePath(target, Find), isUrlEncoded: true) : target;
 
     public string TranslateCookies(string header) =>
         _isUsed && header.Split(';', StringSplitOptions.TrimEntries) is var cookies && cookies.Any(c => Find(c) is not null)
@@ -83,10 +100,20 @@ internal sealed class IdMap(int capacity = 8 << 20)
             : Translate(header);
 
     /// <summary>Replaces a whole value, or else the ids in it.</summary>
-    public string Translate(string text) => _isUsed ? Find(text) ?? TranslateWords(text) : text;
+    public string Translate(string text, bool isUrlEncoded = false) =>
+        _isUsed ? Find(text) ?? TranslateWords(text, isUrlEncoded) : text;
 
-    private string TranslateWords(string text) =>
-        Replace(IdShapes.Words, Replace(IdShapes.Base64, text, IdShapes.MinLength), MinWordLength);
+    private string TranslateWords(string text, bool isUrlEncoded)
+    {
+        text = IdShapes.Tokens.Replace(text, token => TranslateToken(token.Value, isUrlEncoded));
+        return Replace(IdShapes.Words, Replace(IdShapes.Base64, text, IdShapes.MinLength), MinWordLength);
+    }
+
+    // The counterpart may need escapes where the token has none. Paths have their own translation.
+    private string TranslateToken(string token, bool isUrlEncoded) =>
+        token.Length < IdShapes.MinLength || token.Contains('/') || Find(IdShapes.Unescape(token)) is not { } other ? token
+        : isUrlEncoded || token.Contains('%') ? Uri.EscapeDataString(other)
+        : other;
 
     private static Range PathRange(string address)
     {

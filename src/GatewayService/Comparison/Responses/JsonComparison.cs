@@ -197,6 +197,8 @@ internal sealed class JsonComparison(ResponseComparison result)
                 namesId && result.Values.AreCreatedTogether(a, b) ? ValueEquivalence.GeneratedId
                 : left.GetValueKind() == JsonValueKind.String ? result.Values.Explain(a, b)
                 : result.Values.ExplainNumbers(a, b);
+            if (reason == ValueEquivalence.GeneratedId && a.Length >= IdShapes.MinLength && IdShapes.CsrfName.IsMatch(path))
+                result.Values.PairCredential(a, b);
         }
         if (reason is null)
             result.Add(path, Text(left), Text(right));

@@ -1,10 +1,21 @@
 using System.Text;
 using System.Text.Unicode;
+using Microsoft.Extensions.Primitives;
 
 namespace VersionManager.GatewayService.Comparison.Responses;
 
 /// <summary>A field whose values differ; null stands for an absent value. Values are not redacted.</summary>
-internal sealed record FieldDifference(string Field, string? Left, string? Right);
+/// <remarks>A value that has a passage is a whole page.</remarks>
+internal sealed record FieldDifference(
+    string Field,
+    string? Left,
+    string? Right,
+    Passage? InLeft = null,
+    Passage? InRight = null
+);
+
+/// <summary>The offsets of a part of a page, and of the difference in it.</summary>
+internal sealed record Passage(int Start, int End, int At);
 
 /// <summary>What a comparison of two responses tolerates.</summary>
 /// <param name="Since">When the versions began to create data separately. Earlier timestamps must match exactly.</param>
@@ -17,6 +28,12 @@ internal sealed record ComparisonScope(DateTimeOffset Since)
     public string Target { get; init; } = "/";
 
     public ReadOnlyMemory<byte> RequestBody { get; init; }
+
+    /// <summary>The time of the comparison; null if times without a date must match exactly.</summary>
+    public DateTimeOffset? Now { get; init; }
+
+    /// <summary>The client's Cookie headers, if the right version is a shadow.</summary>
+    public StringValues Cookies { get; init; }
 
     /// <summary>Whether the request is a POST, whose response may name a new resource.</summary>
     public bool MayCreate { get; init; }
@@ -58,18 +75,25 @@ internal sealed class ResponseComparison
             return comparison;
         }
         comparison.Values.IsCreation = scope.MayCreate && left.Status == StatusCodes.Status201Created;
+        CookieComparison.Run(left, right, scope.Cookies, comparison);
         HeaderComparison.Run(left, right, comparison, scope.MayCreate && left.Status is 201 or 202 or 302 or 303);
         comparison.CompareBodies(left, right);
         return comparison;
     }
 
     /// <summary>Records a difference, unless its field is ignored.</summary>
-    public void Add(string field, string? left, string? right)
+    public void Add(string field, string? left, string? right) => Add(new FieldDifference(field, left, right));
+
+    /// <inheritdoc cref="Add(string, string?, string?)"/>
+    public void Add(FieldDifference difference)
     {
+        string field = difference.Field;
         if (_differences.ContainsKey(field) || _scope.Ignores?.Invoke(field) == true)
             return;
         if (_differences.Count < MaxFields)
-            _differences[field] = new FieldDifference(field, left, right);
+            _differences[field] = difference;
+        else if ((difference.InLeft ?? difference.InRight) is not null)
+            _differences.TryAdd(PageComparison.Rest, difference with { Field = PageComparison.Rest });
         else
             _differences.TryAdd("body", new FieldDifference("body", null, $"more than {MaxFields} fields differ"));
     }
@@ -100,7 +124,7 @@ internal sealed class ResponseComparison
                 return;
         }
         if (Decode(left) is { } a && Decode(right) is { } b)
-            CompareContent(a.Span, b.Span);
+            CompareContent(a.Span, b.Span, left["Content-Type"].ToString());
         else
             IsComplete = false;
     }
@@ -117,15 +141,27 @@ internal sealed class ResponseComparison
         }
     }
 
-    private void CompareContent(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
+    private void CompareContent(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right, string type)
     {
         if (left.SequenceEqual(right) || JsonComparison.TryRun(left, right, this))
             return;
-        if (IsText(left) && IsText(right))
-            CompareText("body", Encoding.UTF8.GetString(left), Encoding.UTF8.GetString(right));
+        // Latin-1 keeps every byte of an older encoding.
+        Encoding? encoding =
+            Utf8.IsValid(left) && Utf8.IsValid(right) ? Encoding.UTF8
+            : type.StartsWith("text/", StringComparison.OrdinalIgnoreCase) ? Encoding.Latin1
+            : null;
+        if (encoding is not null && !left.Contains((byte)0) && !right.Contains((byte)0))
+            ComparePages(encoding.GetString(left), encoding.GetString(right), type);
         else
             Add("body", $"{left.Length} bytes", $"{right.Length} bytes, different from offset {left.CommonPrefixLength(right)}");
     }
 
-    private static bool IsText(ReadOnlySpan<byte> body) => !body.Contains((byte)0) && Utf8.IsValid(body);
+    private void ComparePages(string left, string right, string type)
+    {
+        bool isMarkup = type.Contains("html", StringComparison.OrdinalIgnoreCase) || left.AsSpan().TrimStart() is ['<', ..];
+        if (Values.Explain(left, right) is { } reason)
+            Tolerate("body", reason);
+        else
+            new PageComparison(left, right, this).Run(isMarkup);
+    }
 }

@@ -11,6 +11,8 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
     public const string CurrentTime = "current timestamp";
 
     private const int MaxPairs = 2000;
+    private const int MaxSearchedBody = 64 << 10;
+    private const int MaxNameDistance = 80;
 
     /// <summary>How much later one version may handle a request than the other.</summary>
     private static readonly TimeSpan MaxLag = TimeSpan.FromMinutes(1);
@@ -19,9 +21,13 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
     private static readonly double[] UnitsPerSecond = [1, 1e3, 1e6, 1e9];
 
     private readonly Dictionary<string, string> _pairs = [];
+    private readonly Dictionary<string, string> _credentials = [];
 
     /// <summary>The right version's ids, paths, cookies and entity tags for those of the left one, from this response.</summary>
     public IReadOnlyDictionary<string, string> Pairs => _pairs;
+
+    /// <summary>The cookies and form tokens among the pairs. They correspond even if the responses differ.</summary>
+    public IReadOnlyDictionary<string, string> Credentials => _credentials;
 
     /// <summary>Whether the response describes a new resource, whose id may have any form.</summary>
     public bool IsCreation { get; set; }
@@ -31,6 +37,14 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
     {
         if (left != right && _pairs.Count < MaxPairs)
             _pairs[left] = right;
+    }
+
+    /// <summary>Notes that two cookies or form tokens correspond.</summary>
+    public void PairCredential(string left, string right)
+    {
+        Pair(left, right);
+        if (left != right && _credentials.Count < MaxPairs)
+            _credentials[left] = right;
     }
 
     /// <summary>Pairs the addresses of a new resource, if only an id at their end differs.</summary>
@@ -61,13 +75,28 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
     /// <summary>Why two different texts are equivalent; null if they are not.</summary>
     public string? Explain(string left, string right)
     {
-        if (ExplainWords(left, right) is { } reason)
+        if ((ExplainEach(left, right, IdShapes.Tokens) ?? ExplainEach(left, right, IdShapes.Words)) is { } reason)
             return reason;
-        // The slashes of a path are also base64.
-        bool arePaths = left.StartsWith('/') && right.StartsWith('/') && left.AsSpan().CommonPrefixLength(right) > 3;
-        if (!arePaths && IdShapes.IsBase64(left) && IdShapes.IsBase64(right) && AreSameId(left, right))
-            return GeneratedId;
         return left.Contains('/') && IdMap.TranslatePath(left, Find) == right ? GeneratedId : null;
+    }
+
+    /// <summary>Why one of the <see cref="IdShapes.Tokens"/> of a text is equivalent to another; null if it is not.</summary>
+    public string? ExplainToken(ReadOnlySpan<char> text, Range token, ReadOnlySpan<char> other)
+    {
+        string left = IdShapes.Unescape(text[token].ToString()),
+            right = IdShapes.Unescape(other.ToString());
+        bool isDataUrl = text[..token.Start].EndsWith("base64,");
+        if (left == right || isDataUrl)
+            return null;
+        string? reason =
+            AreBase64(left, right) && AreSameId(left, right) ? GeneratedId
+            : AreCurrentClocks(left, right) ? CurrentTime
+            : left.StartsWith('/') && IdMap.TranslatePath(left, Find) == right ? GeneratedId
+            : ExplainNumbers(left, right) ?? ExplainEach(left, right, IdShapes.Words);
+        Range near = Math.Max(0, token.Start.Value - MaxNameDistance)..Math.Min(text.Length, token.End.Value + MaxNameDistance);
+        if (reason == GeneratedId && IdShapes.CsrfName.IsMatch(InSameTag(text[near], token.Start.Value - near.Start.Value)))
+            PairCredential(left, right);
+        return reason;
     }
 
     /// <summary>Why two different numbers are equivalent; null if they are not.</summary>
@@ -113,27 +142,50 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
 
     private string? Find(string left) => _pairs.GetValueOrDefault(left) ?? scope.Ids?.FindStored(left);
 
-    private string? ExplainWords(ReadOnlySpan<char> left, ReadOnlySpan<char> right)
+    private static ReadOnlySpan<char> InSameTag(ReadOnlySpan<char> text, int at) =>
+        text[
+            (text[..at].LastIndexOfAny('<', '>') + 1)..(
+                text[at..].IndexOfAny('<', '>') is >= 0 and int end ? at + end : text.Length
+            )
+        ];
+
+    // The slashes of a path are also base64, but its segments must be compared one by one.
+    private static bool AreBase64(string left, string right)
+    {
+        if (!IdShapes.IsBase64(left) || !IdShapes.IsBase64(right))
+            return false;
+        (string A, string B)[] segments = [.. left.Split('/').Zip(right.Split('/'))];
+        bool arePaths =
+            segments.Any(pair => pair.A.Length > 1 && pair.A == pair.B)
+            || (segments is [("", ""), _, _, ..] && segments.All(pair => pair.A.Length == pair.B.Length));
+        return !arePaths || left.EndsWith('=');
+    }
+
+    private string? ExplainEach(ReadOnlySpan<char> left, ReadOnlySpan<char> right, Regex words)
     {
         string? reason = null;
-        Regex.ValueMatchEnumerator others = IdShapes.Words.EnumerateMatches(right);
+        Regex.ValueMatchEnumerator others = words.EnumerateMatches(right);
         int leftEnd = 0,
             rightEnd = 0;
-        foreach (ValueMatch word in IdShapes.Words.EnumerateMatches(left))
+        foreach (ValueMatch word in words.EnumerateMatches(left))
         {
             if (!others.MoveNext() || !left[leftEnd..word.Index].SequenceEqual(right[rightEnd..others.Current.Index]))
                 return null;
             (leftEnd, rightEnd) = (word.Index + word.Length, others.Current.Index + others.Current.Length);
             ReadOnlySpan<char> a = left[word.Index..leftEnd],
                 b = right[others.Current.Index..rightEnd];
-            if (!a.SequenceEqual(b) && (reason = ExplainWord(a.ToString(), b.ToString())) is null)
+            if (a.SequenceEqual(b))
+                continue;
+            reason =
+                words == IdShapes.Tokens ? ExplainToken(left, word.Index..leftEnd, b) : ExplainWord(a.ToString(), b.ToString());
+            if (reason is null)
                 return null;
         }
         return left[leftEnd..].SequenceEqual(right[rightEnd..]) ? reason : null;
     }
 
     private string? ExplainWord(string left, string right) =>
-        left.Contains(':') ? (AreCurrentTimes(left, right) ? CurrentTime : null)
+        left.AsSpan().Count(':') > 1 ? (AreCurrentTimes(left, right) ? CurrentTime : null)
         : AreSameId(left, right) ? GeneratedId
         : ExplainNumbers(left, right);
 
@@ -150,7 +202,8 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
     }
 
     private bool IsInRequest(string id) =>
-        scope.Target.Contains(id, StringComparison.Ordinal) || scope.RequestBody.Span.IndexOf(Encoding.UTF8.GetBytes(id)) >= 0;
+        scope.Target.Contains(id, StringComparison.Ordinal)
+        || scope.RequestBody.Span[..Math.Min(scope.RequestBody.Length, MaxSearchedBody)].IndexOf(Encoding.UTF8.GetBytes(id)) >= 0;
 
     private bool AreCurrentTimes(string left, string right)
     {
@@ -163,6 +216,14 @@ internal sealed class ValueEquivalence(ComparisonScope scope)
         TimeSpan slack = HasZone(left) ? MaxLag : MaxZoneOffset;
         return HasZone(left) == HasZone(right) && a >= scope.Since - slack && (a - b).Duration() <= MaxLag;
     }
+
+    // Pages write dates in many ways, but the time of day alike. Time zones differ by half hours.
+    private bool AreCurrentClocks(string left, string right) =>
+        scope.Now is { } now
+        && TimeOnly.TryParseExact(left, "H:mm:ss", CultureInfo.InvariantCulture, DateTimeStyles.None, out TimeOnly a)
+        && TimeOnly.TryParseExact(right, "H:mm:ss", CultureInfo.InvariantCulture, DateTimeStyles.None, out TimeOnly b)
+        && b - a <= MaxLag
+        && (TimeOnly.FromDateTime(now.UtcDateTime) - a).TotalMinutes % 30 <= MaxLag.TotalMinutes;
 
     private static bool HasZone(string time) => time[^1] is 'Z' or 'T' || time.AsSpan(time.IndexOf(':')).ContainsAny('+', '-');
 }
