@@ -17,7 +17,7 @@ public sealed partial class NewAppReleaseCommand
             Version = Version,
             Label = string.IsNullOrEmpty(Label) ? null : Label,
             Predecessor = Predecessor,
-            Start = Start is { Length: > 0 } ? Start : defaults?.Start ?? (ParameterSetName == OfWorker ? Worker! : []),
+            Start = Start is { Length: > 0 } ? Start : defaults?.Start ?? StartWithoutRecipe(),
             Worker = Worker,
             User = User ?? defaults?.User,
             Environment = Variables(defaults?.Environment),
@@ -49,6 +49,11 @@ public sealed partial class NewAppReleaseCommand
             Expires = Expires,
         };
     }
+
+    private string[] StartWithoutRecipe() =>
+        ParameterSetName == OfImage
+            ? []
+            : Worker ?? throw new ReleaseFormatException([new("start", "is missing. Give -Start, -Worker, -Image or -Recipe.")]);
 
     private ReleaseHooks Hooks(ReleaseHooks? defaults) =>
         new()

@@ -69,8 +69,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public Version Version { get; set; } = new();
 
     /// <summary>The application's command line: the program, absolute or relative to the release, and its arguments. A container
-    /// image or a recipe has one.</summary>
-    [Parameter(Mandatory = true, Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
+    /// image or a recipe has one. Otherwise it is required, unless the release has only a -Worker.</summary>
+    [Parameter(Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
     [Parameter(Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfImage)]
     [Parameter(Position = 3, ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
     [ValidateNotNullOrEmpty]
@@ -142,7 +142,6 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     /// guest sees the programs and libraries of its node.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfFiles)]
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfRecipe)]
-    [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = OfWorker)]
     [ValidateNotNullOrEmpty]
     public string? Root { get; set; }
 

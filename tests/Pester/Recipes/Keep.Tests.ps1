@@ -2,6 +2,7 @@
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+    Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
     Import-TestedModule
     $fleet = Get-TestFleet
     $nodes = $fleet.Nodes
@@ -89,6 +90,25 @@ Describe 'A web server with -Keep' -Tag Recipes {
             Publish-AppVersion (New-Site '1.0') -Node $nodes | Wait-AppUpgrade
             $nodes | Undo-AppUpgrade kept-site 4.0 -Force
         }
+    }
+}
+
+Describe 'A release with state and no strategy' -Tag Recipes {
+    AfterAll { Remove-Application kept-store }
+
+    It 'cannot be kept, and never loses a granted folder' {
+        $with = @{ Start = 'run.sh'; Port = 'tcp/7664'; State = '/var/lib/store'; MigrateHook = '/bin/true' }
+        $old, $new = '1.0', '2.0' | ForEach-Object { New-TestRelease kept-store $_ -With $with }
+        $null = Invoke-TestNode 0 'mkdir /var/lib/kept; echo mine >/var/lib/kept/rows'
+        $null = Publish-AppVersion $old -Node $nodes[0] -NoStart
+        $null = Set-AppFolder kept-store State /var/lib/kept -GuestPath /var/lib/store -Version 1.0 -Node $nodes[0]
+        $null = Invoke-AppUpgrade $old @quick
+
+        { Invoke-AppUpgrade $new @quick -Keep 1 } | Should -Throw '*stale data*' -ErrorId 'PreflightFailed,*'
+        $null = Invoke-AppUpgrade $new @quick -Keep 0 -RemoveState -WarningAction Ignore
+
+        Get-Summary kept-store | Should -Be '1.0 Obsolete, 2.0 Running'
+        Invoke-TestNode 0 'cat /var/lib/kept/rows' | Should -Be mine
     }
 }
 

@@ -4,7 +4,7 @@ Describe 'An RQ worker <Shape>' -Tag Recipes -ForEach @(
     @{ Shape = 'alone'; App = 'rq-alone'; Port = 7665; With = @{} }
     @{
         Shape = 'beside a web server'; App = 'rq-web'; Port = 7666
-        With = @{ Start = 'busybox', 'httpd', '-f', '-p', '7667'; Port = 'tcp/7667'; Strategy = 'Single' }
+        With = @{ Start = '/bin/busybox', 'httpd', '-f', '-p', '7667'; Port = 'tcp/7667'; Strategy = 'Single' }
     }
 ) {
     BeforeAll {

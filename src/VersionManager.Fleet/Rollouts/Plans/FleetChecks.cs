@@ -70,16 +70,17 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
                 + "or roll it back with Stop-AppRollout.";
         if (Where(node => node.Find(_version)?.State == AppVersionState.Obsolete) is { } retired)
             yield return $"{_version} is obsolete on {retired}. Give the release a higher version.";
-        else if (Where(node => node.Active > _version || node.LiveVersions.Any(other => other > _version)) is { } newer)
-            yield return $"A version newer than {_version} runs on {newer}. Use a higher version, or {WayBack()}.";
+        if (Where(node => node.Active > _version || node.LiveVersions.Any(other => other > _version)) is { } newer)
+            yield return $"A version newer than {_version} runs on {newer}. Use a higher version{WayBack()}.";
         if (Where(HasConflict) is { } conflicts)
             yield return $"A different release of {_version} has run on {conflicts}. Give this one a higher version.";
     }
 
     private string WayBack() =>
-        Where(node => node.Find(_version) is not ({ State: AppVersionState.Running } or { IsRestartable: true })) is null
-            ? "Undo-AppUpgrade to go back"
-            : $"start {_version} beside it with Publish-AppVersion and then go back with Undo-AppUpgrade";
+        Where(node => node.Find(_version)?.State == AppVersionState.Obsolete) is not null ? ""
+        : Where(node => node.Find(_version) is not ({ State: AppVersionState.Running } or { IsRestartable: true })) is null
+            ? ", or Undo-AppUpgrade to go back"
+        : $", or start {_version} beside it with Publish-AppVersion and then go back with Undo-AppUpgrade";
 
     // With nothing left to do, the command would report success.
     private IEnumerable<string> Service() =>
