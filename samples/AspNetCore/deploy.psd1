@@ -19,5 +19,6 @@
     }
     Settings    = @{ Logging__LogLevel__Default = 'Warning' }
     Secrets     = 'ConnectionStrings__Redis', 'ShopPassword'
-    Rollout     = @{ Keep = 2 }
+    # The first requests to a .NET process are slow, and would dominate a small sample.
+    Rollout     = @{ Keep = 2; MinimumSample = 200 }
 }
