@@ -29,6 +29,7 @@ function Format-FleetArrival {
     ''
     'Seconds from publishing a new version of CFS on one node until the first, half and all of the nodes run it, and until ' +
     'they form one ring. The version spreads by itself. In the paper, 9 MB of changes took 7.1 minutes to reach 12 nodes.'
+    'CFS takes longer than [SourceRouter](spread.md), because each node also runs a gateway, two rings and a migration.'
     ''
     '| nodes | first | half | all | one ring |'
     '| --- | --- | --- | --- | --- |'
