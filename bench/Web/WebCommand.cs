@@ -18,6 +18,11 @@ internal static class WebCommand
         Description = "Measures only this table.",
     }.AcceptOnlyFromAmong(Gateway, ManagedPort);
 
+    private static readonly Option<FileInfo> s_beside = new Option<FileInfo>("--beside")
+    {
+        Description = "Compares the gateway only with that of another build: its vmproxy, with vmgateway in the same folder.",
+    }.AcceptExistingOnly();
+
     public static Command Create(Option<string> daemon, Option<string> results)
     {
         var command = new Command("web", "Measures the gateway and a managed port with wrk and nginx.")
@@ -27,6 +32,7 @@ internal static class WebCommand
             s_repetitions,
             s_seconds,
             s_only,
+            s_beside,
         };
         command.SetAction(
             async (arguments, cancel) =>
@@ -56,6 +62,14 @@ internal static class WebCommand
         await using var targets = new WebTargets(lab, await lab.AddHostAsync("node"), daemon);
         var wrk = new Wrk(await lab.AddHostAsync("client"));
         var run = new WebRun(wrk, arguments.GetValue(s_repetitions), arguments.GetValue(s_seconds));
+        if (arguments.GetValue(s_beside) is { } otherDaemon)
+        {
+            await using var other = new WebTargets(lab, await lab.AddHostAsync("other"), otherDaemon.FullName);
+            WebTarget[] pair = [await other.StartGatewayAsync("other build"), await targets.StartGatewayAsync("this build")];
+            Write(results, "gateway-builds", await run.CompareAsync(pair, ["GET", "POST"], cancel));
+            return;
+        }
+
         string? only = arguments.GetValue(s_only);
         if (only is null or Gateway)
             Write(results, Gateway, await run.CompareAsync(await targets.StartProxiesAsync(), ["GET", "POST"], cancel));

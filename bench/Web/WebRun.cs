@@ -41,7 +41,7 @@ internal sealed class WebRun(Wrk wrk, int repetitions, int seconds)
         Dictionary<WebTarget, List<WebSample>> samples = targets.ToDictionary(target => target, _ => new List<WebSample>());
         for (int repetition = 1; repetition <= repetitions; repetition++)
         {
-            foreach (WebTarget target in targets)
+            foreach (WebTarget target in repetition % 2 == 1 ? targets : Enumerable.Reverse(targets))
             {
                 cancel.ThrowIfCancellationRequested();
                 Console.Error.WriteLine($"{method}, {repetition} of {repetitions}: {target.Name}");

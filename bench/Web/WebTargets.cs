@@ -35,14 +35,7 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
     /// <summary>Reverse proxies on the node. All forward to a guest, so their packets take the same path.</summary>
     public async Task<WebTarget[]> StartProxiesAsync()
     {
-        GuestInfo guest = await RunAsync(
-            Release("single") with
-            {
-                Gateway = Gateway(SinglePort),
-                Strategy = ReleaseStrategy.Single,
-            },
-            NginxPort
-        );
+        GuestInfo guest = await RunSingleAsync();
         await RunAsync(Release("no-strategy") with { Gateway = Gateway(NoStrategyPort) }, NginxPort);
         string upstream = $"{guest.PrivateAddress}:{NginxPort}";
         string[] haproxy = ["haproxy", "-db", "-f", WriteHaProxyConfiguration(upstream)];
@@ -54,6 +47,13 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
             new("gateway, single", At(SinglePort), await _node.GatewayProcessAsync("single")),
             new("gateway, no strategy", At(NoStrategyPort), await _node.GatewayProcessAsync("no-strategy")),
         ];
+    }
+
+    /// <summary>Only the gateway with the single strategy.</summary>
+    public async Task<WebTarget> StartGatewayAsync(string name)
+    {
+        await RunSingleAsync();
+        return new(name, At(SinglePort), await _node.GatewayProcessAsync("single"));
     }
 
     /// <summary>nginx without a proxy: on a host with no rules, on the node, behind a container's NAT, and in a guest.</summary>
@@ -107,6 +107,9 @@ internal sealed class WebTargets(Lab lab, LabHost host, string daemonPath) : IAs
         ReleaseManifestReader.ReadGateway(JsonElement.Parse($$"""{ "listen": "tcp/{{port}}", "upstream": {{NginxPort}} }"""));
 
     private IPEndPoint At(int port) => new(host.Address, port);
+
+    private Task<GuestInfo> RunSingleAsync() =>
+        RunAsync(Release("single") with { Gateway = Gateway(SinglePort), Strategy = ReleaseStrategy.Single }, NginxPort);
 
     private Task<GuestInfo> RunAsync(ReleaseManifest release, int port) =>
         _node.RunAsync(release, "nginx.conf", Encoding.UTF8.GetBytes(Nginx.Configuration(port)));
