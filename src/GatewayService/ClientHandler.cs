@@ -35,11 +35,8 @@ internal sealed partial class ClientHandler(
             Patience? retries = null;
             while ((routes = await door.WaitForVersionAsync(context)) is not null)
             {
-                if (assets.TryServe(context, routes, out Task? asset))
-                {
-                    await asset;
+                if (await assets.TryServeAsync(context, routes.ReadOrder[0]))
                     return;
-                }
                 if (policy.Classify(context.Request, routes) is not { } kind)
                     break;
                 if (await passThrough.TryForwardAsync(context, routes, kind))

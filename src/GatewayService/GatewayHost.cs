@@ -117,7 +117,7 @@ internal static class GatewayHost
         services.AddHttpForwarder().AddSingleton<UpstreamClient>().AddSingleton<UpstreamForwarder>();
         services.AddSingleton<PlainReader>().AddSingleton<TranslatedReader>().AddSingleton<ReadForwarder>();
         services.AddSingleton<PassThroughPolicy>().AddSingleton<PassThroughForwarder>();
-        services.AddSingleton(new AssetServer(options.DataFolder));
+        services.AddSingleton(provider => new AssetServer(options.DataFolder, provider.GetRequiredService<UpstreamClient>()));
         services
             .AddSingleton<WriteTranslator>()
             .AddSingleton<WriteSender>()

@@ -38,8 +38,10 @@ internal static class HealthChecks
             return true;
 
         IHeaderDictionary headers = request.Headers;
+        // Caddy and Traefik have the agent of every Go program.
         if ((string?)headers.UserAgent is { } agent)
-            return agent.AsSpan().ContainsAny(Agents);
+            return agent.AsSpan().ContainsAny(Agents)
+                || (path is "/ping" or "/status" && agent.StartsWith("Go-http-client/", StringComparison.Ordinal));
 
         // HAProxy sends no header but those configured, and a configured host rarely has a port.
         return (HttpProtocol.IsHttp10(request.Protocol) || headers.Connection == "close")
@@ -49,7 +51,9 @@ internal static class HealthChecks
     }
 
     private static bool IsUsualPath(ReadOnlySpan<char> path) =>
-        path is "/up" or "/ready" or "/alive" or "/health/live" or "/health/ready"
+        path is "/up" or "/ready" or "/alive"
+        || path.StartsWith("/actuator/health")
+        || path is "/health/live" or "/health/ready"
         || path[(path.LastIndexOf('/') + 1)..]
             is "health"
                 or "_health"

@@ -1,16 +1,23 @@
 using System.Runtime.InteropServices;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
+using VersionManager.GatewayService.Messages;
 
 namespace VersionManager.GatewayService.Statistics;
 
 /// <summary>What the statistics need of a request. It can outlive the request.</summary>
-internal readonly record struct MeteredRequest(string Method, string Path, int Hash, bool IsHealthCheck)
+internal readonly record struct MeteredRequest(string Method, string Path, int Hash, bool IsHealthCheck, bool HasQuery = false)
 {
     public static MeteredRequest Of(HttpContext context)
     {
         string path = context.Request.Path.Value ?? "";
-        return new(context.Request.Method, path, KnownUrls.HashOf(context), HealthChecks.Matches(context.Request, path));
+        return new(
+            context.Request.Method,
+            path,
+            KnownUrls.HashOf(context),
+            HealthChecks.Matches(context.Request, path),
+            context.Request.QueryString.HasValue
+        );
     }
 }
 
@@ -65,7 +72,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
                 if (counter.Route.IsRemoved)
                     _routes.Remove(counter);
                 else
-                    rows.Add(new(counter.Route.Name, counter.Status, counter.Kind, count));
+                    rows.Add(new(counter.Route.Name, counter.Status, counter.Kind, count) { HasQuery = counter.HasQuery });
             }
         }
         return rows;
@@ -89,7 +96,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
     private Counter CounterOf(MeteredRequest request, int status, UrlKind kind)
     {
         Urls.Record(request.Hash, works: status < StatusCodes.Status400BadRequest);
-        return new(catalog.Find(request.Method, request.Path, status), status, kind);
+        return new(catalog.Find(request.Method, request.Path, status), status, kind, request.HasQuery && status >= 500);
     }
 
     private void Stop(LinkedListNode<long> start, Counter? response)
@@ -113,7 +120,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
             (isBackground ? _background : _counters).Record(time.GetElapsedTime(start.Value), isError: false);
     }
 
-    private readonly record struct Counter(NamedRoute Route, int Status, UrlKind Kind);
+    private readonly record struct Counter(NamedRoute Route, int Status, UrlKind Kind, bool HasQuery);
 
     /// <summary>One attempt. It counts as one request, and as at most one error, which may follow its headers.</summary>
     internal sealed class Measurement(RequestMeter meter, LinkedListNode<long> start, MeteredRequest request) : IDisposable
@@ -122,7 +129,8 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         private bool _hasFailed;
 
         /// <summary>Records the arrival of the response headers.</summary>
-        public void Responded(HttpResponseMessage response) => Record((int)response.StatusCode);
+        public void Responded(HttpResponseMessage response) =>
+            Record(Grpc.IsServerError(response) ? RouteCount.Broken : (int)response.StatusCode);
 
         /// <summary>Records a failure for which the version is responsible.</summary>
         public void Fail() => Record(RouteCount.Broken);

@@ -29,6 +29,7 @@ internal sealed class RouteCatalog
     // More names than this in one folder are data, such as the titles of articles.
     private const int FolderLimit = 50;
     private const int MaxLength = 160;
+    private const string Other = "{other}";
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromHours(1);
 
@@ -70,7 +71,7 @@ internal sealed class RouteCatalog
         {
             ReadOnlySpan<char> segment = path[range],
                 extension = default;
-            if (IsHashedFile(segment))
+            if (AssetNames.IsHashedFile(segment))
             {
                 extension = Path.GetExtension(segment);
                 segment = RouteCount.HashedFile;
@@ -87,19 +88,8 @@ internal sealed class RouteCatalog
         return length;
     }
 
-    // Such as main.3f2a9c.js or index-BxKqraZe.css, as opposed to site.css.
-    private static bool IsHashedFile(ReadOnlySpan<char> name)
-    {
-        if (!AssetNames.IsStaticFile(name))
-            return false;
-        ReadOnlySpan<char> stem = Path.GetFileNameWithoutExtension(name);
-        return stem.ContainsAnyInRange('0', '9')
-            || stem.ContainsAnyInRange('A', 'Z')
-            || (stem.IndexOfAny('.', '-') is >= 0 and int separator && stem.Length - separator > 8);
-    }
-
     private static string FolderOf(string name) =>
-        name[..(name.AsSpan(..^1).LastIndexOf('/') is > 0 and int last ? last + 1 : ^0)] + "*";
+        name[..(name.AsSpan(..^1).LastIndexOf('/') is > 0 and int last ? last + 1 : ^0)] + Other;
 
     private NamedRoute Admit(string name, int status)
     {
@@ -124,7 +114,7 @@ internal sealed class RouteCatalog
             _failing++;
             route = _routes[name] = new(name);
         }
-        return route ?? _routes.GetOrAdd($"{name[..name.IndexOf(' ', StringComparison.Ordinal)]} /*", text => new(text));
+        return route ?? _routes.GetOrAdd($"{name[..name.IndexOf(' ', StringComparison.Ordinal)]} /{Other}", text => new(text));
     }
 
     private void Count(NamedRoute route)

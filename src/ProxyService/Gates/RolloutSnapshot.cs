@@ -36,7 +36,7 @@ internal sealed record RolloutSnapshot(
         field ??= New?.Health.Routes?.Latest is { } now
             ? new(
                 Since(now, Window.Start.New.Routes),
-                [],
+                Since(now, Window.StepStart.New.Routes),
                 [],
                 Policy.CountSample(Since(now, Window.StepStart.New.Routes)),
                 (Now - New.Health.History.TimeOfFirstAfter(Window.Start.New))?.TotalSeconds ?? 0

@@ -12,6 +12,7 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
     : SupervisedLoop(clock)
 {
     private const string SourceFile = "source";
+    private const int MaxOrphans = 2;
     private const UnixFileMode Readable =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
     private const UnixFileMode Listable =
@@ -134,16 +135,15 @@ internal sealed class AssetFolders(ReleaseStore store, GatewayFolders folders, T
             return;
         foreach (string root in Directory.GetDirectories(folders.Data.Gateways, AssetNames.FolderOf("*")))
         {
-            // Older versions than the latest two lost their clients at an earlier deployment.
-            string[] all = [.. Directory.GetDirectories(root).OrderByDescending(VersionOf)];
+            string[] all = Directory.GetDirectories(root);
             foreach (string folder in all.Except(wanted))
-            {
                 _orphans.TryAdd(folder, Clock.GetTimestamp());
-                if (
-                    VersionOf(folder) is not null
-                    && all.Take(2).Contains(folder)
-                    && Clock.GetElapsedTime(_orphans[folder]) < Grace
-                )
+            foreach ((int rank, string folder) in all.Except(wanted).OrderByDescending(folder => _orphans[folder]).Index())
+            {
+                // A version with two stored successors lost its clients at an earlier deployment.
+                bool wasLatest =
+                    VersionOf(folder) is { } version && all.Intersect(wanted).Count(other => VersionOf(other) > version) < 2;
+                if (wasLatest && rank < MaxOrphans && Clock.GetElapsedTime(_orphans[folder]) < Grace)
                 {
                     _pending.Writer.TryWrite(true);
                     continue;

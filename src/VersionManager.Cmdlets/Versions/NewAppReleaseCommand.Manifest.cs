@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Globalization;
 using VersionManager.Contracts.Releases;
-using VersionManager.Fleet.Releases;
 
 namespace VersionManager.Cmdlets;
 

@@ -103,6 +103,9 @@ public static class Capability
     /// <summary>Obeys rollout records, and serves <c>/v1/rollouts</c>.</summary>
     public const string Rollouts = "rollouts";
 
+    /// <summary>Samples routes and memory for rollouts, and honours accepted statuses.</summary>
+    public const string RouteGates = "route-gates";
+
     /// <summary>Reports pending settings, and restores those that last worked when a rollout fails.</summary>
     public const string SettingRollback = "setting-rollback";
 
@@ -169,6 +172,7 @@ public static class Capability
         ReleaseWorker,
         ReleaseWorkingFolder,
         Rollouts,
+        RouteGates,
         SettingRollback,
         Settings,
         Shadows,

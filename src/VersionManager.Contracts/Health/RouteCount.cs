@@ -15,6 +15,10 @@ public sealed record RouteCount(string Route, int Status, UrlKind Kind, long Cou
     /// <summary>Stands for the name of a static file that changes with its content.</summary>
     public const string HashedFile = "{file}";
 
+    /// <summary>Whether these are server errors of requests with a query, which the route's name does not show.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasQuery { get; init; }
+
     /// <summary>The first digit of the status. 101 and 304 are successes, so they have 2.</summary>
     [JsonIgnore]
     public int Class => Status is < 200 or 304 ? 2 : Math.Min(5, Status / 100);

@@ -35,6 +35,17 @@ public static class AssetNames
     /// <summary>Whether <see cref="MediaTypeOf"/> knows the file.</summary>
     public static bool IsStaticFile(ReadOnlySpan<char> path) => MediaTypeOf(path) is not null;
 
+    /// <summary>Whether a static file's name may have a hash, as main.3f2a9c.js has and site.css has not.</summary>
+    public static bool IsHashedFile(ReadOnlySpan<char> name)
+    {
+        if (!IsStaticFile(name))
+            return false;
+        ReadOnlySpan<char> stem = Path.GetFileNameWithoutExtension(name);
+        return stem.ContainsAnyInRange('0', '9')
+            || stem.ContainsAnyInRange('A', 'Z')
+            || (stem.IndexOfAny('.', '-') is >= 0 and int separator && stem.Length - separator > 8);
+    }
+
     /// <summary>The folder beside a gateway's data folder that has a folder of assets for each version.</summary>
     public static string FolderOf(string gatewayFolder) => Path.TrimEndingDirectorySeparator(gatewayFolder) + ".assets";
 

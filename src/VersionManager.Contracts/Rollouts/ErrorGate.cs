@@ -17,7 +17,11 @@ internal static class ErrorGate
 
     public static GateResult Evaluate(GateComparison data)
     {
-        RouteCount[] failures = [.. data.NewRoutes.All.Where(row => row.Class == 5)];
+        // The windows of a node's guard can reach into earlier steps.
+        RouteTable routes = data.IsLocal
+            ? data.NewRoutes
+            : RouteTable.Of(data.Serving.Select(node => node.New), all => all.Recent);
+        RouteCount[] failures = [.. routes.All.Where(row => row.Class == 5)];
         var now = Proportion.OfErrors(data.New.Current);
         double excused = Math.Min(now.Hits, failures.Where(row => IsExcused(data, row)).Sum(row => row.Count));
         now = new(now.Hits - excused, now.Trials - excused);

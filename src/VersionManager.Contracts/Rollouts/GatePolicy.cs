@@ -22,7 +22,9 @@ public sealed record GatePolicy(
 
     /// <summary>The number of responses that count towards <see cref="MinimumSample"/>.</summary>
     public long CountSample(IEnumerable<RouteCount> rows) =>
-        rows.Where(row => row.IsFromClients && Accepted?.Any(rule => rule.Status is null && rule.Covers(row)) != true)
+        rows.Where(row =>
+                row.IsFromClients && Accepted?.Any(rule => (rule.Status is null || row.Class >= 4) && rule.Covers(row)) != true
+            )
             .Sum(row => row.Count);
 
     /// <summary>The same policy, which accepts more.</summary>

@@ -66,7 +66,7 @@ public sealed record Observations(
 
 /// <summary>The responses of a version by route.</summary>
 /// <param name="Current">Those since the new version's first request in the rollout.</param>
-/// <param name="Recent">The old version's since a minute or two before the rollout; empty for the new one.</param>
+/// <param name="Recent">The old version's since a minute or two before the rollout; the new one's in this step.</param>
 /// <param name="Total">The old version's since the gateway started; empty for the new one.</param>
 /// <param name="ClientRequests">How many of the current step count towards the minimum sample.</param>
 /// <param name="Seconds">The time since the new version's first response in the rollout.</param>

@@ -36,7 +36,7 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
     private UrlKind GroupOf(RouteCount row) => GroupOf(row, row.Class);
 
     private UrlKind GroupOf(RouteCount row, int statusClass) =>
-        row.Kind is UrlKind.Known or UrlKind.HealthCheck ? row.Kind
+        row.Kind is UrlKind.Known or UrlKind.HealthCheck && _fleet.ShouldWork(row) ? row.Kind
         : statusClass == 2 || (statusClass == 5 && _fleet.ShouldWork(row)) ? UrlKind.Known
         : UrlKind.Unknown;
 
@@ -84,8 +84,23 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
 
     private GateResult? JudgeServerErrors(Change change)
     {
-        if (change.Group == UrlKind.Unknown || !_fleet.Total[change.Example.Route].Any())
-            return Suspect(change, "These URLs are not known to work in the old version, so a client may be at fault.");
+        string route = change.Example.Route;
+
+        // Each gateway knows only its own URLs, but a plain route that works on another node is the same URL.
+        bool worksElsewhere =
+            !change.Example.HasQuery
+            && !route.Contains('{', StringComparison.Ordinal)
+            && _fleet.Total[route].All(row => row.Class < 4);
+        bool shouldWork =
+            change.Group != UrlKind.Unknown
+            || (change.IsTotal && (worksElsewhere || EvidenceOfLostSuccesses(change) >= StrongEvidence));
+        if (!shouldWork || !_fleet.Total[route].Any())
+        {
+            // An operator has approved those of earlier steps.
+            return nodes.Any(node => node.New?.Routes?.Recent.Any(row => row.Route == route && row.Class == 5) == true)
+                ? Suspect(change, "These URLs are not known to work in the old version, so a client may be at fault.")
+                : null;
+        }
         if (IsClear(change))
             return Fail(change);
         return change.IsTotal
@@ -109,12 +124,15 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
                 ? null
                 : change.Result.Note("These URLs are not known to work in the old version, and the route's others succeed.");
 
-        // A rate limit rejects all clients because of one.
-        bool isProven =
-            change.Group == UrlKind.Unknown
-                ? IsSilent(change) && _own.HasUniqueUrls(route)
-                : IsSilent(change) || lost >= StrongEvidence || (status is 404 or 405 && !route.AsSpan().ContainsAny('{', '*'));
-        return change.IsTotal && isProven && status != 429 && IsClear(change)
+        // A page may have been deleted since the old version last served it.
+        bool isMissing =
+            status is 404 or 405
+            && !route.Contains('{', StringComparison.Ordinal)
+            && _fleet.Current[route].Any(row => row.Class < 4);
+        bool isProven = change.Group != UrlKind.Unknown && (isMissing || lost >= StrongEvidence || IsSilent(change));
+
+        // Credentials expire, and a rate limit may reject all clients because of one.
+        return change.IsTotal && isProven && status is not (401 or 429) && IsClear(change)
             ? Fail(change).Note(accept)
             : Suspect(change, accept);
     }
@@ -133,7 +151,7 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
         change.Example.Class > 2
         && change.Group != UrlKind.HealthCheck
         && Others(_now.All, change) == 0
-        && _own.Recent.Successes > 0
+        && RouteTable.SuccessesOf(_own.Recent[change.Example.Route]) > 0
         && nodes.Any(node => node.New?.Routes?.Seconds >= SilentSeconds);
 
     private static long Others(IEnumerable<RouteCount> rows, Change change) =>

@@ -35,7 +35,7 @@ public sealed class RouteStatisticsTests
             .Count();
 
         Assert.InRange(routes, 1, RouteCatalog.Limit + 1);
-        Assert.Equal(leavesRoom ? "GET /checkout" : "GET /*", catalog.Find("GET", "/checkout", 200).Name);
+        Assert.Equal(leavesRoom ? "GET /checkout" : "GET /{other}", catalog.Find("GET", "/checkout", 200).Name);
     }
 
     [Theory]

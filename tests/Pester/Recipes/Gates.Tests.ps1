@@ -4,26 +4,29 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
     $fleet = Get-TestFleet
-    $nodes, $addresses = $fleet.Nodes, $fleet.Hosts.Address
+    $nodes, $addresses = $fleet.Nodes, ($fleet.Hosts | ForEach-Object Address)
     $site = "http://$($addresses[0]):7480"
     $state = @{ Version = 0; Clients = @() }
 
     function New-Site([string] $Rule, [string] $Command, [hashtable] $With = @{}) {
         $number = ++$state.Version
-        $temporary = 'client_body', 'fastcgi', 'proxy', 'scgi', 'uwsgi' | ForEach-Object { "${_}_temp_path /tmp/site;" }
+        $plain = $number -eq 1 ? 'old' : 'config'
+        $temporary =  'client_body', 'fastcgi', 'proxy', 'scgi', 'uwsgi' | ForEach-Object { "${_}_temp_path /tmp/site;" }
         $files = @{
             'run.sh'                    = "#!/bin/sh`n$Command`nexec /usr/sbin/nginx -e stderr -p `$PWD -c nginx.conf`n"
             'nginx.conf'                = @"
 daemon off; pid /tmp/site.pid; events {}
 http { access_log off; log_not_found off; $temporary server {
-    listen 7482; root public;
+    listen 7482; root public; default_type text/html;
     if (`$uri = /status) { return 200; }
     $Rule
     location ~ ^/(items/\d|checkout|)$ { return 200 "$number"; }
+    location = /assets/config.js { default_type text/javascript; return 200 generated; }
     location /assets { try_files `$uri /; }
 } }
 "@
             "public/assets/$number.js"  = "script $number"
+            "public/assets/$plain.js"   = 'plain'
             "public/assets/$number.php" = 'source'
             'public/assets/site.css'    = "style $number"
         }
@@ -116,6 +119,8 @@ Describe 'A rollout behind HAProxy' -Tag Recipes {
         Get-Page /assets/1.js | Should -Be 'script 1'
         Get-Page /assets/$new.js | Should -Be "script $new"
         Get-Page /assets/site.css | Should -Be "style $new", 'style 1'
+        Get-Page /assets/old.js | Should -Be plain
+        Get-Page /assets/config.js | Should -Be generated
         Get-Page /assets/1.php | Should -Be $new, 'source'
 
         $null = Stop-AppRollout site -Node $nodes -Confirm:$false

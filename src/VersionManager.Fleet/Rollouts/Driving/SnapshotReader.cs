@@ -63,6 +63,7 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         return snapshot with
         {
             Status = status,
+            LacksRouteGates = !view.Capabilities.Has(Capability.RouteGates),
             SupportsPruning = view.Capabilities.Has(Capability.Prune),
             Active = IsFailedFirstDeployment(snapshot, status) ? null : status.Active,
             Peers = [.. peers.Except([view.Address])],

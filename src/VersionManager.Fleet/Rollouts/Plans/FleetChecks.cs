@@ -26,6 +26,9 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
         }
         foreach (string warning in _planner.Old.Warnings())
             yield return warning;
+        if (!_planner.IsFirstDeployment && Where(node => node.LacksRouteGates) is { } outdated)
+            yield return $"The daemons of {outdated} are too old for the gates of routes and memory, and for -AcceptStatus. "
+                + "Upgrade them with Install-VmNode.";
         if (fleet.OutsidePeers.Any())
             yield return $"The peers {NodeNames.Of(fleet.OutsidePeers)} are outside the rollout. {_version} cannot reach them "
                 + "while it is open, and they follow without gates on completion.";

@@ -5,6 +5,8 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Watches the built-in gates while the observation time passes, the scripts run and the sample fills.</summary>
 internal sealed class GateStep(StepContext context)
 {
+    private const double ApprovedMemoryGrowth = 1.5;
+
     private readonly GateSampler _sampler = new(context);
     private IReadOnlyList<GateResult> _results = [];
 
@@ -88,7 +90,7 @@ internal sealed class GateStep(StepContext context)
         }
     }
 
-    // Routes are judged over the whole rollout, so an approved change would pause every later step again.
+    // An approved change of statuses or memory would otherwise pause every later step again.
     private RolloutRecord AcceptChanges(RolloutRecord next)
     {
         if (context.Step.Kind == StepKind.Approval)
@@ -97,7 +99,7 @@ internal sealed class GateStep(StepContext context)
         [
             .. _results.Where(result =>
                 result is { Outcome: GateOutcome.Inconclusive, Status: < 500 }
-                && result.Route?.Contains('*', StringComparison.Ordinal) == false
+                || (result is { Outcome: GateOutcome.Inconclusive, Gate: GateRules.Memory } && result.Baseline > 0)
             ),
         ];
         if (changes.Length > 0)
@@ -108,14 +110,21 @@ internal sealed class GateStep(StepContext context)
                         change with
                         {
                             Outcome = GateOutcome.Passed,
-                            Message = $"The approval accepts {change.Route} {change.Status} for this rollout.",
+                            Message =
+                                $"The approval accepts {(change.Route is null ? "this memory use" : $"{change.Route} {change.Status}")} for this rollout.",
                         }
                     ),
                 ]
             );
+        GatePolicy gates = changes.FirstOrDefault(change => change.Route is null) is { Value: { } used, Baseline: { } old }
+            ? next.Gates with
+            {
+                MaxMemoryRatio = Math.Ceiling(ApprovedMemoryGrowth * used / old),
+            }
+            : next.Gates;
         return next with
         {
-            Gates = next.Gates.Accepting([
+            Gates = gates.Accepting([
                 .. changes.Select(change => StatusRule.Parse($"{change.Route} {change.Status}")).OfType<StatusRule>(),
             ]),
         };
