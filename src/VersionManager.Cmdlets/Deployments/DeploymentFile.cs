@@ -49,7 +49,7 @@ internal sealed class DeploymentFile
 
     /// <summary>The path itself if it names a .psd1 file, or the folder's deployment file, or null.</summary>
     public static string? Find(string path) =>
-        Directory.Exists(path) ? In(path, DefaultName).Max(StringComparer.Ordinal)
+        Directory.Exists(path) ? In(path, DefaultName).Where(file => !IsForeign(file, path)).Max(StringComparer.Ordinal)
         : path.EndsWith(".psd1", StringComparison.OrdinalIgnoreCase) ? path
         : null;
 
@@ -115,6 +115,17 @@ internal sealed class DeploymentFile
     }
 
     public ReleaseException Error(Ast? at, string message) => ErrorAt(at?.Extent, message);
+
+    // A finished release may contain another tool's file of this name.
+    private static bool IsForeign(string file, string folder) =>
+        File.Exists(Path.Combine(folder, Contracts.WellKnown.ManifestName))
+        && Parser.ParseFile(file, out _, out ParseError[] errors) is var script
+        && errors is []
+        && (script.Find(part => part is HashtableAst, false) as HashtableAst)?.KeyValuePairs.Count(pair =>
+            Keys.Contains(pair.Item1.Extent.Text.Trim('\'', '"'), StringComparer.OrdinalIgnoreCase)
+        )
+            is null
+                or < 2;
 
     private static string[] In(string folder, string pattern) =>
         Directory.GetFiles(folder, pattern, new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive });

@@ -71,7 +71,12 @@ internal sealed class ParameterSection
         {
             PropertyInfo parameter = Find($"{key}", null);
             object value = values[key] ?? throw _file.Error(null, $"The override of {_name}.{key} is null.");
-            _values[parameter] = Bind(parameter, value, null, FromShell);
+            value = Bind(parameter, value, null, FromShell);
+
+            // Replacing the file's exclusions would ship .env and .git.
+            _values[parameter] = (parameter.Name, this[parameter.Name], value) is ("Exclude", string[] first, string[] more)
+                ? first.Concat(more).ToArray()
+                : value;
         }
     }
 
@@ -168,7 +173,15 @@ internal sealed class ParameterSection
         // The cmdlet would take a name for a file if the current location has one.
         if (local.OrName && path is not ['.' or '~', ..] && !Path.IsPathRooted(path))
         {
-            if (path.Contains(':') || !(Path.Exists(resolve(path)) || Path.Exists(FromShell(path))))
+            bool isLocal = path.Contains(':')
+                ? Path.Exists(Path.Combine(resolve("."), path))
+                    || (
+                        path.Split('/') is [var first, _, ..]
+                        && !first.AsSpan().ContainsAny('.', ':')
+                        && Path.Exists(resolve(first))
+                    )
+                : Path.Exists(resolve(path)) || Path.Exists(FromShell(path));
+            if (!isLocal)
                 return path;
         }
         LocalFiles.Add(resolve(path));

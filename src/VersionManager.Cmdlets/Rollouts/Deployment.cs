@@ -29,7 +29,10 @@ internal sealed class Deployment(DeploymentFile file, PSCmdlet caller)
     public string Folder => (string?)Release["Path"] ?? file.Folder;
 
     /// <summary>The keys, inventories and other files that it names.</summary>
-    public IEnumerable<string> LocalFiles => new[] { Nodes, Install, Release, Rollout }.SelectMany(section => section.LocalFiles);
+    public IEnumerable<string> LocalFiles =>
+        new[] { Nodes, Install, Release, Rollout }
+            .SelectMany(section => section.LocalFiles)
+            .Where(path => path != Folder || Release["Image"] is not null);
 
     /// <summary>The settings and secrets by name. A secret is null if its environment variable is not set.</summary>
     public Dictionary<string, SetSettingRequest?> ReadSettings()

@@ -58,6 +58,8 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             release.Manifest.Application != deployment.Application ? $"is of the application {release.Manifest.Application}"
             : _private.FindIn(release.Manifest) is { } file ? $"includes '{file}', which must not reach the nodes"
             : null;
+        foreach (string key in _private.KeysIn(release.Manifest))
+            caller.WriteWarning($"The release includes the private key '{key}'. Unless the nodes need it, add it to Exclude.");
         return fault is null
             ? release
             : throw deployment.File.Error(null, $"The release in '{_folder}' {fault}. Make it again with -Version.");

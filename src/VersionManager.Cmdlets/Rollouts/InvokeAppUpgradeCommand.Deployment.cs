@@ -27,6 +27,12 @@ public sealed partial class InvokeAppUpgradeCommand
     [ValidateNotNull]
     public IDictionary? Release { get; set; }
 
+    /// <summary>Secrets of the deployment file to replace with the values of $env:VM_SECRET_NAME. Otherwise, only nodes that lack
+    /// a secret get it.</summary>
+    [Parameter]
+    [ValidateNotNullOrEmpty]
+    public string[]? UpdateSecret { get; set; }
+
     // Other nodes of the session may belong to another application or environment.
     private protected override IEnumerable<NodeReference> TargetNodes =>
         _listed is null ? base.TargetNodes : Node?.SelectMany(MatchListed) ?? _listed;
@@ -54,9 +60,10 @@ public sealed partial class InvokeAppUpgradeCommand
     {
         if (DeploymentFile.Find(subject) is not { } path)
         {
-            if (Version is not null || Release is not null)
+            if (Version is not null || Release is not null || UpdateSecret is not null)
                 throw Refusal(
-                    $"-Version and -Release need a {DeploymentFile.DefaultName} in '{subject}'. See New-AppDeployment."
+                    $"-UpdateSecret, -Version and -Release need a {DeploymentFile.DefaultName} in '{subject}'. "
+                        + "See New-AppDeployment."
                 );
             return;
         }
@@ -104,7 +111,13 @@ public sealed partial class InvokeAppUpgradeCommand
     private void Deploy(Deployment deployment, NodeReference[] nodes, RolloutAuthor author)
     {
         var settings = deployment.ReadSettings();
-        NodePreparation needs = Execute((_, work) => NodePreparation.ReadAsync(deployment.Application, settings, nodes, work));
+        if (UpdateSecret?.FirstOrDefault(name => settings.GetValueOrDefault(name) is not { IsSecret: true }) is { } unset)
+            throw Refusal(
+                $"-UpdateSecret needs {unset} in Secrets, and its value in $env:{NodePreparation.SecretPrefix}{unset}."
+            );
+        NodePreparation needs = Execute(
+            (_, work) => NodePreparation.ReadAsync(deployment.Application, settings, UpdateSecret ?? [], nodes, work)
+        );
         using ScratchFolder? scratch = IsWhatIf ? new ScratchFolder() : null;
         var source = new DeploymentRelease(deployment, this, KeyFiles());
         ReleaseFolder release = Version is null ? source.Load() : source.Make(Version, scratch, Cancellation);

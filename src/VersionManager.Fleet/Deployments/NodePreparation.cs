@@ -35,6 +35,7 @@ internal sealed class NodePreparation
     public static async Task<NodePreparation> ReadAsync(
         string application,
         IReadOnlyDictionary<string, SetSettingRequest?> settings,
+        IReadOnlyCollection<string> replacedSecrets,
         IReadOnlyList<NodeReference> nodes,
         FleetWork work
     )
@@ -50,10 +51,24 @@ internal sealed class NodePreparation
             let present = stored
                 .GetValueOrDefault(node)
                 ?.FirstOrDefault(each => each.Application == application && each.Name == wanted.Key)
-            where present is null || (wanted.Value is { } request && (request.IsSecret || request.Value != present.Value))
+            where
+                present is null
+                || (
+                    wanted.Value is { } request
+                    && (request.IsSecret ? replacedSecrets.Contains(wanted.Key) : request.Value != present.Value)
+                )
             select (node, wanted.Key, wanted.Value)
         );
         result.RequireSecrets();
+
+        // A variable may be left over from another application or environment.
+        foreach (string name in settings.Where(wanted => wanted.Value is { IsSecret: true }).Select(wanted => wanted.Key))
+        {
+            if (result._changes.Count(change => change.Name == name) < nodes.Count - result.Unreachable.Count)
+                work.Output.WriteWarning(
+                    $"Nodes that have the secret {name} keep their value. -UpdateSecret {name} replaces it."
+                );
+        }
         return result;
     }
 

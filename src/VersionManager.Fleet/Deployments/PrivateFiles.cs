@@ -8,6 +8,7 @@ namespace VersionManager.Fleet.Deployments;
 internal sealed class PrivateFiles(string folder, IEnumerable<string> paths)
 {
     private const int MaximalLinks = 40;
+    private const int LargestKey = 16 << 10;
 
     private readonly string[] _inside =
     [
@@ -27,9 +28,19 @@ internal sealed class PrivateFiles(string folder, IEnumerable<string> paths)
     /// <summary>One of these files that a release has; null if it has none.</summary>
     public string? FindIn(ReleaseManifest release) =>
         release
-            .Files.Select(file => file.Path)
+            .Files.SelectMany(file => TreeIndex.ParentsOf(file.Path).Append(file.Path))
             .Intersect(_inside, OperatingSystem.IsLinux() ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault();
+
+    /// <summary>The private keys near the top of a release, such as those of another environment's inventory.</summary>
+    public IEnumerable<string> KeysIn(ReleaseManifest release) =>
+        from file in release.Files
+        where file.Size < LargestKey && file.Path.AsSpan().Count('/') <= 2
+        let path = Path.Combine(folder, file.Path)
+        where
+            File.Exists(path)
+            && File.ReadLines(path).FirstOrDefault()?.EndsWith("PRIVATE KEY-----", StringComparison.Ordinal) == true
+        select file.Path;
 
     // The path without symbolic links.
     private static string Real(string path, int links = 0)

@@ -82,6 +82,14 @@ internal sealed class ImageRelease
             given.Start.Count > 0 ? given.Start : [.. (_image.Entrypoint ?? []).Concat(_image.Command ?? []).OfType<string>()];
         if (start.Count == 0)
             throw _archive.Fault("does not say which program it runs. Give the command line with -Start.");
+
+        // The image's ports, health check and signal are those of its server.
+        bool isWorker = given.IsWorkerOnly();
+        if (given is { Worker: not null, Start.Count: 0 } && given.HasNoClients())
+            _warnings.Add(
+                $"The image's own command, {start[0]}, runs beside the worker, also in old versions. "
+                    + "To run only the worker, give the same command line as -Start."
+            );
         return given with
         {
             Start = Resolve(start, isGiven: given.Start.Count > 0),
@@ -91,10 +99,10 @@ internal sealed class ImageRelease
             WorkingFolder = folder,
             Root = RootName,
             Image = _archive.Reference,
-            Ports = given.Ports.Count > 0 ? given.Ports : [.. Ports().Except(GatewayPorts(given))],
+            Ports = given.Ports.Count > 0 || isWorker ? given.Ports : [.. Ports().Except(GatewayPorts(given))],
             State = given.State.Count > 0 ? given.State : Volumes(),
-            StopSignal = UnlessDefault(given.StopSignal ?? _image.StopSignal),
-            Hooks = given.Hooks with { Health = given.Hooks.Health ?? Health() },
+            StopSignal = UnlessDefault(given.StopSignal ?? (isWorker ? null : _image.StopSignal)),
+            Hooks = given.Hooks with { Health = given.Hooks.Health ?? (isWorker ? null : Health()) },
         };
 
         // A program that only the operator names may be a file of the release.

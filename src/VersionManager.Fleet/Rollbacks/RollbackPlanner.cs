@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Cutovers;
 
 namespace VersionManager.Fleet.Rollbacks;
@@ -31,6 +33,8 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         if (!survey.NeedsCutover)
             work.Fail(survey.Failures);
         var plan = RollbackPlan.Make(survey, versions[0], allowMixed);
+        if (plan.Restarts is [var restart, ..])
+            await RequireMembersAsync(survey, restart.Node).ConfigureAwait(false);
         NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
         if (!obsolete && !CanWithdraw(affected))
             return null;
@@ -83,6 +87,29 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             VmNode node = await member.ConnectAsync(work.Cancellation).ConfigureAwait(false);
             await node.Client.CancelSwitchAsync(application, work.Cancellation).ConfigureAwait(false);
         }
+    }
+
+    // A node that is left out would follow the withdrawal, but start no kept version.
+    private async Task RequireMembersAsync(TrafficSurvey survey, NodeReference member)
+    {
+        VmNode node = await member.ConnectAsync(work.Cancellation).ConfigureAwait(false);
+        RolloutStatus status = await node
+            .Client.GetRolloutAsync(survey.Application, null, 0, work.Cancellation)
+            .ConfigureAwait(false);
+        HashSet<string?> known = new(
+            [.. survey.Addresses, .. options.Exclude.SelectMany(left => new[] { left.Name, left.KnownAddress })],
+            StringComparer.OrdinalIgnoreCase
+        );
+        IEnumerable<RolloutMember> missing = (status.Record?.Open().Members ?? []).Where(each =>
+            !known.Contains(each.Address) && !known.Contains(each.Name)
+        );
+        if (string.Join(", ", missing.Select(each => each.Name)) is { Length: > 0 } names)
+            throw new NodeException(
+                NodeErrorKind.NoOlderVersion,
+                names,
+                $"Nothing was changed: the kept version must also be started on {names}. "
+                    + "Give all nodes, or leave out those that are down with -Exclude."
+            );
     }
 
     private static NodeReference[] Switching(TrafficSurvey survey, Version version) =>

@@ -15,6 +15,17 @@ internal sealed class FleetPruning(string application, int drainSeconds, RecordS
         if (survey.Failures is [var failure, ..])
             throw failure.Error;
         Version[] old = [.. pruned, .. kept];
+
+        // Clients return to an old version when the new one crashes.
+        if (
+            survey.Nodes.FirstOrDefault(node =>
+                !node.Versions.Any(known =>
+                    known is { IsDefault: true, State: AppVersionState.Running } && !old.Contains(known.Version)
+                )
+            ) is
+            { } behind
+        )
+            throw NodeErrorKind.SuccessorUnhealthy.At(behind.Name, "the new version does not have the clients.");
         foreach (Version version in old)
         {
             if (StopCheck.FindUnserved(Without(survey, old.Except([version])), version) is { } unserved)

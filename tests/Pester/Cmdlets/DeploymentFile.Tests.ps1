@@ -102,6 +102,16 @@ Describe 'A deployment file' -Tag Unit {
             Should -Be '{"value":"1.50","isSecret":false}', '{"value":"hunter2","isSecret":true}'
     }
 
+    It 'replaces a stored secret only when told to' {
+        $env:VM_SECRET_TOKEN = 'of staging'
+        Set-File -More "Secrets = 'TOKEN'"
+        Set-FakeAnswer $nodes 'GET /v1/settings' @(@{ application = 'web'; name = 'TOKEN'; isSecret = $true })
+        $plan = @{ Version = '2.0'; WhatIf = $true }
+
+        "$((Invoke-Deployment $plan).Lines)" | Should -Not -BeLike '*Set the secret*'
+        "$((Invoke-Deployment ($plan + @{ UpdateSecret = 'TOKEN' })).Lines)" | Should -BeLike '*Set the secret TOKEN*'
+    }
+
     It 'reports <Message>' -ForEach @(
         @{ File = @{ More = 'Setings = @{}' }; Message = "line 6: 'Setings'*Did you mean ?Settings" }
         @{ File = @{ Rollout = 'BakeSecs = 1' }; Message = "line 5: 'BakeSecs'*Did you mean ?BakeSec" }

@@ -53,8 +53,8 @@ public sealed class OldVersionsTests
         );
 
     [Fact]
-    public void Plan_WithRetire_IncludesKeptVersions() =>
-        Assert.Equal(" Retired: 1.1, 1.2, 1.4.", Outcome(History, Fleets.Web, new() { Retire = true }));
+    public void Plan_WithRetire_LeavesStoppedVersions() =>
+        Assert.Equal(" Retired: 1.2, 1.4.", Outcome(History, Fleets.Web, new() { Retire = true }));
 
     [Fact]
     public void Problems_OfUnsafeChoices_NameTheCause()
@@ -63,6 +63,7 @@ public sealed class OldVersionsTests
         AssertProblem("stale data", Fleet(WithData), stateful, new() { Keep = 1 });
         AssertProblem("stale data", Fleet([History[3] with { IsRestartable = false }]), Fleets.Web, new() { Keep = 1 });
         AssertProblem("only copy", Fleet(WithData), stateful, new() { Keep = 0, RemoveState = true });
+        AssertProblem("only copy", Fleet([WithData[2]]), stateful, new() { Keep = 0, RemoveState = true });
         AssertProblem("Add -Keep", Fleet(History), Fleets.Web, new() { RemoveState = true });
         AssertProblem("either", Fleet(History), Fleets.Web, new() { Keep = 1, Retire = true });
         AssertProblem("Install-VmNode", Fleets.Of(1), Fleets.Web, new() { Keep = 1 });

@@ -16,7 +16,7 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
 
     /// <summary>The versions that get a final migration and a tombstone.</summary>
     public Version[] Retired =>
-        options.Retire ? Where(known => IsLive(known) || RollbackTargets.IsKept(known))
+        options.Retire ? Where(IsLive)
         : options.Keep is null ? []
         : [.. Where(NeedsTombstone).Except(Kept)];
 
@@ -58,7 +58,7 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
         if (
             options is { RemoveState: true, AcceptDataLoss: false }
             && release.Hooks.Migrate is null
-            && Where(known => known is { IsDefault: true, StatePath: not null }).Intersect(Retired).Any()
+            && Where(known => known.StatePath is not null).Intersect(Retired).Any()
         )
             yield return "The release has no migrate hook, so -RemoveState would delete the only copy of the data. "
                 + "Add one, or use -AcceptDataLoss.";
