@@ -4,6 +4,7 @@ using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Comparison.Findings;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Credentials;
+using VersionManager.GatewayService.Identifiers;
 using VersionManager.Storage;
 
 namespace VersionManager.GatewayService.Comparison;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
-using VersionManager.GatewayService.Comparison.Responses;
+using VersionManager.GatewayService.Identifiers;
 
 namespace VersionManager.GatewayService.Statistics;
 

@@ -3,6 +3,7 @@ using Microsoft.Net.Http.Headers;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Door;
+using VersionManager.GatewayService.Identifiers;
 using VersionManager.GatewayService.Messages;
 using VersionManager.GatewayService.Routes;
 using VersionManager.GatewayService.Statistics;

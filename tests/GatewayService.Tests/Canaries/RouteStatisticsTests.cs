@@ -1,7 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Microsoft.AspNetCore.Http;
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.GatewayFakes;
 using VersionManager.GatewayService.Statistics;

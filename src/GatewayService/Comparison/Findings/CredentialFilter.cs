@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Comparison.Responses;
 using VersionManager.GatewayService.Credentials;
+using VersionManager.GatewayService.Identifiers;
 
 namespace VersionManager.GatewayService.Comparison.Findings;
 

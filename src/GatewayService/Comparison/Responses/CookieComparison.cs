@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 using VersionManager.Contracts.Comparisons;
+using VersionManager.GatewayService.Identifiers;
 using VersionManager.GatewayService.Messages;
 
 namespace VersionManager.GatewayService.Comparison.Responses;

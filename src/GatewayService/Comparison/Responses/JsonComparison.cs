@@ -4,6 +4,7 @@ using System.Text.Json.JsonDiffPatch;
 using System.Text.Json.JsonDiffPatch.Diffs;
 using System.Text.Json.Nodes;
 using VersionManager.Contracts.Comparisons;
+using VersionManager.GatewayService.Identifiers;
 
 namespace VersionManager.GatewayService.Comparison.Responses;
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using VersionManager.GatewayService.Identifiers;
 
 namespace VersionManager.GatewayService.Comparison.Responses;
 

@@ -1,6 +1,5 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
-using VersionManager.Fleet.Rollbacks;
 
 namespace VersionManager.Fleet.Rollouts;
 

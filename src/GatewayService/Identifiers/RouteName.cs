@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace VersionManager.GatewayService.Comparison.Responses;
+namespace VersionManager.GatewayService.Identifiers;
 
 /// <summary>Groups requests by their method and path.</summary>
 internal static class RouteName

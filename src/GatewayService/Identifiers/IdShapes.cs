@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Text.RegularExpressions;
 
-namespace VersionManager.GatewayService.Comparison.Responses;
+namespace VersionManager.GatewayService.Identifiers;
 
 /// <summary>Recognizes generated ids by their form.</summary>
 internal static partial class IdShapes
