@@ -50,7 +50,7 @@ internal sealed class CutoverOperation(
         if (end != StepEnd.Paused)
             return;
         // Reopen now, or clients would wait for the next daemon.
-        local.GiveUp("The coordinator's daemon stopped.");
+        local.GiveUp("The cutover leader's daemon stopped.");
         await CloseAsync();
     }
 

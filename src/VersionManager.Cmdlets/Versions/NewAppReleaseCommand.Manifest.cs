@@ -41,7 +41,7 @@ public sealed partial class NewAppReleaseCommand
             Clustered = clustered,
             Strategy = Strategy ?? defaults?.Strategy,
             StartupTimeoutSeconds = StartupTimeoutSec,
-            StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds,
+            StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds ?? (Worker is null ? null : WorkerStopSeconds),
             Hooks = Hooks(defaults?.Hooks),
             Migration = Migration(defaults?.Migration ?? new ReleaseMigration(), clustered),
             Gateway = GatewaySection(),

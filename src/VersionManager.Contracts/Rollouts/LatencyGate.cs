@@ -8,6 +8,9 @@ internal static class LatencyGate
 {
     private const int MinimumRequests = 5;
     private const double WarmUpSeconds = 5;
+    private const double LongWarmUpSeconds = 40;
+    private const double SevereExcess = 2;
+    private const double RecentEvidence = 4;
     private const double BrokenBaselinePercent = 20;
 
     // A busy host delays some requests, and a slow release delays even the fastest. The lower quartile tells them apart.
@@ -101,7 +104,9 @@ internal static class LatencyGate
 
     private static bool Fails(Check check, GateComparison data)
     {
-        double warmUp = WarmUpSeconds * (data.IsLocal ? 2 : 1);
+        // A runtime that compiles on first use slows some requests for a long time on a busy host, but not the fastest by much.
+        bool isSevere = data.New.Recent.Latency.Quantile(Quartile.Quantile) > SevereExcess * Quartile.Limit(data.Baseline, data);
+        double warmUp = (isSevere ? WarmUpSeconds : LongWarmUpSeconds) * (data.IsLocal ? 2 : 1);
 
         // Requests that take seconds would need minutes to fill the sample.
         return data.IsConcurrent
@@ -118,10 +123,9 @@ internal static class LatencyGate
     {
         RequestStatistics before = data.New.Current.Since(data.New.Recent);
         if (before.Count >= MinimumRequests)
-            return Exceeds(before, data.Baseline) && Exceeds(data.New.Recent, data.RecentBaseline);
+            return check.Evidence(before, data.Baseline, data) > 0
+                && check.Evidence(data.New.Recent, data.RecentBaseline, data) >= RecentEvidence;
         return data.New.Recent.Latency.Quantile(0.1) > check.Limit(data.RecentBaseline, data);
-
-        bool Exceeds(RequestStatistics now, RequestStatistics old) => check.Evidence(now, old, data) > 0;
     }
 
     private static bool MayBeSlowerNode(GateComparison data) =>

@@ -40,6 +40,7 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
             '5. Bake: check the gates on ro1, ro2 for 60 s.'
             '6. Complete the rollout, which lets 2.0 spread to other nodes.'
             'Gates: at most 0 crashes, 1 percentage points more errors and 3 times the latency; minimum sample 50.'
+            "Memory: at most 3 times the old version's."
             'Roll back if a gate or any node fails.'
         )
     }

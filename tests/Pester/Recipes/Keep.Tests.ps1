@@ -82,6 +82,7 @@ Describe 'A web server with -Keep' -Tag Recipes {
 
     It 'goes back to each kept version, and then gives advice that works' {
         $null = curl -s --noproxy '*' -m 30 -d write "http://$($fleet.Hosts[0].Address):7660/"
+        { $nodes[0] | Undo-AppUpgrade kept-site -Force -ErrorAction Stop } | Should -Throw '*must also be started on*'
         Assert-Served '6.0' { $nodes | Undo-AppUpgrade kept-site -Force -WarningAction Stop }
         Assert-Served '4.0' { $nodes | Undo-AppUpgrade kept-site 6.0 -Force }
         { $nodes | Undo-AppUpgrade kept-site 4.0 -Force -ErrorAction Stop } | Should -Throw '*beside it with Publish-AppVersion*'

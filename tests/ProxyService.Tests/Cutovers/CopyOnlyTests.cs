@@ -130,7 +130,7 @@ public sealed class CopyOnlyTests : IAsyncLifetime
         _node = await NodeHarness.StartAsync(_node.Root, guests);
         await _node.UntilOpenAsync(One);
         await _node.UntilAsync(() => Shown.State == CutoverState.Aborted && _runs.Any(IsCleanup));
-        Assert.Equal("The coordinator's daemon stopped.", Shown.Reason);
+        Assert.Equal("The cutover leader's daemon stopped.", Shown.Reason);
     }
 
     [Fact]

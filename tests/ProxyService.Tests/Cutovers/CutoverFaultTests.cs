@@ -86,7 +86,7 @@ public sealed class CutoverFaultTests : IAsyncLifetime
         await _node.SendAsync("POST", SwitchPath, To(Two));
         await reached.WaitAsync(NodeHarness.Patience, NodeHarness.Cancellation);
         await _node.Get<CutoverRunner>().DisposeAsync();
-        Assert.Equal("The coordinator's daemon stopped.", Record.Last!.Failure);
+        Assert.Equal("The cutover leader's daemon stopped.", Record.Last!.Failure);
         await _node.UntilOpenAsync(One);
     }
 

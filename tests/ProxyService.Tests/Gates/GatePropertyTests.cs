@@ -78,6 +78,13 @@ public sealed class GatePropertyTests
         );
 
     [Fact]
+    public void Evaluate_LongColdStartOfSomeRequests_Passes() =>
+        ForEachSeed(
+            seed => new(seed, 2, new(50), new(50, ColdSeconds: 20, ColdShare: 0.5), requestsPerSecond: 10),
+            fleet => fleet.RunStep(1, MemberStage.Promoted, tick: 1) == GateOutcome.Passed
+        );
+
+    [Fact]
     public void Evaluate_ReleaseFixesAVersionThatFailsFast_Passes() =>
         Assert.Equal(GateOutcome.Passed, new ModelFleet(1, 2, new(1, Errors: 1), new(50)).RunStep(1, MemberStage.Canary));
 

@@ -14,7 +14,8 @@ internal sealed record Service(
     double Hangs = 0,
     double Sigma = 0.4,
     double ColdSeconds = 0,
-    double Writes = 0
+    double Writes = 0,
+    double ColdShare = 1
 );
 
 /// <summary>Feeds seeded random requests through the daemon's histories and windows into the gates.</summary>
@@ -180,7 +181,7 @@ internal sealed class ModelFleet
             int selected = Enumerable.Range(0, requests).Count(_ => _random.NextDouble() < share);
             int hung = Enumerable.Range(0, selected).Count(_ => _random.NextDouble() < New.Hangs);
             node.Hung.AddRange(Enumerable.Repeat(_now, hung));
-            Service service = _now - node.Started < New.ColdSeconds ? New with { Milliseconds = New.Milliseconds * 10 } : New;
+            Service service = _now - node.Started < New.ColdSeconds ? New with { Writes = New.ColdShare } : New;
             node.New = Serve(node.New, service, selected - hung, node.Hung);
             if (Old is not null)
                 node.Old = Serve(node.Old, Old, requests - selected, []);

@@ -109,7 +109,7 @@ internal sealed class LocalMember(
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        GiveUp($"{Address} lost its connection to the coordinator.");
+        GiveUp($"{Address} lost its connection to the cutover leader.");
         if (_pauseLimit is not null)
             await _pauseLimit.DisposeAsync();
     }

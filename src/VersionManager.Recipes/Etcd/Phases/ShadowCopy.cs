@@ -41,7 +41,7 @@ internal sealed class ShadowCopy(VersionPair pair)
 
     private void StartSeed()
     {
-        pair.Hook.Begin(0, "restoring a snapshot on the coordinator");
+        pair.Hook.Begin(0, "restoring a snapshot on the leading node");
         (long revision, long keys) = pair.Source.CountKeys(0, Seconds);
         Snapshots.Save(pair.Source, _state["incoming.db"]);
         // An expiring lease would change the seed between the members' snapshots.
@@ -53,7 +53,7 @@ internal sealed class ShadowCopy(VersionPair pair)
 
     private void FetchSeed(string host)
     {
-        pair.Hook.Begin(0.5, "fetching the snapshot from the coordinator");
+        pair.Hook.Begin(0.5, "fetching the snapshot from the leading node");
         using var seed = new Server(_options, host);
         for (bool isSeed = false; !isSeed; Thread.Sleep(200))
         {
