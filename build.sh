@@ -74,9 +74,6 @@ file /usr/bin/flake8 = flake8
 file /usr/bin/mypy = mypy
 file /usr/lib/python3/dist-packages/redis-stubs = python3-typeshed
 command umoci = umoci
-command docker-registry = docker-registry
-command skopeo = skopeo
-command htpasswd = apache2-utils
 command nats-server = nats-server
 command curl = curl
 command openssl = openssl
@@ -93,6 +90,9 @@ safety_needs='command openssl = openssl
 command pgbackrest = pgbackrest
 command xz = xz-utils'
 long_test_needs='file /usr/bin/rq = python3-rq
+command docker-registry = docker-registry
+command skopeo = skopeo
+command htpasswd = apache2-utils
 command gawk = gawk
 command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server

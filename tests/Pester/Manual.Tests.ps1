@@ -7,7 +7,7 @@ BeforeAll {
 
     function Get-DeadLink {
         param([string] $Folder, [string[]] $Page = (Get-ChildItem $Folder -Recurse -Filter *.md).FullName)
-        $pages = [hashtable]::new()
+        $pages = [Collections.Generic.Dictionary[string, object]]::new()
         foreach ($path in $Page) { $pages[$path] = Read-ManualPage $path }
         foreach ($path in $Page) {
             foreach ($link in $pages[$path].Links) {

@@ -2,7 +2,7 @@ using VersionManager.Contracts.Health;
 
 namespace VersionManager.ProxyService.Health;
 
-/// <summary>A version's cumulative counters by route, now and a short while ago. They are too large for a longer history.</summary>
+/// <summary>A version's cumulative counters by route, now and a short while ago. A longer history would be too large.</summary>
 /// <param name="Latest">The last reading.</param>
 /// <param name="Earlier">A reading from one to two minutes ago; empty until there is one.</param>
 internal sealed record RouteHistory(IReadOnlyList<RouteCount> Latest, IReadOnlyList<RouteCount> Earlier)

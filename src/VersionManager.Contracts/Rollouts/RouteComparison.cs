@@ -48,8 +48,7 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
     {
         RouteCount example = rows.MaxBy(row => row.Count)!;
         (string route, int statusClass, UrlKind group) = (example.Route, example.Class, GroupOf(example));
-        bool hasWorked = _fleet.Total[route].Any(row => row.Class < 4);
-        if (!hasWorked && statusClass is 3 or 4)
+        if (statusClass is 3 or 4 && !_fleet.Total[route].Any(row => row.Class < statusClass))
             return null;
 
         Proportion now = ShareIn(_now) with { Hits = rows.Sum(row => row.Count) };

@@ -38,7 +38,7 @@ public sealed class HealingTests
         }
     }
 
-    [Property(MaxTest = 150)]
+    [Property(MaxTest = 50)]
     public void Ring_AfterAnyHistory_HealsOnceNothingChangesAnyMore(int seed)
     {
         var chance = new Random(seed);

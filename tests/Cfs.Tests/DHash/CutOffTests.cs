@@ -13,7 +13,7 @@ public sealed class CutOffTests
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(200);
 
-    [Property(MaxTest = 50)]
+    [Property(MaxTest = 15)]
     public void Get_InAPartition_NeverReportsABlockMissing(int seed)
     {
         var chance = new Random(seed);

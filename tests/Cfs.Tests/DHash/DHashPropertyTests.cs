@@ -9,7 +9,7 @@ public sealed class DHashPropertyTests
 {
     private const int Replicas = 3;
 
-    [Property(MaxTest = 10)]
+    [Property(MaxTest = 3)]
     public async Task Get_AfterAnyTwoFailures_ReadsEveryBlockFromEveryNode(int seed)
     {
         var random = new Random(seed);

@@ -31,6 +31,7 @@ AfterAll { Stop-FakeNode ($nodes + $stranger) }
 Describe 'A deployment file' -Tag Unit {
     BeforeEach {
         Set-FakeRollout $nodes
+        Set-FakeAnswer $nodes 'GET /v1/settings' '[]'
         $null = [IO.Directory]::CreateDirectory($folder)
         $null = New-FakeDaemonFile "$folder/run"
         [IO.File]::Copy($nodes[0].configPath, "$folder/ssh config")
@@ -105,7 +106,7 @@ Describe 'A deployment file' -Tag Unit {
     It 'replaces a stored secret only when told to' {
         $env:VM_SECRET_TOKEN = 'of staging'
         Set-File -More "Secrets = 'TOKEN'"
-        Set-FakeAnswer $nodes 'GET /v1/settings' @(@{ application = 'web'; name = 'TOKEN'; isSecret = $true })
+        Set-FakeAnswer $nodes 'GET /v1/settings' '[{"application":"web","name":"TOKEN","isSecret":true}]'
         $plan = @{ Version = '2.0'; WhatIf = $true }
 
         "$((Invoke-Deployment $plan).Lines)" | Should -Not -BeLike '*Set the secret*'

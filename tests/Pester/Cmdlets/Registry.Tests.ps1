@@ -91,7 +91,7 @@ AfterAll {
     $env:DOCKER_CONFIG, $env:PATH, $env:TMPDIR = $before
 }
 
-Describe 'An image from a registry' -Tag Unit {
+Describe 'An image from a registry' -Tag Recipes {
     BeforeEach { Set-Docker @{} }
 
     It 'gives the release of the saved image, and records the digest where older daemons ignore it' {

@@ -37,7 +37,7 @@ AfterAll {
     Stop-FakeNode $nodes
 }
 
-Describe '<Name>: <Code>' -Tag Unit -ForEach ($examples + $topic) {
+Describe '<Name>: <Code>' -Tag Recipes -ForEach ($examples + $topic) {
     BeforeAll {
         $releases = 'build/1.0', 'build/2.0', 'store/2.0' | ForEach-Object { "$folder/$_" }
         Remove-Item ($releases | ForEach-Object { "$_/release.json" }) -ErrorAction Ignore

@@ -9,12 +9,20 @@ Describe 'The public surface' -Tag Unit {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
         $current = [Collections.Generic.HashSet[string]]::new([string[]](& "$PSScriptRoot/Get-PublicSurface.ps1"))
+
+        # A parameter set that requires fewer parameters accepts the same calls.
+        function Test-Relaxed([string] $Fact) {
+            if ($Fact -notmatch '^(cmdlet \S+ requires only) \((.*)\)$') { return $false }
+            $subject, $required = $Matches[1], (-split $Matches[2])
+            $sets = @($current) -like "$subject (*" -replace '.*\(|\)'
+            $sets.Where({ -not (-split $_).Where({ $_ -notin $required }) }).Count -gt 0
+        }
     }
 
     It 'contains that of <Release>' -ForEach $releases {
         $released = Get-Content $Path
 
         $released | Should -Not -BeNullOrEmpty
-        ($released | Where-Object { -not $current.Contains($_) }) -join "`n" | Should -BeNullOrEmpty
+        ($released | Where-Object { -not ($current.Contains($_) -or (Test-Relaxed $_)) }) -join "`n" | Should -BeNullOrEmpty
     }
 }

@@ -9,8 +9,9 @@ BeforeAll {
     $state = @{ Version = 0; Clients = @() }
 
     function New-Site([string] $Rule, [string] $Command, [hashtable] $With = @{}) {
-        $number = ++$state.Version
-        $plain = $number -eq 1 ? 'old' : 'config'
+        $state.Version++
+        $number = $state.Version
+        $plain = ($number -eq 1) ? 'old' : 'config'
         $temporary =  'client_body', 'fastcgi', 'proxy', 'scgi', 'uwsgi' | ForEach-Object { "${_}_temp_path /tmp/site;" }
         $files = @{
             'run.sh'                    = "#!/bin/sh`n$Command`nexec /usr/sbin/nginx -e stderr -p `$PWD -c nginx.conf`n"
@@ -30,8 +31,8 @@ http { access_log off; log_not_found off; $temporary server {
             "public/assets/$number.php" = 'source'
             'public/assets/site.css'    = "style $number"
         }
-        $gateway = @{ listen = 'tcp/7481'; upstream = 7482 }
-        New-TestRelease site "$number.0" -Files $files -With (@{ Start = 'run.sh'; Strategy = 'Single'; Gateway = $gateway } + $With)
+        $usual = @{ Start = 'run.sh'; Strategy = 'Single'; Gateway = @{ listen = 'tcp/7481'; upstream = 7482 } }
+        New-TestRelease site "$number.0" -Files $files -With ($usual + $With)
     }
 
     # By default, one request in 250 is for /checkout.

@@ -123,13 +123,13 @@ Describe '<App> with -Keep and signed records' -Tag Recipes -ForEach @(
         & ssh-keygen -q -t ed25519 -N '' -f $key
         $null = Install-VmNode @daemon -AllowedOperator "$key.pub" -RequireSignedRecords
 
-        function Invoke-Redis { redis-cli -h $fleet.Hosts[0].Address -p $Port @args }
+        function Invoke-Store { redis-cli -h $fleet.Hosts[0].Address -p $Port @args }
 
-        function Install-Redis([string] $Version, [switch] $RemoveState) {
+        function Install-Store([string] $Version, [switch] $RemoveState) {
             $with = @{ Recipe = 'redis'; Port = "tcp/$Port"; Clustered = $Clustered }
             $release = New-TestRelease $App $Version @{ 'redis.conf' = "port $Port`n" } $with
             $null = Invoke-AppUpgrade $release @quick -Keep 1 -SigningKey $key -RemoveState:$RemoveState
-            $null = Invoke-Redis RPUSH writers $Version
+            $null = Invoke-Store RPUSH writers $Version
         }
     }
 
@@ -139,7 +139,7 @@ Describe '<App> with -Keep and signed records' -Tag Recipes -ForEach @(
     }
 
     It 'leaves the data of a pruned version, and says so' {
-        $warnings = '1.0', '2.0', '3.0' | ForEach-Object { Install-Redis $_ 3>&1 }
+        $warnings = '1.0', '2.0', '3.0' | ForEach-Object { Install-Store $_ 3>&1 }
 
         "$warnings" | Should -BeLike "*state folders of $App 1.0 stay*"
         Get-Summary $App | Should -Be '1.0 Obsolete, 2.0 Available, 3.0 Running'
@@ -150,14 +150,14 @@ Describe '<App> with -Keep and signed records' -Tag Recipes -ForEach @(
         $null = $nodes | Undo-AppUpgrade $App -Force -SigningKey $key
 
         (Get-AppTraffic $App -Node $nodes).Active | Should -Be '2.0', '2.0', '2.0'
-        Invoke-Redis LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0'
+        Invoke-Store LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0'
         { $nodes | Undo-AppUpgrade $App 2.0 -Force -ErrorAction Stop } | Should -Throw '*1.0 was retired*version above 2.0*'
     }
 
     It 'deletes old data with -RemoveState' {
-        Install-Redis '4.0' -RemoveState
+        Install-Store '4.0' -RemoveState
 
         Invoke-TestNode 0 "echo `$(ls /var/lib/vmproxy/guests/$App)" | Should -Be '2.0 4.0'
-        Invoke-Redis LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0', '4.0'
+        Invoke-Store LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0', '4.0'
     }
 }

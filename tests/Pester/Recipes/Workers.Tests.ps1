@@ -30,7 +30,7 @@ def record(key, waits):
             New-TestRelease $App $Version @{ 'jobs.py' = $jobs } ($With + @{ Worker = $Command; StopTimeoutSec = 120 })
         }
 
-        function Invoke-Redis { redis-cli -h $queue -p $Port @args }
+        function Invoke-Store { redis-cli -h $queue -p $Port @args }
 
         function Add-Job([string] $Key, [int] $Count, [bool] $Waits) {
             /usr/bin/python3 -c "import redis, rq
@@ -41,8 +41,8 @@ for _ in range($Count): queue.enqueue('jobs.record', '$Key', $Waits)"
         function Assert-Worker([string] $Version) {
             $key = "$(New-Guid)"
             Add-Job $key 20
-            Wait-Until { (Invoke-Redis LLEN $key) -eq 20 } -Because 'a worker takes the jobs'
-            Invoke-Redis LRANGE $key 0 -1 | Should -Be (, $Version * 20)
+            Wait-Until { (Invoke-Store LLEN $key) -eq 20 } -Because 'a worker takes the jobs'
+            Invoke-Store LRANGE $key 0 -1 | Should -Be (, $Version * 20)
         }
 
         $null = Invoke-AppUpgrade (New-Worker '1.0') @quick
@@ -50,18 +50,18 @@ for _ in range($Count): queue.enqueue('jobs.record', '$Key', $Waits)"
 
     AfterAll {
         Get-AppVersion $App -Node $node | Where-Object State -EQ Running | Stop-AppVersion -Force -DrainSec 0
-        Invoke-Redis SHUTDOWN
+        Invoke-Store SHUTDOWN
     }
 
     It 'finishes its job when it is replaced, and takes no other' {
         Add-Job long 1 $true
-        Wait-Until { Invoke-Redis GET began } -Because 'the job starts'
+        Wait-Until { Invoke-Store GET began } -Because 'the job starts'
 
         $null = Invoke-AppUpgrade (New-Worker '2.0') @quick -WarningAction Stop
 
         Assert-Worker '2.0'
-        $null = Invoke-Redis RPUSH finish now
-        Invoke-Redis BLPOP long 30 | Should -Be long, '1.0'
+        $null = Invoke-Store RPUSH finish now
+        Invoke-Store BLPOP long 30 | Should -Be long, '1.0'
         Assert-Worker '2.0'
     }
 
@@ -80,7 +80,7 @@ for _ in range($Count): queue.enqueue('jobs.record', '$Key', $Waits)"
         Assert-Worker '2.0'
         Stop-TestNode 0
         # Redis would give a job to the dead worker's connection.
-        $null = Invoke-Redis CLIENT KILL TYPE normal
+        $null = Invoke-Store CLIENT KILL TYPE normal
         Restore-TestNode 0
         Assert-Worker '2.0'
     }
@@ -95,6 +95,6 @@ for _ in range($Count): queue.enqueue('jobs.record', '$Key', $Waits)"
         Assert-Worker '4.0'
         $null = Undo-AppUpgrade $App -Node $node -Force
         Assert-Worker '2.0'
-        Invoke-Redis ZCARD rq:failed:default | Should -Be 0
+        Invoke-Store ZCARD rq:failed:default | Should -Be 0
     }
 }
