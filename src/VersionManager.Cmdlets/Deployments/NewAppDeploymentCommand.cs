@@ -26,6 +26,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
     [Parameter(Mandatory = true, Position = 1)]
     [ArgumentCompleter(typeof(NodeCompleter))]
     [ValidateNotNullOrEmpty]
+    [ValidatePattern(@"^[^\s,]+$")]
     public string[] HostName { get; set; } = [];
 
     /// <summary>The program, absolute or relative to the release, and its arguments.</summary>

@@ -13,7 +13,10 @@ public static class NearestName
     public static string? Find(string name, string[] known)
     {
         string nearest = known.OrderBy(candidate => Distance(Fold(name), Fold(candidate))).First();
-        return Distance(Fold(name), Fold(nearest)) <= Math.Max(1, nearest.Length / 3) ? nearest : null;
+        return Distance(Fold(name), Fold(nearest)) <= Math.Max(1, nearest.Length / 3)
+            ? nearest
+            // Swapped letters count twice, which is too much for a short name.
+            : known.FirstOrDefault(candidate => Fold(candidate).Order().SequenceEqual(Fold(name).Order()));
     }
 
     private static string Fold(string text) => text.Length > 40 ? text[..40].ToLowerInvariant() : text.ToLowerInvariant();

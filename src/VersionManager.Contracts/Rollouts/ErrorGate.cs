@@ -25,7 +25,7 @@ internal static class ErrorGate
         var now = Proportion.OfErrors(data.New.Current);
         double excused = Math.Min(now.Hits, failures.Where(row => IsExcused(data, row)).Sum(row => row.Count));
         now = new(now.Hits - excused, now.Trials - excused);
-        Proportion old = data.HasBaseline ? Proportion.OfErrors(data.Baseline) : default;
+        Proportion old = data.HasBaseline ? WithoutExcused(data, data.Baseline) : default;
         double margin = data.Policy.MaxErrorIncrease / 100;
         GateResult result = Describe(data, now, old, margin);
         if (excused > 0)
@@ -65,8 +65,8 @@ internal static class ErrorGate
         if (data.IsSideBySide)
             return null;
         if (
-            Proportion.OfErrors(data.Beside.Current).Rate >= now.Rate / 2
-            || Proportion.OfErrors(data.RecentBaseline).Rate >= now.Rate
+            WithoutExcused(data, data.Beside.Current).Rate >= now.Rate / 2
+            || WithoutExcused(data, data.RecentBaseline).Rate >= now.Rate
         )
             return "The old version's latest requests fail too.";
         if (
@@ -81,6 +81,23 @@ internal static class ErrorGate
     // Without any success of the old version, nothing tells bad URLs from a bad release.
     private static bool IsExcused(GateComparison data, RouteCount row) =>
         data.Policy.Accepts(row) || (data.OldRoutes.Total.Successes > 0 && !data.OldRoutes.ShouldWork(row));
+
+    // Bad URLs in the baseline alone would raise the limit.
+    private static Proportion WithoutExcused(GateComparison data, RequestStatistics old)
+    {
+        var all = Proportion.OfErrors(old);
+        if (all.Hits == 0)
+            return all;
+        RouteCount[] failures =
+        [
+            .. (data.IsConcurrent ? data.OldRoutes.Current : data.OldRoutes.Recent).All.Where(row => row.Class == 5),
+        ];
+        double excused =
+            all.Hits
+            * failures.Where(row => IsExcused(data, row)).Sum(row => row.Count)
+            / Math.Max(1, failures.Sum(row => row.Count));
+        return new(all.Hits - excused, all.Trials - excused);
+    }
 
     private static GateResult NameRoute(GateResult result, IEnumerable<RouteCount> errors) =>
         errors.MaxBy(row => row.Count) is { } worst

@@ -17,6 +17,9 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
     // Redirects and client errors vary with the clients.
     private const double ClientMargin = 0.05;
 
+    // How much less often clients may use a route than before, relative to the others.
+    private const double MixDrift = 0.2;
+
     // A rare route that has never failed is assumed to be as reliable as the others, for this many requests.
     private const double BorrowedRequests = 50;
     private const double SilentSeconds = 3;
@@ -140,7 +143,7 @@ internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<R
     {
         Proportion now = Share(_now);
         Proportion old = Share(_own.Recent.Successes > 0 ? _own.Recent : _fleet.Total);
-        return now.Trials > 0 ? old.EvidenceAbove(now, 0) : 0;
+        return now.Trials > 0 ? old.EvidenceAbove(now, MixDrift * old.Rate * (1 - old.Rate)) : 0;
 
         Proportion Share(RouteTable table) => new(Others(table[change.Example.Route], change), Others(table.All, change));
     }

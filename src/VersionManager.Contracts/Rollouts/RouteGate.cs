@@ -40,7 +40,7 @@ internal static class RouteGate
         [
             .. old
                 .Routes.Where(route => old.SuccessShareOf(route).Hits > 0 && !now[route].Any(row => row.IsFromClients))
-                .Where(route => !old[route].All(data.Policy.Accepts))
+                .Where(route => !old[route].Concat(now[route]).Any(data.Policy.Accepts))
                 .OrderByDescending(route => old.SuccessShareOf(route).Hits),
         ];
         int compared = now.Routes.Count(route => data.OldRoutes.Total[route].Any());

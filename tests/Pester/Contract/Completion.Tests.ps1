@@ -9,7 +9,8 @@ BeforeDiscovery {
             Where-Object { $command.Parameters.ContainsKey($_) }
         foreach ($parameter in $completed) {
             # A new release's version is not known yet, and Get-VmNode has -Node as an alias of -Name.
-            if ($command.Name -in 'New-AppRelease', 'Import-AppVersion' -and $parameter -eq 'Version') { continue }
+            $isNew = $command.Name -in 'New-AppRelease', 'Import-AppVersion', 'Invoke-AppUpgrade'
+            if ($isNew -and $parameter -eq 'Version') { continue }
             @{ Name = $command.Name; Parameter = $parameter }
         }
     }

@@ -12,7 +12,7 @@ BeforeAll {
         $state.Version++
         $number = $state.Version
         $plain = ($number -eq 1) ? 'old' : 'config'
-        $temporary =  'client_body', 'fastcgi', 'proxy', 'scgi', 'uwsgi' | ForEach-Object { "${_}_temp_path /tmp/site;" }
+        $temporary = 'client_body', 'fastcgi', 'proxy', 'scgi', 'uwsgi' | ForEach-Object { "${_}_temp_path /tmp/site;" }
         $files = @{
             'run.sh'                    = "#!/bin/sh`n$Command`nexec /usr/sbin/nginx -e stderr -p `$PWD -c nginx.conf`n"
             'nginx.conf'                = @"

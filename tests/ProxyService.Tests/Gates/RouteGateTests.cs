@@ -51,6 +51,15 @@ public sealed class RouteGateTests
     }
 
     [Fact]
+    public void RunStep_BadUrlsFailInTheOldVersionToo_DoNotRaiseTheLimit()
+    {
+        var fleet = new ModelFleet(Shop with { BadUrlStatus = 500 }, 1, 2, 50);
+        fleet.RunStep(1, MemberStage.Promoted, tick: 1);
+
+        Assert.Equal(1, fleet.Results.Single(result => result.Gate == GateRules.Errors).Limit);
+    }
+
+    [Fact]
     public void RollOut_BusyHostAndNoConcurrentBaseline_Pauses() =>
         AssertEnds(Shop with { Slowdown = 20 }, GateOutcome.Inconclusive, "whether the release or the host is slow", nodes: 1);
 

@@ -53,6 +53,13 @@ internal sealed class RolloutReporter(RolloutFleet fleet, RolloutRecord known, I
             output.WriteHost(
                 $"  {result.Gate}{(result.Node is null ? "" : $" on {result.Node}")}: {result.Outcome}. {result.Message}"
             );
+
+        // The record's message has no values, because it is sent between nodes.
+        if (comparison?.Differences is [{ Examples: [var example, ..] } first, ..])
+            output.WriteHost(
+                $"  {example.Request}, {first.Field}: {example.Active ?? "nothing"} became {example.Shadow ?? "nothing"}. "
+                    + "Export-VmReport shows more."
+            );
         var request = new RecordGatesRequest(Guid.NewGuid(), record.Application, record.Version, record.Id, record.Step, results)
         {
             Comparison = comparison?.Abridge(text => text),
