@@ -196,7 +196,13 @@ internal sealed class ResponseJudge : IDisposable
                 uncertain = await FieldsAsync(exchange.Response, active, trial.Scope with { Ids = null });
             }
             due = [.. due.Where(field => differences.Any(difference => difference.Field == field))];
-            foreach ((string field, bool varies) in await _repeater.FindVaryingAsync(exchange, due, ChangedFieldsAsync))
+            foreach (
+                (string field, bool varies) in await _repeater.FindVaryingAsync(
+                    exchange,
+                    due,
+                    (before, after) => ChangedFieldsAsync(trial, before, after)
+                )
+            )
             {
                 _noise.Conclude(trial.Route, field, varies);
                 if (!varies)
@@ -222,8 +228,17 @@ internal sealed class ResponseJudge : IDisposable
         }
     }
 
-    private Task<HashSet<string>> ChangedFieldsAsync(ResponseSnapshot before, ResponseSnapshot after) =>
-        FieldsAsync(before, after, new ComparisonScope(_started));
+    private Task<HashSet<string>> ChangedFieldsAsync(Trial trial, ResponseSnapshot before, ResponseSnapshot after) =>
+        FieldsAsync(
+            before,
+            after,
+            new ComparisonScope(_started)
+            {
+                Ignores = field =>
+                    field.StartsWith(PageComparison.Prefix, StringComparison.Ordinal)
+                    && trial.Scope.Ignores?.Invoke(field) == true,
+            }
+        );
 
     private async Task<HashSet<string>> FieldsAsync(ResponseSnapshot left, ResponseSnapshot right, ComparisonScope scope) =>
         [.. (await CompareAsync(left, right, scope)).Differences.Select(difference => difference.Field)];

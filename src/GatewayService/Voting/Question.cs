@@ -45,6 +45,7 @@ internal sealed class Question
         {
             Target = request.Target,
             RequestBody = body,
+            IsVote = true,
             Ignores = field => ignored.Any(rule => rule.Covers(field)),
         };
     }

@@ -52,7 +52,7 @@ internal static class ComparisonRedaction
         text = text is [.. var head, Cut]
             ? Encoding.UTF8.GetString(secrets.Redact(Encoding.UTF8.GetBytes(head), isFinal: false, out _)) + Cut
             : secrets.Redact(text);
-        return string.Concat(text.Select(c => IsInvisible(c) ? $"\\u{(int)c:x4}" : c.ToString()));
+        return string.Concat(secrets.RedactBesideMasks(text).Select(c => IsInvisible(c) ? $"\\u{(int)c:x4}" : c.ToString()));
     }
 
     private static bool IsInvisible(char c) =>

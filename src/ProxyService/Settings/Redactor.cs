@@ -52,6 +52,27 @@ internal sealed class Redactor
         return RedactToText(bytes);
     }
 
+    /// <summary>Redacts what remains of secrets in which another filter has masked some words.</summary>
+    public string RedactBesideMasks(string text)
+    {
+        string[] pieces = text.Split("***");
+        return string.Join("***", pieces.Select((piece, index) => Trim(piece, index > 0, index < pieces.Length - 1)));
+
+        string Trim(string piece, bool followsMask, bool precedesMask)
+        {
+            byte[] bytes = Encoding.UTF8.GetBytes(followsMask ? RedactTail(piece) : piece);
+            if (
+                followsMask
+                && precedesMask
+                && bytes.Length >= ShortestFragment
+                && _longestFirst.Any(form => form.AsSpan().IndexOf(bytes) >= 0)
+            )
+                return "";
+            byte[] head = Redact(bytes, isFinal: !precedesMask, out byte[] start);
+            return Encoding.UTF8.GetString(start.Length < ShortestFragment ? [.. head, .. start] : head);
+        }
+    }
+
     /// <summary>Redacts a part of a stream.</summary>
     /// <param name="input">The part.</param>
     /// <param name="isFinal">Whether the stream ends here.</param>

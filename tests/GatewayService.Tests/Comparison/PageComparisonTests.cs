@@ -84,6 +84,12 @@ public class PageComparisonTests
         }
     }
 
+    [Theory]
+    [InlineData("<html><body>Price 19.99</body></html><!-- 12 ms -->", "12", "13")]
+    [InlineData("<p>Quote xkqz: $19.99</p>", "xkqz", "mwpt")]
+    public void Of_NoiseNearAWrongPrice_AreTwoFields(string page, string noise, string other) =>
+        Assert.Equal(2, Compare(page, page.Replace(noise, other).Replace("19.99", "29.99")).Differences.Count);
+
     // Voting relies on this.
     [Fact]
     public void Of_AnyChangeOfBrokenMarkup_Differs()

@@ -8,6 +8,7 @@ public class ComparisonRedactionTests
 {
     [Theory]
     [InlineData("a hunter2-secret b", "a *** b")]
+    [InlineData("a ***-secret, hunter2*** or ***er2-s*** b", "a ******, *** or ****** b")]
     [InlineData("…r2-secret and hunter2-s…", "…*** and …")]
     [InlineData("\u001b[2J\n", @"\u001b[2J\u000a")]
     public void Apply_RemovesSecretsAndControlCharacters(string text, string expected)

@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.GatewayService.Identifiers;
@@ -14,7 +13,7 @@ internal static class CookieComparison
     // ASP.NET Core appends a hash of the application's folder, which each version has for itself.
     private const string Antiforgery = ".AspNetCore.Antiforgery.";
 
-    public static void Run(ResponseSnapshot left, ResponseSnapshot right, StringValues sent, ResponseComparison result)
+    public static void Run(ResponseSnapshot left, ResponseSnapshot right, ComparisonScope scope, ResponseComparison result)
     {
         List<string> ours = [.. left[HeaderNames.SetCookie].OfType<string>()],
             theirs = [.. right[HeaderNames.SetCookie].OfType<string>()];
@@ -25,7 +24,7 @@ internal static class CookieComparison
         }
         if (!ours.Exists(IsAntiforgery) && theirs.Find(IsAntiforgery) is { } replacement)
         {
-            foreach (string old in sent.SelectMany(header => header!.Split(';')).Where(IsAntiforgery))
+            foreach (string old in scope.Cookies.SelectMany(header => header!.Split(';')).Where(IsAntiforgery))
             {
                 Pair(old, replacement, result.Values);
                 theirs.Remove(replacement);
@@ -33,6 +32,8 @@ internal static class CookieComparison
             }
         }
         result.CompareText(Field, Describe(ours), Describe(theirs));
+        if (scope.IsVote && ours.Find(IsAntiforgery)?.Split('=')[0] != theirs.Find(IsAntiforgery)?.Split('=')[0])
+            result.Add(Field, Describe(ours), Describe(theirs));
     }
 
     /// <summary>The name and value of a <c>Set-Cookie</c> header, as a client returns them.</summary>

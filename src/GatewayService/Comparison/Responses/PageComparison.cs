@@ -81,13 +81,17 @@ internal sealed partial class PageComparison(string left, string right, Response
             else if (!Agree(here, there))
             {
                 ReportAt(a.Path, here, there);
-                // Positions no longer correspond, so a number is recognized by the word before it.
-                Dictionary<(string, int), Range> others = NumbersFrom(right, theirs, i).ToDictionary();
-                foreach (((string, int) key, Range number) in NumbersFrom(left, ours, i))
+                // Positions no longer correspond, so a number is recognized by the word before it, or else by its order.
+                ((string, int) Key, Range Number)[] mine = [.. NumbersFrom(left, ours, i)],
+                    yours = [.. NumbersFrom(right, theirs, i)];
+                Dictionary<(string, int), Range> others = yours.ToDictionary();
+                foreach ((int index, ((string, int) key, Range number)) in mine.Index())
                 {
                     numbers++;
                     if (others.TryGetValue(key, out Range other))
                         CompareNumber(numbers, number, other);
+                    else if (mine.Length == yours.Length)
+                        CompareNumber(numbers, number, yours[index].Number);
                 }
                 return;
             }

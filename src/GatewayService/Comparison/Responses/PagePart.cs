@@ -16,12 +16,14 @@ internal sealed partial class PagePart
     private readonly PagePart? _parent;
     private readonly int _depth;
     private Dictionary<string, int>? _counts;
+    private bool _hasDocument;
 
     private PagePart(PagePart? parent, string name, string label, int start, int end)
     {
         (_parent, Name, Start, End) = (parent, name, start, end);
         if (parent is null)
             return;
+        parent._hasDocument |= name is "html" or "body";
         parent._counts ??= [];
         Key = (label, parent._counts[label] = parent._counts.GetValueOrDefault(label) + 1);
         _depth = parent._depth + 1;
@@ -45,6 +47,7 @@ internal sealed partial class PagePart
     public string Path =>
         field ??=
             _parent is null ? ""
+            : Name == Text && _parent._hasDocument ? _parent.PathTo("outside()", Key.Position)
             : Key.Position == 1 && Name is Text or "html" or "body" ? _parent.Path
             : _parent.PathTo(Key.Label, Key.Position);
 

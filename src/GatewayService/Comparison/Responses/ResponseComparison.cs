@@ -35,6 +35,9 @@ internal sealed record ComparisonScope(DateTimeOffset Since)
     /// <summary>The client's Cookie headers, if the right version is a shadow.</summary>
     public StringValues Cookies { get; init; }
 
+    /// <summary>Whether the client may get either response, so that their cookies must have the same names.</summary>
+    public bool IsVote { get; init; }
+
     /// <summary>Whether the request is a POST, whose response may name a new resource.</summary>
     public bool MayCreate { get; init; }
 
@@ -75,7 +78,7 @@ internal sealed class ResponseComparison
             return comparison;
         }
         comparison.Values.IsCreation = scope.MayCreate && left.Status == StatusCodes.Status201Created;
-        CookieComparison.Run(left, right, scope.Cookies, comparison);
+        CookieComparison.Run(left, right, scope, comparison);
         HeaderComparison.Run(left, right, comparison, scope.MayCreate && left.Status is 201 or 202 or 302 or 303);
         comparison.CompareBodies(left, right);
         return comparison;
