@@ -129,6 +129,8 @@ function Publish-Program {
         [IO.File]::Delete("$program.dbg")
         [IO.File]::WriteAllText($stamp, 'unfinished')
     }
+    # Packages have no symbols, and writing them takes much of the compiler's time.
+    if ($flavor -eq 'Shipped') { $Property += '-p:NativeDebugSymbols=false' }
     Invoke-Step "Publishing $Name$($isQuick ? '' : ', optimized')" {
         dotnet publish $Project @Property "-p:Flavor=$flavor" --configuration Release --runtime $Runtime --output $folder `
             --nologo --verbosity quiet

@@ -5,7 +5,7 @@ BeforeAll {
     $pwsh = Join-Path $PSHOME pwsh
 }
 
-Describe 'A built checkout' -Tag Unit {
+Describe 'A built checkout' -Tag Recipes {
     It 'imports ./VersionManager.psd1 with working cmdlets, views, help and recipes' {
         $key = Join-Path $TestDrive 'fleet.pem'
         $found = & $pwsh -NoProfile -WorkingDirectory $root -Args $key -Command {
@@ -40,7 +40,7 @@ Describe 'A built checkout' -Tag Unit {
 }
 
 # NuGet passes NUGET_PACKAGES on as it was typed.
-Describe 'A package folder named <Form> a trailing slash' -Tag Unit -ForEach @(
+Describe 'A package folder named <Form> a trailing slash' -Tag Recipes -ForEach @(
     @{ Form = 'with'; Ending = '/' }, @{ Form = 'without'; Ending = '' }
 ) {
     BeforeAll {

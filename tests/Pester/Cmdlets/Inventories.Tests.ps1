@@ -11,7 +11,7 @@ BeforeAll {
 
 AfterAll { Stop-FakeNode $nodes }
 
-Describe 'Connect-VmNode' -Tag Unit {
+Describe 'Connect-VmNode' -Tag Recipes {
     BeforeAll { Set-Content "$TestDrive/known" (Get-Content $nodes.knownHosts) }
     AfterEach { Disconnect-VmNode * }
 
@@ -116,7 +116,7 @@ Describe 'Connect-VmNode' -Tag Unit {
     }
 }
 
-Describe 'A fleet with a host that cannot be connected' -Tag Unit {
+Describe 'A fleet with a host that cannot be connected' -Tag Recipes {
     BeforeAll {
         Set-Content $file 'Name,Host,User,Tags', 'inv1,,,web', 'inv2,,,web', 'inv3,,,db', 'down,inv1,stranger,db'
         $null = Connect-VmNode -Inventory $file @ssh -ErrorAction SilentlyContinue

@@ -17,7 +17,7 @@ BeforeAll {
 
 AfterAll { Stop-FakeNode $nodes }
 
-Describe 'Show-VmFleet' -Tag Unit {
+Describe 'Show-VmFleet' -Tag Recipes {
     It 'writes one plain snapshot into a pipeline' {
         Set-FakeAnswer $nodes[2] 'GET /v1/versions' (New-DroppedAnswer)
 

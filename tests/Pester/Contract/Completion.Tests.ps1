@@ -29,7 +29,7 @@ BeforeAll {
 
 AfterAll { Stop-FakeNode $node }
 
-Describe '<Name> -<Parameter>' -Tag Unit -ForEach $cases {
+Describe '<Name> -<Parameter>' -Tag Recipes -ForEach $cases {
     It 'is completed from what is known' {
         $before = @(Get-FakeRequest $node).Count
         $line, $word = switch ($Parameter) {
@@ -44,13 +44,13 @@ Describe '<Name> -<Parameter>' -Tag Unit -ForEach $cases {
     }
 }
 
-Describe '<Name> -' -Tag Unit -ForEach $commands {
+Describe '<Name> -' -Tag Recipes -ForEach $commands {
     It 'has its parameters completed' {
         Complete "$Name -" | Should -Contain '-Verbose'
     }
 }
 
-Describe 'Completion of versions' -Tag Unit {
+Describe 'Completion of versions' -Tag Recipes {
     It 'keeps to the application that is named' {
         Complete 'Get-AppVersion -Application another -Version ' | Should -Not -Contain '7.1'
     }

@@ -30,7 +30,7 @@ BeforeAll {
     }
 }
 
-Describe '<Name> in <Width> columns' -Tag Unit -ForEach $cases {
+Describe '<Name> in <Width> columns' -Tag Recipes -ForEach $cases {
     It 'says which object it is' {
         $lines = New-Record $Type | Format-AtWidth $Width
 
@@ -41,7 +41,7 @@ Describe '<Name> in <Width> columns' -Tag Unit -ForEach $cases {
     }
 }
 
-Describe '<Name> in <Width> columns, in every state' -Tag Unit -ForEach $stated {
+Describe '<Name> in <Width> columns, in every state' -Tag Recipes -ForEach $stated {
     It 'shows the state whole, also where a short line is the first' {
         $states = $Type.GetProperty('State').PropertyType
         foreach ($state in [Enum]::GetNames([Nullable]::GetUnderlyingType($states) ?? $states)) {
@@ -53,7 +53,7 @@ Describe '<Name> in <Width> columns, in every state' -Tag Unit -ForEach $stated 
     }
 }
 
-Describe '<Name> in <Width> columns, with a reason' -Tag Unit -ForEach $explained {
+Describe '<Name> in <Width> columns, with a reason' -Tag Recipes -ForEach $explained {
     It 'shows the reason whole, also where a line without one is the first' {
         $label = $Type.GetProperty('Reason') ? 'Reason' : 'Detail'
         $none = New-Record $Type @{ Node = 'n1'; Reason = ''; Detail = ''; Message = '' }
@@ -66,7 +66,7 @@ Describe '<Name> in <Width> columns, with a reason' -Tag Unit -ForEach $explaine
     }
 }
 
-Describe '<Name> in 80 columns' -Tag Unit -ForEach $kept {
+Describe '<Name> in 80 columns' -Tag Recipes -ForEach $kept {
     It 'breaks no word on node <_>' -ForEach n1, web-prod-01 {
         foreach ($text in '', ('the migration hook exited with a failure ' * 3)) {
             $object = New-Record $Type @{ Node = $_; Application = 'shop'; Reason = $text; Detail = $text; Message = $text }
@@ -79,7 +79,7 @@ Describe '<Name> in 80 columns' -Tag Unit -ForEach $kept {
     }
 }
 
-Describe '<Name> from a slow node' -Tag Unit -ForEach ($kept | Where-Object { $_.Type.GetProperty('Reason') }) {
+Describe '<Name> from a slow node' -Tag Recipes -ForEach ($kept | Where-Object { $_.Type.GetProperty('Reason') }) {
     It 'has room for its reason in 80 columns, although the first row had none' {
         $first = New-Record $Type @{ Node = 'n1'; Reason = '' }
         $late = New-Record $Type @{ Node = 'n2'; Reason = 'eighteen-character' }
@@ -89,7 +89,7 @@ Describe '<Name> from a slow node' -Tag Unit -ForEach ($kept | Where-Object { $_
     }
 }
 
-Describe '<Name> elsewhere' -Tag Unit -ForEach $kept {
+Describe '<Name> elsewhere' -Tag Recipes -ForEach $kept {
     It 'keeps its values and its view in a file' {
         $object = New-Record $Type
         $object | Export-Clixml "$TestDrive/object.xml"
@@ -103,7 +103,7 @@ Describe '<Name> elsewhere' -Tag Unit -ForEach $kept {
     }
 }
 
-Describe 'Nodes elsewhere' -Tag Unit {
+Describe 'Nodes elsewhere' -Tag Recipes {
     BeforeAll { $node = Start-FakeNode -Name node-eu-west-17 }
     AfterAll { Stop-FakeNode $node }
 

@@ -45,7 +45,7 @@ AfterAll {
     $null = Install-VmNode $node -Force
 }
 
-Describe 'Health on a host' -Tag Integration {
+Describe 'Health on a host' -Tag Recipes {
     It 'shows requests, errors, latency and memory' {
         $health = Wait-Health { $_.Requests -eq 40 -and $_.Health -eq 'Healthy' }
 
