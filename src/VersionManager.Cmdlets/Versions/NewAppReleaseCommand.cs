@@ -203,8 +203,7 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     public ReleaseStrategy? Strategy { get; set; }
 
     /// <summary>The section for clients' requests through the gateway: the fields of docs/reference/gateway.md, of which
-    /// <c>listen</c> and
-    /// <c>upstream</c> are required.</summary>
+    /// <c>listen</c> and <c>upstream</c> are required.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation(Entry = "program")]
     public IDictionary? Gateway { get; set; }

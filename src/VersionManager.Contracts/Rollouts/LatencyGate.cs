@@ -84,23 +84,20 @@ internal static class LatencyGate
         GateResult result = Describe(Median, data, now, old);
         return data.IsUnderScrutiny && GateComparison.IsUsable(data.History) && Exceeds(Quartile, data.History)
             ? result.Inconclusive("Both versions are slower than before.")
-            : result.Explain(
-                Exceeds(Median, old)
-                    ? Invariant(
-                        $"That baseline is from other nodes; here the old version took {data.History.Latency.Quantile(0.5):0.##} ms."
-                    )
-                    : Invariant(
-                        $"Only {100 * now.Latency.CountAbove(result.Limit ?? 0) / now.Count:0} % of the requests exceed the limit, and the gate "
-                    )
-                        + Invariant(
-                            $"allows {100 * (Median.Quantile + Median.Tolerance):0} %, because the median jumps between fast and slow routes."
-                        )
-            );
+            : result.Explain(Exceeds(Median, old) ? SlowNodeNote(data) : ToleranceNote(now, result.Limit ?? 0));
 
         bool Exceeds(Check check, RequestStatistics baseline) => check.Evidence(now, baseline, data) > 0;
 
         bool IsUsualHere(Check check) => !data.IsUnderScrutiny && MayBeSlowerNode(data) && !Exceeds(check, data.History);
     }
+
+    private static string SlowNodeNote(GateComparison data) =>
+        Invariant($"That baseline is from other nodes; here the old version took {data.History.Latency.Quantile(0.5):0.##} ms.");
+
+    private static string ToleranceNote(RequestStatistics now, double limit) =>
+        Invariant($"Only {100 * now.Latency.CountAbove(limit) / now.Count:0} % of the requests exceed the limit, ")
+        + Invariant($"and the gate allows {100 * (Median.Quantile + Median.Tolerance):0} %, ")
+        + "because the median jumps between fast and slow routes.";
 
     private static bool Fails(Check check, GateComparison data)
     {

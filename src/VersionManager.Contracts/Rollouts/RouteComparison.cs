@@ -4,8 +4,8 @@ using static System.FormattableString;
 namespace VersionManager.Contracts.Rollouts;
 
 /// <summary>Finds the routes whose statuses have changed on some nodes, and decides who is to blame.</summary>
-/// <remarks>A client can add failures. It cannot make a URL fail that worked, nor take other clients' successes away. Only
-/// those fail the gate.</remarks>
+/// <remarks>Bad URLs add failures, but neither break URLs that worked nor remove other clients' successes. A rollback needs one
+/// of those two signs, except as <see cref="RouteBaseline.ShouldWork"/> allows.</remarks>
 internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<RolloutSample> nodes)
 {
     private const double WeakEvidence = 3;

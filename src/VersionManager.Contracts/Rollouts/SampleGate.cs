@@ -25,9 +25,10 @@ internal static class SampleGate
         if (nodes.Count == 0 || (clients >= policy.MinimumSample && idle.Length == 0))
             return null;
 
+        string names = GateResults.List([.. nodes.Select(node => node.Node)]);
         string lack =
             clients < policy.MinimumSample
-                ? $"Clients sent {clients} of {policy.MinimumSample} requests to {GateResults.List([.. nodes.Select(node => node.Node)])}."
+                ? $"Clients sent {clients} of {policy.MinimumSample} requests to {names}."
                 : $"Clients sent fewer than {perNode} requests to {GateResults.List(idle)}.";
         string uncounted = hasOthers ? " Health checks and requests for bad URLs do not count." : "";
         return new(GateRules.Sample, GateOutcome.Inconclusive, lack + uncounted, Sample: clients);

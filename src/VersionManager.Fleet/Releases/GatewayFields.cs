@@ -11,8 +11,7 @@ public static class GatewayFields
 {
     /// <summary>Makes the section.</summary>
     /// <param name="fields">The fields, by the names of docs/reference/gateway.md: text, whole numbers, true and false, lists,
-    /// and tables
-    /// of the same.</param>
+    /// and tables of the same.</param>
     /// <exception cref="ReleaseFormatException">The section breaks the format; the exception lists every fault.</exception>
     public static GatewayManifest Read(IReadOnlyDictionary<string, object?> fields)
     {

@@ -109,7 +109,8 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
     private void Report(string what, Trial[] trials, GateOutcome? wrong)
     {
         output.WriteLine(
-            $"{trials.Length} {what}: {Count(GateOutcome.Passed)} completed, {Count(GateOutcome.Inconclusive)} paused, {Count(GateOutcome.Failed)} rolled back"
+            $"{trials.Length} {what}: {Count(GateOutcome.Passed)} completed, "
+                + $"{Count(GateOutcome.Inconclusive)} paused, {Count(GateOutcome.Failed)} rolled back"
         );
         foreach (Trial trial in trials.Where(trial => trial.Outcome == wrong))
             output.WriteLine($"  {trial}");

@@ -110,8 +110,9 @@ internal sealed class GateStep(StepContext context)
                         change with
                         {
                             Outcome = GateOutcome.Passed,
-                            Message =
-                                $"The approval accepts {(change.Route is null ? "this memory use" : $"{change.Route} {change.Status}")} for this rollout.",
+                            Message = change.Route is null
+                                ? "The approval accepts this memory use for this rollout."
+                                : $"The approval accepts {change.Route} {change.Status} for this rollout.",
                         }
                     ),
                 ]
