@@ -13,6 +13,9 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
 
     public IReadOnlyDictionary<string, string> Variables => variables;
 
+    /// <summary>Whether the operator has asked the follow hook to compare all data now.</summary>
+    public bool ComparesEverything => this["VM_COMPARE"] is not null;
+
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
     public string? Activity { get; set; }
 
@@ -67,6 +70,10 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     /// <summary>The result of the follow hook.</summary>
     public void Readiness(bool isReady, string message, long? lagBytes = null) =>
         Report(new JsonObject { ["ready"] = isReady }, message, lagBytes);
+
+    /// <summary>Reports a comparison, also one that is about to fail the hook. A run's last report replaces its others.</summary>
+    public void Report(Evidence evidence) =>
+        Report(new JsonObject { ["verification"] = evidence.ToJson() }, $"Compared {evidence.Method}", null);
 
     /// <summary>Returns the exit status. After a failure the last line is its cause, which operators see.</summary>
     public int Run(Func<int> body)
