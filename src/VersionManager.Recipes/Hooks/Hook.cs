@@ -67,9 +67,14 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     public void Progress(double fraction, string message, long? lagBytes = null) =>
         Report(new JsonObject { ["progress"] = Math.Round(fraction, 3) }, message, lagBytes);
 
-    /// <summary>The result of the follow hook.</summary>
-    public void Readiness(bool isReady, string message, long? lagBytes = null) =>
-        Report(new JsonObject { ["ready"] = isReady }, message, lagBytes);
+    /// <summary>The result of the follow hook. Operators get the message of a stalled copy as a warning.</summary>
+    public void Readiness(bool isReady, string message, long? lagBytes = null, bool isStalled = false)
+    {
+        var report = new JsonObject { ["ready"] = isReady && !isStalled };
+        if (isStalled)
+            report["stalled"] = true;
+        Report(report, message, lagBytes);
+    }
 
     /// <summary>Reports a comparison, also one that is about to fail the hook. A run's last report replaces its others.</summary>
     public void Report(Evidence evidence) =>
