@@ -5,15 +5,14 @@ CREATE TEMPORARY TABLE changed AS
 SELECT id FROM pg_temp.collation_versions t JOIN pg_temp.source_collations s USING (name)
 WHERE t.version IS DISTINCT FROM s.version;
 
--- Text search can stem words differently. Since 18 it also folds case with the default collation's provider, as pg_trgm does.
+-- The verifier checks B-tree indexes with amcheck. No check exists for the others, whose keys can change between versions: text
+-- search stems words differently, and since 18 ltree and pg_trgm fold case differently.
 SELECT format('REINDEX INDEX %s', indexrelid::regclass)
-FROM pg_index i JOIN pg_class c ON c.oid = indexrelid
+FROM pg_index i JOIN pg_class c ON c.oid = indexrelid JOIN pg_am a ON a.oid = relam
 WHERE relkind = 'i' AND relpersistence <> 't' AND indisvalid AND (
     indexrelid IN (SELECT indexrelid FROM pg_temp.index_collations JOIN pg_temp.changed USING (id))
-    OR (:'is_major' AND EXISTS (
-        SELECT FROM generate_series(0, indnkeyatts - 1) k JOIN pg_opclass o ON o.oid = indclass[k]
-        WHERE (indkey[k] = 0 AND opcintype = 'tsvector'::regtype) OR (opcname ~ '_trgm_ops$' AND EXISTS (
-            SELECT FROM pg_database WHERE datname = current_database() AND datlocprovider <> 'c')))))
+    OR amname <> 'btree'
+    OR (c.oid >= 16384 AND NOT EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')))
 ORDER BY indexrelid \gexec
 
 SELECT CASE WHEN id = 100 THEN format('ALTER DATABASE %I REFRESH COLLATION VERSION', current_database())

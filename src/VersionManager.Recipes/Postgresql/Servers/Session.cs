@@ -65,7 +65,7 @@ internal sealed class Session : IDisposable
         }
         catch (PostgresException error)
         {
-            throw new HookException(error.MessageText);
+            throw new SqlException(error.MessageText, error.SqlState);
         }
         catch (Exception error) when (error is NpgsqlException or SocketException or TimeoutException)
         {
@@ -82,4 +82,10 @@ internal sealed class Session : IDisposable
             command.Parameters.Add(new NpgsqlParameter { Value = value });
         return Translate(() => action(command));
     }
+}
+
+/// <summary>An error that the server has reported, with its SQLSTATE.</summary>
+internal sealed class SqlException(string message, string state) : HookException(message)
+{
+    public string State => state;
 }
