@@ -59,6 +59,7 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(Tracing.TraceInfo))]
 [JsonSerializable(typeof(TrafficList))]
 [JsonSerializable(typeof(AddMembersRequest))]
+[JsonSerializable(typeof(VerificationInfo))]
 [JsonSerializable(typeof(SwitchRequest))]
 [JsonSerializable(typeof(SwitchPlan))]
 [JsonSerializable(typeof(ReleaseUpload))]

@@ -30,6 +30,20 @@ public sealed class KeyedLock<TKey>
         return new Held(this, key, entry);
     }
 
+    /// <summary>Takes <paramref name="key"/> without waiting; null if it is held or awaited.</summary>
+    public IDisposable? TryEnter(TKey key)
+    {
+        lock (_entries)
+        {
+            if (_entries.ContainsKey(key))
+                return null;
+            var entry = new Entry { Users = 1 };
+            entry.Semaphore.Wait(0);
+            _entries.Add(key, entry);
+            return new Held(this, key, entry);
+        }
+    }
+
     private void Leave(TKey key, Entry entry)
     {
         lock (_entries)

@@ -17,6 +17,7 @@ using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Ssh;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Daemon;
+using VersionManager.ProxyService.Verifications;
 
 namespace VersionManager.Fuzzing;
 
@@ -65,6 +66,7 @@ public static class Parsers
             ["tcp-segment"] = ReadTcpSegment,
             ["traffic-message"] = ReadTrafficMessage,
             ["unit-variables"] = ReadUnitVariables,
+            ["verification"] = ReadVerification,
         };
 
     private static void ReadCommandFrame(byte[] input)
@@ -95,6 +97,19 @@ public static class Parsers
         Check(
             ProxyService.Handovers.UnitDifferences.NamesIn(text).All(name => text.Contains(name + "=", StringComparison.Ordinal)),
             "Only the names of assignments are reported."
+        );
+    }
+
+    private static void ReadVerification(byte[] input)
+    {
+        if (VerificationOutput.Read(Encoding.UTF8.GetString(input), "10.0.0.1", "final", default) is not { } record)
+            return;
+        string[] texts = [record.Method, .. record.Differences, .. record.Repaired, .. record.NotCompared];
+        Check(record is { Coverage: >= 0 and <= 1, Objects: >= 0, Items: >= 0, Bytes: >= 0 }, "Numbers are within their ranges.");
+        Check(texts.Length <= 3 * VerificationOutput.LongestList + 1, "Lists are bounded.");
+        Check(
+            texts.All(text => text.Length <= VerificationOutput.LongestText && TerminalText.EscapeLine(text) == text),
+            "Text is short and printable."
         );
     }
 

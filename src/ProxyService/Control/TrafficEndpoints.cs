@@ -7,8 +7,13 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/traffic</c>: which versions get clients, and cutovers between them.</summary>
-internal sealed class TrafficEndpoints(TrafficReport report, CutoverRunner cutovers, VersionTable versions, Func<NodeInfo> node)
-    : Endpoints
+internal sealed class TrafficEndpoints(
+    TrafficReport report,
+    CutoverRunner cutovers,
+    CopyComparison comparison,
+    VersionTable versions,
+    Func<NodeInfo> node
+) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
@@ -16,6 +21,7 @@ internal sealed class TrafficEndpoints(TrafficReport report, CutoverRunner cutov
         routes.MapPost("/v1/traffic/{application}/plan", Ok(Json.SwitchPlan, PlanAsync));
         routes.MapPost("/v1/traffic/{application}/switch", http => SwitchAsync(http, copyOnly: false));
         routes.MapPost("/v1/traffic/{application}/copy", http => SwitchAsync(http, copyOnly: true));
+        routes.MapPost("/v1/traffic/{application}/compare", Ok(Json.VerificationInfo, CompareAsync));
         routes.MapDelete("/v1/traffic/{application}/switch", NoContent(Cancel));
         routes.MapPost("/v1/traffic/{application}/members", NoContent(AddMembersAsync));
     }
@@ -39,6 +45,13 @@ internal sealed class TrafficEndpoints(TrafficReport report, CutoverRunner cutov
             await Answers.WriteAsync(http, report.Of(application).Cutover!, Json.CutoverInfo, StatusCodes.Status202Accepted);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private Task<VerificationInfo> CompareAsync(HttpContext http)
+    {
+        string application = Requests.Application(http);
+        Version? version = Requests.Query(http, "version") is { } text ? Requests.Key(application, text).Version : null;
+        return comparison.RunAsync(application, version, http.RequestAborted);
     }
 
     private void Cancel(HttpContext http)

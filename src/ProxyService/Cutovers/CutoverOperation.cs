@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -22,6 +23,7 @@ internal sealed class CutoverOperation(
     CutoverHooks hooks,
     SharedDecisions decisions,
     StatusBoard board,
+    CutoverEvidence evidence,
     TimeProvider clock,
     ILogger<LocalMember> log
 ) : UnsavedOperation
@@ -72,6 +74,9 @@ internal sealed class CutoverOperation(
                 await board.WaitUntilFinishedAsync(application, cancellation);
             await local.DisposeAsync();
             await Task.WhenAll(remotes.Select(remote => FollowAsync(remote.Address, cancellation)));
+            // After an abort, this node's clients may not have resumed yet. Its cleanup then saves the records.
+            if (board.Of(application).Local is { IsFinished: true })
+                evidence.Save(application, cutover.Id);
         }
         finally
         {
@@ -239,7 +244,8 @@ internal sealed class CutoverOperation(
         }
         var unknown = new CutoverProgress(
             cutover.Id,
-            Problem: "It is unreachable. Its clients wait until it learns the decision."
+            Problem: "It is unreachable. Its clients wait until it learns the decision.",
+            Verification: [.. evidence.Of(application, cutover.Id).Where(record => record.Member == address)]
         );
         board.Update(application, status => status with { Peers = status.Peers.SetItem(address, unknown) });
     }

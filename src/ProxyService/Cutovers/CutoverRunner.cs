@@ -6,6 +6,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers;
@@ -23,6 +24,7 @@ internal sealed class CutoverRunner(
     CutoverHooks hooks,
     SharedDecisions decisions,
     StatusBoard board,
+    CutoverEvidence evidence,
     TimeProvider clock,
     ILogger<LocalMember> log
 ) : IAsyncDisposable
@@ -94,7 +96,20 @@ internal sealed class CutoverRunner(
         ];
         _runner.Start(
             cutover.Id,
-            new CutoverOperation(application, cutover, local, remotes, exchange, versions, hooks, decisions, board, clock, log)
+            new CutoverOperation(
+                application,
+                cutover,
+                local,
+                remotes,
+                exchange,
+                versions,
+                hooks,
+                decisions,
+                board,
+                evidence,
+                clock,
+                log
+            )
         );
     }
 

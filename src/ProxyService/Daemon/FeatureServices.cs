@@ -34,6 +34,7 @@ using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Tracing;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.ProxyService.Versions.Marks;
 
@@ -147,6 +148,9 @@ internal static class FeatureServices
             .AddSingleton<WorkerSwitch>()
             .AddSingleton<TrafficReconciler>()
             .AddSingleton<StatusBoard>()
+            .AddSingleton<VerificationReader>()
+            .AddSingleton<CutoverEvidence>()
+            .AddSingleton<CopyComparison>()
             .AddSingleton<FollowTable>()
             .AddSingleton<Followers>()
             .AddSingleton<FollowHook>()

@@ -18,7 +18,9 @@ using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.State;
+using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -42,6 +44,7 @@ internal static class StateCheck
             () => new VersionPortStore(folder, clock).Load(),
             () => _ = new CrashCounts(folder, clock),
             () => _ = new FollowTable(folder, clock),
+            () => _ = new CutoverEvidence(folder, new StatusBoard(clock), clock),
             () => _ = new UpgradeTable(folder, clock),
             () => _ = new MigrationTable(folder, clock),
             () => _ = new HandoverTable(folder, clock),

@@ -113,6 +113,7 @@ internal static class RequestEvents
             "DELETE /v1/migrations/{application}" => $"Cancel the migration of {target}",
             "POST /v1/traffic/{application}/switch" => $"Switch to {target}",
             "POST /v1/traffic/{application}/copy" => $"Copy data to {target}",
+            "POST /v1/traffic/{application}/compare" => $"Compare the data of {target}",
             "DELETE /v1/traffic/{application}/switch" => $"Cancel the cutover of {target}",
             "POST /v1/traffic/{application}/members" => $"Add cluster members of {target}",
             "PUT /v1/settings/{application}/{name}" => $"Set {setting} of {target}",

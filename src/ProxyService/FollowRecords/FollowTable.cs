@@ -31,7 +31,7 @@ internal sealed class FollowTable
 
     public FollowRecord? Find(ReleaseKey key) => _all.GetValueOrDefault(key);
 
-    /// <summary>Replaces a record. A change of only the lag or the message is saved once a minute.</summary>
+    /// <summary>Replaces a record. A change of only the lag, the message or the coverage is saved once a minute.</summary>
     public void Set(FollowRecord record)
     {
         lock (_lock)
@@ -41,8 +41,8 @@ internal sealed class FollowTable
                 return;
             (_all, _isSaved) = (_all.SetItem(KeyOf(record), record), false);
             if (
-                (before?.Predecessor, before?.Generation, before?.Report?.Ready)
-                    != (record.Predecessor, record.Generation, record.Report?.Ready)
+                (before?.Predecessor, before?.Generation, before?.Report?.Ready, Differs(before))
+                    != (record.Predecessor, record.Generation, record.Report?.Ready, Differs(record))
                 || _clock.GetElapsedTime(_savedAt) >= SaveInterval
             )
                 Save();
@@ -70,6 +70,8 @@ internal sealed class FollowTable
             (_savedAt, _isSaved) = (_clock.GetTimestamp(), true);
         }
     }
+
+    private static bool Differs(FollowRecord? record) => record?.Verification?.Differences.Count > 0;
 
     private static ReleaseKey KeyOf(FollowRecord record) => new(record.Application, record.Version);
 }

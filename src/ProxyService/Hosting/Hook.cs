@@ -33,6 +33,9 @@ internal sealed record Hook(ReleaseKey Release, string Name, TimeSpan Timeout)
 
     public Action<CommandProgress>? Progress { get; init; }
 
+    /// <summary>Gets the result of <see cref="HookRunner.RunAsync"/>, also that of a failure.</summary>
+    public Action<CommandResult>? Ended { get; init; }
+
     public HookWording Wording { get; init; } = new($"The {Name} hook of {Release} exited with status", HookOutput.LongestNote);
 }
 

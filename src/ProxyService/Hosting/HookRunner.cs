@@ -24,6 +24,7 @@ internal sealed class HookRunner(ReleaseStore store, IGuestHost guests, SettingS
         if (!IsDue(hook))
             return CheckReport.None;
         CommandResult result = await ExecuteAsync(hook, cancellation);
+        hook.Ended?.Invoke(result);
         return result.Succeeded
             ? HookOutput.Report(result)
             : throw new RefusalException(ProblemCode.HookFailed, hook.Wording.Of(result));

@@ -117,6 +117,7 @@ internal static class EventIds
     public const int TrafficCrashed = 1854;
     public const int RollbackReady = 1855;
     public const int RollbackNotReady = 1856;
+    public const int CopyRepaired = 1857;
 
     public const int RolloutChanged = 1900;
     public const int RolloutRejected = 1901;

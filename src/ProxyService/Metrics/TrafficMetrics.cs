@@ -23,6 +23,11 @@ internal sealed class TrafficMetrics(TrafficReport report)
             traffic => traffic.RollbackReady is { } isReady ? (isReady ? 1 : 0) : null
         );
         Gauge("vmproxy_rollback_lag_bytes", "How far the older version is behind.", traffic => traffic.RollbackLagBytes);
+        Gauge(
+            "vmproxy_copy_verified_ratio",
+            "The share of a following or waiting copy that was found equal to its source.",
+            traffic => traffic.Verification?.Coverage
+        );
 
         void Gauge(string name, string help, Func<TrafficInfo, double?> read)
         {

@@ -39,6 +39,7 @@ internal static class ProblemStatus
             or ProblemCode.JournalIncomplete
             or ProblemCode.RepairInProgress
             or ProblemCode.HandoverBlocked
+            or ProblemCode.ComparisonUnavailable
             or ProblemCode.MigrationInProgress => StatusCodes.Status409Conflict,
             ProblemCode.VersionObsolete or ProblemCode.VersionWithdrawn or ProblemCode.ReleaseExpired =>
                 StatusCodes.Status410Gone,

@@ -4,6 +4,7 @@ using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Cutovers.Local;
 using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -17,6 +18,7 @@ internal sealed class TrafficReport
     private readonly StatusBoard _board;
     private readonly CutoverObstacles _obstacles;
     private readonly Followers _followers;
+    private readonly CutoverEvidence _evidence;
     private readonly ChangeFeed<bool> _changes;
 
     public TrafficReport(
@@ -25,10 +27,11 @@ internal sealed class TrafficReport
         StatusBoard board,
         CutoverObstacles obstacles,
         Followers followers,
+        CutoverEvidence evidence,
         TimeProvider clock
     )
     {
-        (_self, _versions, _board, _obstacles, _followers) = (self, versions, board, obstacles, followers);
+        (_self, _versions, _board, _obstacles, _followers, _evidence) = (self, versions, board, obstacles, followers, evidence);
         _changes = new ChangeFeed<bool>(true, clock);
         versions.Changed += Publish;
         board.Changed += Publish;
@@ -70,11 +73,18 @@ internal sealed class TrafficReport
             record.Cluster.Excluded,
             Printable(reason),
             CutoverOf(application, record, status)
-        );
+        )
+        {
+            ComparisonProgress = status.Comparison?.Progress,
+            ComparisonStatus = Printable(status.Comparison?.Message),
+        };
         // The phase follow does not run during a cutover, so its last report could be days old.
-        return record.Pending is not { Cutover.CopyOnly: true } && _followers.OfActive(application) is { } follow
-            ? WithRollback(traffic, follow, view)
-            : traffic;
+        if (record.Pending is { Cutover.CopyOnly: true })
+            return traffic with
+            {
+                Verification = traffic.Cutover!.Verification!.LastOrDefault(last => last.Member == _self.Value),
+            };
+        return _followers.OfActive(application) is { } follow ? WithRollback(traffic, follow, view) : traffic;
     }
 
     /// <summary>Why the cutover to a running version has not started; null if it is not waiting.</summary>
@@ -111,6 +121,7 @@ internal sealed class TrafficReport
             RollbackLagBytes = report.LagBytes,
             RollbackStatus = report.Message,
             RollbackWarning = runs ? follow.Warning : null,
+            Verification = follow.Verification,
         };
     }
 
@@ -197,6 +208,7 @@ internal sealed class TrafficReport
         {
             CopyOnly = cutover.CopyOnly,
             IsWaiting = record.Pending is { IsWaiting: true },
+            Verification = _evidence.Of(application, cutover.Id),
         };
 
         double? Longest(Func<CutoverProgress, TimeSpan?> time) => measured.Max(time)?.TotalMilliseconds;

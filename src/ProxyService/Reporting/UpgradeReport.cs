@@ -109,7 +109,16 @@ internal sealed class UpgradeReport
         TrafficInfo traffic = _traffic.Of(key.Application);
         CutoverInfo? cutover = traffic.Cutover?.To == key.Version ? traffic.Cutover : null;
         if (_board.Of(key.Application).Local is { } local && local.Id == cutover?.Id)
-            upgrade = upgrade with { Warning = local.Warnings };
+        {
+            // An operator's cutover has shown its repairs already.
+            bool isAutomatic = (record.Pending?.Cutover ?? record.Last?.Cutover) is { IsAutomatic: true };
+            IEnumerable<string> repairs = VerificationInfo.DescribeRepairs(
+                key.Application,
+                isAutomatic ? cutover.Verification! : []
+            );
+            string warnings = string.Join('\n', repairs.Prepend(local.Warnings).OfType<string>());
+            upgrade = upgrade with { Warning = warnings.Length > 0 ? warnings : null };
+        }
         if (cutover is { IsWaiting: true })
             return With(upgrade, UpgradeState.Waiting, traffic.Reason, "copied") with { AwaitsOperator = true };
         if (cutover is { State: CutoverState.Running })

@@ -7,6 +7,7 @@ using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.ShadowRecords;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 
 namespace VersionManager.ProxyService.Shadows;
 
@@ -16,6 +17,7 @@ internal sealed class ShadowHooks(
     ShadowTable table,
     ReleaseStore store,
     HookRunner runner,
+    VerificationReader verifications,
     MigrationOptions options
 )
 {
@@ -50,8 +52,18 @@ internal sealed class ShadowHooks(
             Predecessor = guest == shadow.Guest && !IsRole(phase) ? shadow.Info.From : null,
             Identity = new CommandIdentity(CommandName, Guid.NewGuid().ToString("N")),
             Progress = said => table.Show(shadow, record => Reported(record, said)),
+            Ended = Keep,
         };
         return runner.RunAsync(run, cancellation);
+
+        void Keep(CommandResult result)
+        {
+            if (verifications.Read(key, phase, result) is { } compared)
+                table.Show(
+                    shadow,
+                    record => record.With(info => info with { Verification = [.. info.Verification ?? [], compared] })
+                );
+        }
     }
 
     private static bool IsRole(string phase) => phase is "activate" or "deactivate";

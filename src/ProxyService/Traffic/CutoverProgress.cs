@@ -13,6 +13,7 @@ namespace VersionManager.ProxyService.Traffic;
 /// <param name="Pause">How long they waited.</param>
 /// <param name="HookTime">The part of the pause spent in hooks.</param>
 /// <param name="DrainTime">The part of the pause spent closing connections.</param>
+/// <param name="Verification">What its hooks have compared; null for nothing.</param>
 internal sealed record CutoverProgress(
     string Id,
     CutoverPhase Phase = CutoverPhase.Check,
@@ -21,7 +22,8 @@ internal sealed record CutoverProgress(
     string? Problem = null,
     TimeSpan? Pause = null,
     TimeSpan HookTime = default,
-    TimeSpan DrainTime = default
+    TimeSpan DrainTime = default,
+    IReadOnlyList<VerificationInfo>? Verification = null
 )
 {
     /// <summary>The timestamp at which the pause started; null outside it.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using VersionManager.Guests.Model;
 
 namespace VersionManager.ProxyService.Traffic;
 
@@ -13,6 +14,9 @@ internal sealed record TrafficStatus
 
     /// <summary>The id of the cutover that this node is still coordinating.</summary>
     public string? Coordinating { get; init; }
+
+    /// <summary>The progress of the comparison that an operator has asked for; null if none runs.</summary>
+    public CommandProgress? Comparison { get; init; }
 
     /// <summary>Why an automatic cutover does not start.</summary>
     public string? Blocker { get; init; }

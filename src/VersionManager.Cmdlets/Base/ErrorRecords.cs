@@ -58,7 +58,8 @@ internal static class ErrorRecords
             or NodeErrorKind.RolloutNotFound
             or NodeErrorKind.VersionNotFound => ErrorCategory.ObjectNotFound,
             NodeErrorKind.HostUnreachable or NodeErrorKind.ConnectionLost => ErrorCategory.ConnectionError,
-            NodeErrorKind.InventoryInvalid or NodeErrorKind.DuplicateNodeName => ErrorCategory.InvalidData,
+            NodeErrorKind.InventoryInvalid or NodeErrorKind.DuplicateNodeName or NodeErrorKind.CopyDiffers =>
+                ErrorCategory.InvalidData,
             NodeErrorKind.TimedOut => ErrorCategory.OperationTimeout,
             NodeErrorKind.HostKeyUnknown
             or NodeErrorKind.HostKeyMismatch

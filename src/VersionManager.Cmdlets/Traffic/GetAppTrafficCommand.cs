@@ -7,7 +7,8 @@ namespace VersionManager.Cmdlets;
 /// <summary>Gets the version that has an application's clients on each node, and the current or last cutover.</summary>
 /// <remarks>
 /// If the active release has a follow hook, RollbackReady, RollbackLagBytes and RollbackStatus say whether the older version
-/// follows it. A warning gives the reason once it no longer does: a rollback will then copy everything.
+/// follows it. A warning gives the reason if it no longer does, has stalled or differs. Verification says how far a following or
+/// waiting copy has been compared, and Cutover.Verification what the last cutover compared.
 /// </remarks>
 /// <example>
 /// <code>Get-AppTraffic shop</code>

@@ -10,6 +10,7 @@ namespace VersionManager.Cmdlets;
 /// the last writes are copied, and clients resume on the target. If a step fails or the pause limit is reached, they resume on
 /// the source version. All members of a clustered application switch together; otherwise each node switches by itself.
 /// Ctrl-C stops waiting but does not cancel the cutover: run the command again to follow it, or Stop-StateMigration to cancel it.
+/// The result's Verification lists what the release's hooks have compared, repaired and left out.
 /// </remarks>
 /// <example>
 /// <code>Get-VmNode | Switch-AppVersion shop -WhatIf</code>

@@ -132,8 +132,8 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
         var withdrawal = new Withdrawal(plan.Application, new RollBackRequest(plan.From, Reason, Obsolete), Signer);
         foreach (RollbackPlan.Step step in plan.Nodes)
         {
-            TimeSpan? pause = switched.FirstOrDefault(cutover => cutover.Key.Covers(step.Node)).Value?.Pause;
-            Enqueue(step.Node, (target, output, cancellation) => withdrawal.RunAsync(target, pause, output, cancellation));
+            AppCutover? back = switched.FirstOrDefault(cutover => cutover.Key.Covers(step.Node)).Value;
+            Enqueue(step.Node, (target, output, cancellation) => withdrawal.RunAsync(target, back, output, cancellation));
         }
     }
 }

@@ -25,6 +25,9 @@ public static class Capability
     /// <summary>Supports the cutover strategy, the activate and deactivate hooks, and <c>/v1/traffic</c>.</summary>
     public const string Cutover = "cutover";
 
+    /// <summary>Reports what hooks have compared, and serves <c>/v1/traffic/{application}/compare</c>.</summary>
+    public const string DataComparison = "data-comparison";
+
     /// <summary>Keeps an event journal, and serves <c>/v1/events</c>.</summary>
     public const string Events = "events";
 
@@ -146,6 +149,7 @@ public static class Capability
         Coordinator,
         CopyOnly,
         Cutover,
+        DataComparison,
         Events,
         FileUpload,
         FleetKey,

@@ -86,4 +86,8 @@ public record CutoverInfo(
     /// <summary>Whether the pre-copy is complete on all members, and the cutover waits for an operator.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsWaiting { get; init; }
+
+    /// <summary>What the members' hooks have compared, also if it was aborted. Only the coordinator is sure to have the records
+    /// of other members. Null if the daemon is too old to report it.</summary>
+    public IReadOnlyList<VerificationInfo>? Verification { get; init; }
 }

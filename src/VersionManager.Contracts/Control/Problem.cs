@@ -154,6 +154,9 @@ public enum ProblemCode
 
     /// <summary>A version cannot be imported, restarted or exported now, or the host's service failed.</summary>
     HandoverBlocked,
+
+    /// <summary>No copy follows or waits, or its hook reports no comparison.</summary>
+    ComparisonUnavailable,
 }
 
 /// <summary>Why a request was refused (RFC 9457, <c>application/problem+json</c>).</summary>

@@ -68,6 +68,9 @@ public record ShadowInfo(
     /// <summary>The warnings of the check hook; null before it has run.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>What its hooks have compared; null if they reported nothing.</summary>
+    public IReadOnlyList<VerificationInfo>? Verification { get; init; }
+
     /// <summary>How long the completed phases after the start took, without waiting for other members.</summary>
     public double MigrationMilliseconds { get; init; }
 

@@ -40,8 +40,8 @@ public record TrafficInfo(
     CutoverInfo? Cutover
 )
 {
-    /// <summary>Whether the older version follows the active one, so that a rollback needs no full copy. Null if the active
-    /// release has no follow hook, or no predecessor.</summary>
+    /// <summary>Whether the older version follows the active one, so that a rollback needs no full copy. False after a
+    /// difference. Null if the active release has no follow hook, or no predecessor.</summary>
     public bool? RollbackReady { get; init; }
 
     /// <summary>How far the older version is behind, as the follow hook last reported it; null if unknown.</summary>
@@ -50,8 +50,17 @@ public record TrafficInfo(
     /// <summary>The follow hook's last message, or why a rollback is not ready.</summary>
     public string? RollbackStatus { get; init; }
 
-    /// <summary>Says that a rollback was ready and no longer is; null otherwise.</summary>
+    /// <summary>Says that the older version differs, has stalled or no longer follows; null otherwise.</summary>
     public string? RollbackWarning { get; init; }
+
+    /// <summary>The last comparison of the copy that follows or waits; null if there was none.</summary>
+    public VerificationInfo? Verification { get; init; }
+
+    /// <summary>The progress of the comparison that an operator has asked for, 0 to 1; null if unknown or none runs.</summary>
+    public double? ComparisonProgress { get; init; }
+
+    /// <summary>What that comparison last reported; null if none runs.</summary>
+    public string? ComparisonStatus { get; init; }
 }
 
 /// <summary>The response to a long poll of traffic.</summary>

@@ -7,6 +7,9 @@ internal sealed partial class NodeClient
 {
     private static readonly TimeSpan CheckHookTimeout = TimeSpan.FromMinutes(5);
 
+    // The node enforces the release's timeout.
+    private static readonly TimeSpan ComparisonTimeout = TimeSpan.FromDays(30);
+
     /// <summary>The traffic of one application, or of all. With <paramref name="after"/>, a long poll.</summary>
     public Task<TrafficList> GetTrafficAsync(string? application, long? after, int waitSeconds, CancellationToken cancellation) =>
         GetAsync(
@@ -34,6 +37,19 @@ internal sealed partial class NodeClient
         byte[] body = await PostSwitchAsync(application, action, request, cancellation).ConfigureAwait(false);
         return body.Length == 0 ? null : Read(body, ContractsJson.Default.CutoverInfo);
     }
+
+    /// <summary>Compares all data of the copy that follows or waits. Cancellation ends the comparison on the node.</summary>
+    public Task<VerificationInfo> CompareDataAsync(string application, Version? version, CancellationToken cancellation) =>
+        ReadAsync(
+            SendAsync(
+                HttpMethod.Post,
+                $"/v1/traffic/{Escape(application)}/compare" + Query(("version", version)),
+                null,
+                ComparisonTimeout,
+                cancellation
+            ),
+            ContractsJson.Default.VerificationInfo
+        );
 
     /// <summary>Aborts the running cutover, if there is one.</summary>
     public async Task CancelSwitchAsync(string application, CancellationToken cancellation)

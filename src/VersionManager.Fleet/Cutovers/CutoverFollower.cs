@@ -21,6 +21,11 @@ internal sealed class CutoverFollower(NodeReference node, string application, Fl
         {
             TrafficInfo? traffic = await _poll.NextAsync().ConfigureAwait(false);
             cutover = traffic?.Cutover is { } current && current.Id == cutover.Id ? current : InferOutcome(cutover, traffic);
+            if (cutover.State != CutoverState.Running || cutover.IsWaiting)
+            {
+                foreach (string repairs in VerificationInfo.DescribeRepairs(application, cutover.Verification ?? []))
+                    work.Output.WriteWarning($"{node.Name}: {repairs}");
+            }
             if (cutover.State == CutoverState.Committed)
                 return cutover.Reason is null ? cutover : throw NotResumed(cutover);
             if (cutover.State == CutoverState.Aborted)

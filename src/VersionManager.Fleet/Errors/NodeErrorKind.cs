@@ -165,4 +165,7 @@ public enum NodeErrorKind
 
     /// <summary>An import, restart or export failed.</summary>
     HandoverFailed,
+
+    /// <summary>A copy differs from its source.</summary>
+    CopyDiffers,
 }

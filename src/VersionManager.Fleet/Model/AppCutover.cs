@@ -28,6 +28,12 @@ public sealed record AppCutover(
     /// <summary>Whether only the pre-copy is complete, so that <see cref="From"/> still has the clients.</summary>
     public bool IsWaiting { get; init; }
 
+    /// <summary>What the hooks of each member have compared. Empty if they compared nothing.</summary>
+    public IReadOnlyList<VerificationInfo> Verification { get; init; } = [];
+
+    /// <summary>The largest comparison, and the number of objects that were repaired or left out, in one line.</summary>
+    public string? VerificationSummary { get; init; }
+
     internal static AppCutover Of(string node, CutoverInfo cutover) =>
         new(
             node,
@@ -42,6 +48,8 @@ public sealed record AppCutover(
         )
         {
             IsWaiting = cutover.IsWaiting,
+            Verification = cutover.Verification ?? [],
+            VerificationSummary = VerificationText.Summary(cutover.Verification),
         };
 
     private static TimeSpan? Time(double? milliseconds) => milliseconds is { } value ? TimeSpan.FromMilliseconds(value) : null;

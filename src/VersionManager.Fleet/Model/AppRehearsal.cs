@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Shadows;
 
 namespace VersionManager.Fleet;
@@ -14,6 +15,9 @@ public sealed record AppRehearsal(string Node, string Application, Version Versi
 
     /// <summary>Whether it passed, and a verify hook, a recipe or a check has examined the copy.</summary>
     public bool Verified { get; init; }
+
+    /// <summary>What the release's hooks have compared. Empty if they reported nothing.</summary>
+    public IReadOnlyList<VerificationInfo> Verification { get; init; } = [];
 
     /// <summary>The version whose state was copied; null if the shadow did not start.</summary>
     public Version? From { get; init; }

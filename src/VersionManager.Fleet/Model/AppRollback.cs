@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Control;
+
 namespace VersionManager.Fleet;
 
 /// <summary>A node that went back to an older version.</summary>
@@ -12,4 +14,10 @@ public sealed record AppRollback(string Node, string Application, Version From, 
 {
     /// <summary>How long the cutover back paused clients; null if there was none, or it was not measured.</summary>
     public TimeSpan? Pause { get; init; }
+
+    /// <summary>What the hooks of that cutover have compared. Empty if they compared nothing, or there was none.</summary>
+    public IReadOnlyList<VerificationInfo> Verification { get; init; } = [];
+
+    /// <summary>The same in one line; null if there was no cutover.</summary>
+    public string? VerificationSummary { get; init; }
 }

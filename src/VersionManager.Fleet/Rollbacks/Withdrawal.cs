@@ -10,12 +10,19 @@ internal sealed class Withdrawal(string application, RollBackRequest request, Re
     public static Task<IReadOnlyList<NodeReference>> CancelCutoversAsync(RollbackPlan plan, FleetWork work) =>
         work.TellAsync(plan.Switching, (node, timeout) => node.Client.CancelUpgradeAsync(plan.Application, plan.From, timeout));
 
-    /// <summary>Withdraws it on one node, and writes the result with the pause of the cutover back.</summary>
-    public async Task RunAsync(VmNode node, TimeSpan? pause, IWorkOutput output, CancellationToken cancellation)
+    /// <summary>Withdraws it on one node, and writes the result with the pause and evidence of the cutover back.</summary>
+    public async Task RunAsync(VmNode node, AppCutover? cutover, IWorkOutput output, CancellationToken cancellation)
     {
         RollBackRequest signed = await signer.SignAsync(node, application, request, cancellation).ConfigureAwait(false);
         RollBackResult result = await node.Client.RollBackAsync(application, signed, cancellation).ConfigureAwait(false);
-        output.Write(new AppRollback(node.Name, result.Application, result.From, result.To, request.Obsolete) { Pause = pause });
+        output.Write(
+            new AppRollback(node.Name, result.Application, result.From, result.To, request.Obsolete)
+            {
+                Pause = cutover?.Pause,
+                Verification = cutover?.Verification ?? [],
+                VerificationSummary = cutover?.VerificationSummary,
+            }
+        );
         if (result.PendingSettings is { } names)
             output.WriteWarning(
                 $"{node.Name}: {result.Application} {result.To} has not run with the current {string.Join(", ", names)}, and "

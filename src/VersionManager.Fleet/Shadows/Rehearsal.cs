@@ -82,7 +82,8 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
     private void Warn(ShadowMember member)
     {
         work.Output.Done(member.Name);
-        foreach (string warning in member.Info?.Warnings ?? [])
+        IEnumerable<string> repairs = VerificationInfo.DescribeRepairs(_manifest.Application, member.Info?.Verification ?? []);
+        foreach (string warning in (member.Info?.Warnings ?? []).Concat(repairs))
             work.Output.WriteWarning($"{member.Name}: {TerminalText.EscapeLine(warning)}");
         if (member is not { IsReady: true, Info: { } shadow })
             return;
@@ -109,6 +110,7 @@ internal sealed class Rehearsal(ReleaseFolder release, ShadowRequest options, Fl
         return new AppRehearsal(member.Name, _manifest.Application, _manifest.Version, reason)
         {
             Verified = reason is null && IsVerified,
+            Verification = shadow?.Verification ?? [],
             From = shadow?.From,
             Phase = shadow?.Phase,
             Duration = TimeSpan.FromMilliseconds(Math.Round(shadow?.MigrationMilliseconds ?? 0)),

@@ -67,7 +67,7 @@ Describe '<Name>: <Code>' -Tag Recipes -ForEach ($examples + $topic) {
         if ($Code -match '-AppShadow') { Set-FakeShadow $nodes shop }
         if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }
         if ($Name -eq 'Invoke-AppUpgrade' -or $Code -match '(?m)^Invoke-AppUpgrade') { Set-FakeRollout $nodes }
-        if ($Code -match '-PerHop') { Set-FakeCutover $nodes -Application shop }
+        if ($Code -match '-PerHop|shop -Data') { Set-FakeCutover $nodes -Application shop }
         if ($Name -eq 'Compare-AppVersion') { Set-FakeComparison $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused shop }
         # Resuming grants no approval, and would wait for one.

@@ -6,10 +6,21 @@ function New-FakeCutover {
     $cutover = @{
         id = '00000000000000a1'; application = 'web'; from = '1.0'; to = '2.0'; state = 'Committed'; phase = 'Commit'
         coordinator = '192.0.2.1'; members = @('192.0.2.1'); started = $script:started
-        pauseMilliseconds = 120; hookMilliseconds = 80; drainMilliseconds = 15
+        pauseMilliseconds = 120; hookMilliseconds = 80; drainMilliseconds = 15; verification = @()
     }
     foreach ($key in $With.Keys) { $cutover[$key] = $With[$key] }
     $cutover
+}
+
+# What a hook has compared. The hashtable has the values that differ from a complete comparison without findings.
+function New-FakeVerification {
+    param([hashtable] $With = @{})
+    $record = @{
+        member = '192.0.2.1'; phase = 'follow'; time = $script:started; method = 'rows by checksum'; objects = 42; items = 1000000
+        bytes = 1GB; coverage = 1; differences = @(); repaired = @(); notCompared = @()
+    }
+    foreach ($key in $With.Keys) { $record[$key] = $With[$key] }
+    $record
 }
 
 # Makes nodes run 1.0 and 2.0 of an application, and commit a cutover on request. Their addresses are 192.0.2.1, 192.0.2.2, ...
@@ -38,6 +49,8 @@ function Set-FakeCutover {
         $planned = $move + @{ isNeeded = $true; excluded = @(); losesData = $false; maxPauseMilliseconds = 10000; notes = @() }
         foreach ($key in $Plan.Keys) { $planned[$key] = $Plan[$key] }
         Set-FakeAnswer $each "POST /v1/traffic/$Application/plan" (ConvertTo-Json $planned)
+        $compared = New-FakeVerification @{ member = $addresses[$index] }
+        Set-FakeAnswer $each "POST /v1/traffic/$Application/compare" (ConvertTo-Json $compared)
 
         $traffic = @{ application = $Application; isClustered = [bool]$Clustered; members = $members }
         $cutover = New-FakeCutover ($move + @{ application = $Application })
@@ -65,6 +78,6 @@ function New-FakeNodeInfo {
         residentBytes = 20MB; isolations = @('Namespace')
         capabilities = 'batch-upload', 'client-fence', 'cutover', 'gateway-settings', 'host-folders', 'release-clustered',
             'release-loopback-clients', 'release-read-only-root', 'settings', 'signatures', 'single-strategy', 'withdraw',
-            'release-timeouts', 'write-journal', 'copy-only'
+            'release-timeouts', 'write-journal', 'copy-only', 'data-comparison'
     }
 }

@@ -53,7 +53,7 @@ function New-FakeList {
         }
     )
     $list = $Resource -in 'upgrades', 'migrations', 'traffic' ? @{ sequence = $Sequence; items = $items } : $items
-    ConvertTo-Json -InputObject $list -Depth 5 -Compress
+    ConvertTo-Json -InputObject $list -Depth 6 -Compress
 }
 
 function Get-FakeStep {

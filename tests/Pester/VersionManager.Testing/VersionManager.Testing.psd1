@@ -28,6 +28,7 @@
         'New-FakeList'
         'New-FakeNodeInfo'
         'New-FakeProblem'
+        'New-FakeVerification'
         'New-HeldAnswer'
         'New-TestImage'
         'New-TestRelease'

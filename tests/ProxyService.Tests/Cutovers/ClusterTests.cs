@@ -61,6 +61,20 @@ public sealed class ClusterTests : IAsyncLifetime
         Assert.All(_nodes, node => Assert.Equal(Two.Version, node.Open()));
     }
 
+    [Theory]
+    [InlineData(0, CutoverState.Committed)]
+    [InlineData(1, CutoverState.Aborted)]
+    public async Task Coordinator_HasTheRecordsOfOtherMembers(int status, CutoverState state)
+    {
+        const string Report = """{"verification":{"items":7}}""";
+        // A failure cancels the hooks of the other members, so only one reports then.
+        foreach (NodeHarness node in _nodes.Skip(2 * status))
+            node.Guests.Hook = (_, command) => command.Environment["VM_PHASE"] == "verify" ? new(status, Report) : new(0, "");
+        CutoverInfo cutover = await _nodes[1].SwitchAsync(Two);
+        Assert.Equal(state, cutover.State);
+        Assert.Equal(Addresses.Skip(2 * status), cutover.Verification!.Select(record => record.Member));
+    }
+
     [Fact]
     public async Task Hook_ThatFailsOnOneMember_SwitchesNone()
     {

@@ -30,7 +30,7 @@ public sealed class FollowTests
     [InlineData(0, "{\"ready\":true}\nnull", false, null, "null")]
     [InlineData(0, "", false, null, "The follow hook gave no report: it wrote nothing.")]
     public void Read_TakesTheLastLine(int status, string output, bool ready, long? lag, string? message) =>
-        Assert.Equal(new FollowReport(ready, lag, message), FollowOutput.Read(new CommandResult(status, output)));
+        Assert.Equal(new FollowReport(ready, lag, message), FollowOutput.Read(new CommandResult(status, output)).Report);
 
     [Fact]
     public async Task Follow_AfterCleanup_IsShown_AndWarnsWhenItBreaks()

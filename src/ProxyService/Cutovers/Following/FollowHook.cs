@@ -6,6 +6,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -18,6 +19,7 @@ internal sealed class FollowHook(
     Followers followers,
     HookRunner runner,
     TrafficHooks hooks,
+    VerificationReader verifications,
     PredecessorRoutes predecessors,
     IRoutePublisher routes,
     TrafficReconciler reconciler,
@@ -33,10 +35,31 @@ internal sealed class FollowHook(
     public bool IsReady(ReleaseKey older) =>
         followers.OfActive(older.Application) is { Report.Ready: true } record && record.Predecessor == older.Version;
 
-    /// <summary>Runs the phase <c>follow</c>, and returns its report. Cancellation kills the hook.</summary>
+    /// <summary>Runs the phase <c>follow</c>, as <paramref name="adapt"/> changes it. Cancellation kills the hook.</summary>
     /// <exception cref="RefusalException">The hook could not be run.</exception>
-    public async Task<FollowReport> FollowAsync(ReleaseKey key, Version predecessor, CancellationToken cancellation) =>
-        FollowOutput.Read(await RunAsync(key, predecessor, "follow", cancellation));
+    public async Task<FollowRun> FollowAsync(
+        ReleaseKey key,
+        Version predecessor,
+        Func<Hook, Hook> adapt,
+        CancellationToken cancellation
+    ) => Read(key, "follow", await RunAsync(key, predecessor, "follow", adapt, cancellation));
+
+    /// <summary>Runs the phase <c>waiting</c> for an operator, after any other run. Cancellation kills the hook.</summary>
+    /// <exception cref="RefusalException">The hook could not be run.</exception>
+    public async Task<FollowRun> CompareWaitingAsync(Hook hook, CancellationToken cancellation)
+    {
+        using IDisposable running = await _running.EnterAsync(hook.Release, cancellation);
+        return Read(hook.Release, "waiting", await ExecuteAsync(hook, cancellation));
+    }
+
+    /// <summary>Runs the phase <c>waiting</c> for the cutover. Returns null instead of waiting for an operator's comparison,
+    /// which would hold up the switch.</summary>
+    /// <exception cref="RefusalException">The hook could not be run.</exception>
+    public async Task<FollowRun?> TryProbeAsync(Hook hook, CancellationToken cancellation)
+    {
+        using IDisposable? running = _running.TryEnter(hook.Release);
+        return running is null ? null : Read(hook.Release, "waiting", await runner.ExecuteAsync(hook, cancellation));
+    }
 
     /// <summary>Runs the phase <c>unfollow</c>, if the version has the hook and has had a predecessor.</summary>
     /// <exception cref="RefusalException">The hook failed.</exception>
@@ -44,7 +67,7 @@ internal sealed class FollowHook(
     {
         if (followers.PredecessorOf(key, versions.View.TrafficOf(key.Application)) is not { } predecessor)
             return;
-        if (await RunAsync(key, predecessor, "unfollow", cancellation) is { Succeeded: false } result)
+        if (await RunAsync(key, predecessor, "unfollow", hook => hook, cancellation) is { Succeeded: false } result)
             throw new RefusalException(
                 ProblemCode.HookFailed,
                 new HookWording(
@@ -93,7 +116,19 @@ internal sealed class FollowHook(
         }
     }
 
-    private async Task<CommandResult> RunAsync(ReleaseKey key, Version predecessor, string phase, CancellationToken cancellation)
+    private FollowRun Read(ReleaseKey key, string phase, CommandResult result) =>
+        FollowOutput.Read(result) with
+        {
+            Verification = verifications.Read(key, phase, result),
+        };
+
+    private async Task<CommandResult> RunAsync(
+        ReleaseKey key,
+        Version predecessor,
+        string phase,
+        Func<Hook, Hook> adapt,
+        CancellationToken cancellation
+    )
     {
         using IDisposable running = await _running.EnterAsync(key, cancellation);
         await reconciler.WaitForRoutesAsync(cancellation);
@@ -108,19 +143,20 @@ internal sealed class FollowHook(
         // A version that follows its own successor reaches that one at the address.
         if (predecessors.Of(key) != predecessor)
             variables["VM_PREDECESSOR_ADDRESS"] = "";
-        var hook = new Hook(key, Name, TrafficHooks.Timeout)
-        {
-            Variables = variables,
-            Predecessor = predecessor,
-            Identity = new CommandIdentity(Name, Guid.NewGuid().ToString("N")),
-        };
+        var hook = new Hook(key, Name, TrafficHooks.Timeout) { Variables = variables, Predecessor = predecessor };
+        return await ExecuteAsync(adapt(hook), cancellation);
+    }
+
+    private async Task<CommandResult> ExecuteAsync(Hook hook, CancellationToken cancellation)
+    {
+        var identity = new CommandIdentity(Name, Guid.NewGuid().ToString("N"));
         try
         {
-            return await runner.ExecuteAsync(hook, cancellation);
+            return await runner.ExecuteAsync(hook with { Identity = identity }, cancellation);
         }
         catch (OperationCanceledException)
         {
-            await Deadline.TryWaitAsync(token => KillAsync(key, token), KillTimeout, clock, CancellationToken.None);
+            await Deadline.TryWaitAsync(token => KillAsync(hook.Release, token), KillTimeout, clock, CancellationToken.None);
             throw;
         }
     }

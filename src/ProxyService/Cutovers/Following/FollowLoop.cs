@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.ProxyService.FollowRecords;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -19,6 +20,7 @@ internal sealed partial class FollowLoop(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly Backoff Retry = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
+    private readonly Lock _recording = new();
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(ReleaseKey key, CancellationToken cancellation)
@@ -57,6 +59,27 @@ internal sealed partial class FollowLoop(
         }
     }
 
+    /// <summary>Runs the phase <c>follow</c> out of turn, and records what it reports.</summary>
+    /// <returns>Null if the phase is not due, or stops being due.</returns>
+    /// <exception cref="RefusalException">The hook could not be run.</exception>
+    public async Task<FollowRun?> RunOnceAsync(ReleaseKey key, Func<Hook, Hook> adapt, CancellationToken cancellation)
+    {
+        if (DutyOf(key, versions.View) is not { Follows: true } duty)
+            return null;
+        FollowRun? run = null;
+        await versions.RunWhileAsync(
+            view => DutyOf(key, view) == duty,
+            async token => run = await hook.FollowAsync(key, duty.Predecessor, adapt, token),
+            cancellation
+        );
+        if (DutyOf(key, versions.View) != duty)
+            return null;
+        // A comparison that fails does not mean that the replication has.
+        if (run is { IsReported: true } or { Verification.Differences.Count: > 0 })
+            Record(key, duty, run);
+        return run;
+    }
+
     private Duty? DutyOf(ReleaseKey key, VersionView view)
     {
         TrafficRecord traffic = view.TrafficOf(key.Application);
@@ -79,29 +102,35 @@ internal sealed partial class FollowLoop(
     {
         while (true)
         {
-            FollowReport report;
+            FollowRun run;
             try
             {
-                report = await hook.FollowAsync(key, duty.Predecessor, cancellation);
+                run = await hook.FollowAsync(key, duty.Predecessor, same => same, cancellation);
             }
             catch (Exception error) when (!cancellation.IsCancellationRequested)
             {
-                report = FollowOutput.Failure(error.Message);
+                run = FollowOutput.Failure(error.Message);
             }
             // A run that a stop or a cutover has interrupted says nothing about the replication.
             if (DutyOf(key, versions.View) == duty)
-                Record(followers.RecordOf(key, duty.Predecessor, duty.Generation), report);
+                Record(key, duty, run);
             await Task.Delay(Interval, clock, cancellation);
         }
     }
 
-    private void Record(FollowRecord before, FollowReport report)
+    private void Record(ReleaseKey key, Duty duty, FollowRun run)
     {
-        FollowRecord after = before.With(report, clock.GetUtcNow());
-        table.Set(after);
+        FollowRecord before,
+            after;
+        lock (_recording)
+        {
+            before = followers.RecordOf(key, duty.Predecessor, duty.Generation);
+            after = before.With(run, clock.GetUtcNow());
+            table.Set(after);
+        }
         if (before.Warning is null && after.Warning is { } warning)
             LogNotReady(log, warning);
-        else if (report.Ready && before.Report is not { Ready: true })
+        else if (after.Report is { Ready: true } && before.Report is not { Ready: true })
             LogReady(log, after.Application, after.Predecessor, after.Version);
     }
 

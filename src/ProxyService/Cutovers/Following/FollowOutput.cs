@@ -14,12 +14,8 @@ internal static class FollowOutput
     private const int LongestMessage = 500;
 
     /// <summary>The report. A failure or an unreadable line is not ready, with that line as the message.</summary>
-    public static FollowReport Read(CommandResult result) => Read(result, out _);
-
-    /// <summary>The report, and whether the hook gave it. Otherwise it describes the hook's failure.</summary>
-    public static FollowReport Read(CommandResult result, out bool isReported)
+    public static FollowRun Read(CommandResult result)
     {
-        isReported = false;
         string? line = result
             .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .LastOrDefault();
@@ -27,11 +23,12 @@ internal static class FollowOutput
             return Failure($"The follow hook gave no report: {HookOutput.LastLine(result, LongestMessage)}");
         if (!result.Succeeded || Parse(line) is not { LagBytes: null or >= 0 } report)
             return Failure(line);
-        isReported = true;
-        return report with { Message = report.Message is { } message ? Printable(message) : null };
+        string? message = report.Message is null ? null : Printable(report.Message);
+        return new FollowRun(report with { Ready = report.Ready && !report.Stalled, Message = message }, IsReported: true);
     }
 
-    public static FollowReport Failure(string reason) => new(Ready: false, Message: Printable(reason));
+    public static FollowRun Failure(string reason) =>
+        new(new FollowReport(Ready: false, Message: Printable(reason)), IsReported: false);
 
     private static FollowReport? Parse(string line)
     {

@@ -5,11 +5,20 @@ using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
 
 /// <summary>Asks the follow hook about one waiting cutover's copy. Broken replication could fill the source's disk.</summary>
-internal sealed class CopyProbe(ReleaseKey newer, Cutover cutover, CutoverHooks hooks, TimeProvider clock, ILogger log)
+internal sealed class CopyProbe(
+    ReleaseKey newer,
+    Cutover cutover,
+    CutoverHooks hooks,
+    FollowHook follow,
+    CutoverEvidence evidence,
+    TimeProvider clock,
+    ILogger log
+)
 {
     // Long enough that a busy server does not waste a copy that took hours.
     private const int FailureMinutes = 5;
@@ -21,23 +30,33 @@ internal sealed class CopyProbe(ReleaseKey newer, Cutover cutover, CutoverHooks 
     {
         if (!hooks.Has(newer, "follow"))
             return null;
-        FollowReport report;
-        bool isReported = false;
+        FollowRun? run;
         try
         {
-            report = FollowOutput.Read(await hooks.ProbeAsync(newer, cutover, cancellation), out isReported);
+            run = await follow.TryProbeAsync(hooks.ProbeOf(newer, cutover), cancellation);
         }
         catch (Exception error) when (!cancellation.IsCancellationRequested)
         {
-            report = FollowOutput.Failure(error.Message);
+            run = FollowOutput.Failure(error.Message);
         }
-        if (!isReported)
-            return Tolerate(report.Message);
+        evidence.Add(newer.Application, cutover.Id, run?.Verification);
+        if (run is not null && WhyUnusable(run) is { } reason)
+            throw new RefusalException(ProblemCode.HookFailed, reason);
+        if (run is { IsReported: false })
+            return Tolerate(run.Report.Message);
         _failingSince = null;
-        return report.Ready
-            ? new CommandProgress(null, report.Message, report.LagBytes)
-            : throw new RefusalException(ProblemCode.HookFailed, $"The copy is no longer usable. {report.Message}".TrimEnd());
+        return new CommandProgress(null, run is null ? "Comparing all data" : run.Report.Message, run?.Report.LagBytes);
     }
+
+    /// <summary>Why a run of the hook aborts a waiting cutover; null if it does not.</summary>
+    public static string? WhyUnusable(FollowRun run) =>
+        run switch
+        {
+            { Verification.Differences: [_, ..] names } =>
+                $"The copy differs from its source in {string.Join(", ", names)}. {run.Report.Message}".TrimEnd(),
+            { IsReported: true, Report.Ready: false } => $"The copy is no longer usable. {run.Report.Message}".TrimEnd(),
+            _ => null,
+        };
 
     private CommandProgress Tolerate(string? failure)
     {

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
+using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
@@ -11,6 +13,8 @@ internal sealed class CutoverCleanup(
     VersionTable versions,
     TrafficReconciler reconciler,
     CutoverHooks hooks,
+    FollowHook follow,
+    CutoverEvidence evidence,
     StatusBoard board,
     TimeProvider clock,
     ILogger<CutoverCleanup> log
@@ -62,6 +66,9 @@ internal sealed class CutoverCleanup(
         {
             if (result.Failure is not null)
                 await hooks.KillAsync(newer, cancellation);
+            // An operator's comparison of the waiting copy may still run.
+            if (cutover.CopyOnly)
+                await follow.YieldToCutoverAsync(application, cancellation);
             problem = await WaitForAdmissionAsync(application, cancellation);
             ReleaseKey guest = versions.View.Running.Contains(newer)
                 ? newer
@@ -105,6 +112,7 @@ internal sealed class CutoverCleanup(
                     cutover.Id,
                     progress => progress with { IsFinished = true, Hook = null, Problem = problem }
                 );
+            evidence.Save(application, cutover.Id);
         }
     }
 

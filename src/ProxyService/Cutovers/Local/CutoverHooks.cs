@@ -6,6 +6,7 @@ using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
 
@@ -16,6 +17,8 @@ internal sealed class CutoverHooks(
     HookRunner runner,
     TrafficHooks hooks,
     StatusBoard board,
+    VerificationReader verifications,
+    CutoverEvidence evidence,
     MigrationOptions migrations
 )
 {
@@ -31,17 +34,27 @@ internal sealed class CutoverHooks(
     /// <summary>Runs a hook of a cutover, if the release has it and it is meant for this member.</summary>
     public Task RunAsync(ReleaseKey key, Cutover cutover, string hook, string phase, CancellationToken cancellation)
     {
-        return hooks.RunAsync(HookOf(key, cutover, hook, phase) with { Progress = Report }, CutoverCommand, cancellation);
+        return hooks.RunAsync(
+            HookOf(key, cutover, hook, phase) with
+            {
+                Progress = Report,
+                Ended = Keep,
+            },
+            CutoverCommand,
+            cancellation
+        );
 
         void Report(CommandProgress said) => board.Report(key.Application, cutover.Id, progress => progress with { Hook = said });
+
+        void Keep(CommandResult result) => evidence.Add(key.Application, cutover.Id, verifications.Read(key, phase, result));
     }
 
-    /// <summary>Runs the follow hook, which must exist, for a waiting cutover, and returns how it ended.</summary>
-    public Task<CommandResult> ProbeAsync(ReleaseKey key, Cutover cutover, CancellationToken cancellation)
-    {
-        var identity = new CommandIdentity(CutoverCommand, Guid.NewGuid().ToString("N"));
-        return runner.ExecuteAsync(HookOf(key, cutover, "follow", "waiting") with { Identity = identity }, cancellation);
-    }
+    /// <summary>One run of the follow hook for a waiting cutover.</summary>
+    public Hook ProbeOf(ReleaseKey key, Cutover cutover) =>
+        HookOf(key, cutover, "follow", "waiting") with
+        {
+            Identity = new CommandIdentity(CutoverCommand, Guid.NewGuid().ToString("N")),
+        };
 
     /// <summary>Runs the resume or cleanup hook.</summary>
     public Task RunAfterAsync(ReleaseKey key, CutoverResult result, string hook, CancellationToken cancellation)

@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Shadows;
 using VersionManager.ProxyService.Traffic;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Local;
@@ -22,6 +23,7 @@ internal sealed class LocalMember(
     CutoverChecks checks,
     CutoverHooks hooks,
     FollowHook follow,
+    CutoverEvidence evidence,
     SharedDecisions decisions,
     ShadowRunner shadows,
     StatusBoard board,
@@ -83,7 +85,7 @@ internal sealed class LocalMember(
     public async Task ProbeAsync(CancellationToken cancellation)
     {
         versions.Apply(application, new TrafficEvent.WaitBegan(cutover.Id));
-        CopyProbe probe = _probe ??= new CopyProbe(_newer, cutover, hooks, clock, log);
+        CopyProbe probe = _probe ??= new CopyProbe(_newer, cutover, hooks, follow, evidence, clock, log);
         CommandProgress? said = null;
         if (!await versions.RunWhileAsync(IsPending, async token => said = await probe.RunAsync(token), cancellation))
             throw Aborted();

@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Cutovers.Peers;
@@ -64,7 +65,10 @@ internal sealed class RecordExchange(
             return versions.View.TrafficOf(application);
         TrafficRecord record = versions.Apply(application, new TrafficEvent.PeerHeard(self.Value, address, peer, asked));
         if (progress is not null && record.Cluster.Members.Contains(address))
-            board.Update(application, status => status with { Peers = status.Peers.SetItem(address, progress) });
+            board.Update(
+                application,
+                status => status with { Peers = status.Peers.SetItem(address, CutoverEvidence.Bound(progress, address)) }
+            );
         return record;
     }
 

@@ -128,7 +128,10 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             work.Output.WriteWarning($"{node}: {loss}");
         foreach (string note in cutover.Notes)
             work.Output.WriteVerbose(note);
-        if (await new CutoverRunner(cutover, Step(cancellation)).RunAsync().ConfigureAwait(false) is { Pause: { } pause } done)
+        if (await new CutoverRunner(cutover, Step(cancellation)).RunAsync().ConfigureAwait(false) is not { } done)
+            return;
+        if (done.Pause is { } pause)
             work.Output.WriteHost($"  {node}: switched to {done.To}; clients waited {pause.TotalMilliseconds:0} ms.");
+        work.Output.WriteHost($"  {node}: {done.VerificationSummary}");
     }
 }
