@@ -48,7 +48,7 @@ Describe 'The result of a cutover' -Tag Unit {
 
     It 'warns about repairs also if it is aborted' {
         Set-Outcome @{ verification = $records; state = 'Aborted' } -Active 1.0
-        Switch-AppVersion web -Node $node.name -WarningVariable warned -ErrorVariable failed 2>$null 3>$null
+        Switch-AppVersion web -Node $node.name -WarningVariable warned -ErrorVariable failed -ErrorAction SilentlyContinue 3>$null
         $failed.FullyQualifiedErrorId | Should -BeLike 'CutoverAborted,*'
         "$warned" | Should -BeLike '*repaired: shop.a, shop.b'
     }
@@ -56,6 +56,7 @@ Describe 'The result of a cutover' -Tag Unit {
     It 'is returned by Undo-AppUpgrade' {
         $back = New-FakeCutover @{ from = '2.0'; to = '1.0'; verification = $records }
         Set-FakeCutover $node -From 2.0 -To 1.0 -After (New-FakeList traffic @{ active = '1.0'; cutover = $back })
+        Set-FakeAnswer $node 'POST /v1/versions/web/rollback' '{"application":"web","from":"2.0","to":"1.0"}'
 
         $result = Undo-AppUpgrade web 2.0 -Node $node.name -Force -WarningVariable warned 3>$null
 
@@ -67,6 +68,7 @@ Describe 'The result of a cutover' -Tag Unit {
 
 Describe 'Get-AppTraffic' -Tag Unit {
     It 'shows how far the copy is verified' {
+        Reset-FakeNode $node
         $record = New-FakeVerification @{ coverage = 0.9999 }
         Set-FakeCutover $node -Before @{ rollbackReady = $false; verification = $record }
         "$(Get-AppTraffic web -Node $node.name | Format-AtWidth 120)" | Should -BeLike '*Rollback not ready. 99.9% verified.*'
@@ -82,7 +84,7 @@ Describe 'Compare-AppVersion -Data' -Tag Unit {
     It 'returns each record, and an error for a difference' {
         Set-FakeAnswer $node $compare (ConvertTo-Json (New-FakeVerification @{ differences = @('shop.a') }))
 
-        $results = Compare-AppVersion web -Data -Node $nodes.name -ErrorVariable failed 2>$null
+        $results = Compare-AppVersion web -Data -Node $nodes.name -ErrorVariable failed -ErrorAction SilentlyContinue
 
         $results.Node | Should -Be $nodes.name
         $results[0].Differences | Should -Be shop.a
@@ -101,7 +103,8 @@ Describe 'Compare-AppVersion -Data' -Tag Unit {
         Set-FakeCutover $nodes -Clustered:$_
         Set-FakeAnswer $node $compare (New-FakeProblem ComparisonUnavailable 'It reported no comparison.')
 
-        $results = Compare-AppVersion web -Data -Node $nodes.name -WarningVariable warned -ErrorVariable failed 2>$null 3>$null
+        $results = Compare-AppVersion web -Data -Node $nodes.name -WarningVariable warned -ErrorVariable failed `
+            -ErrorAction SilentlyContinue 3>$null
 
         $results.Node | Should -Be $nodes[1].name
         "$($_ ? $warned : $failed)" | Should -BeLike '*reported no comparison*'

@@ -8,6 +8,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Metrics;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Tests.Fakes;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
 
@@ -42,7 +43,7 @@ public sealed class EvidenceTests : IAsyncLifetime
         _results["precopy"] = new(0, Report(""" "items":9,"repaired":["t"] """));
         _results["final"] = new(0, """{"verification":{"items":""");
         _results["verify"] = new(0, Report(""" "items":1 """));
-        string path = Path.Combine(_node.Root, "state", "verification.json");
+        string path = _node.Get<DataFolder>().File("verification.json");
         ConcurrentQueue<bool> savedInPause = new();
         _node.Guests.During = (command, _) =>
         {
