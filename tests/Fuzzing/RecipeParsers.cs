@@ -2,6 +2,7 @@ using System.Text;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 
 namespace VersionManager.Fuzzing;
 
@@ -31,6 +32,21 @@ internal static class RecipeParsers
             return;
         if (Path.GetFileName(program) != "pgbackrest" || options.Any(option => option is not ['-', '-', ..]))
             throw new InvalidOperationException("Another program or command would run.");
+    }
+
+    public static void ReadWal(byte[] input)
+    {
+        try
+        {
+            // The checksum would keep changed records from getting this far.
+            WalRecords.ReadBlocks(input, 7, 12 + input.Length % 7, _ => { });
+            if (WalRecords.Read(input, 40, new WalFormat(15, 256, 1024), _ => { }) < 40)
+                throw new InvalidOperationException("The position has moved backwards.");
+        }
+        catch (FormatException)
+        {
+            // The verifier then reads everything again.
+        }
     }
 
     public static void ReadDump(byte[] input)

@@ -20,7 +20,10 @@ internal sealed class CopyMeter(Hook hook, long total, long bytesPerSecond, Acti
     private TimeSpan _reported;
     private TimeSpan _paidUntil;
 
-    public double Fraction => First + (Last - First) * Math.Min(1, _copied / Math.Max(1d, total));
+    /// <summary>The part of the hook's progress that it fills.</summary>
+    public (double From, double To) Part { get; init; } = (First, Last);
+
+    public double Fraction => Part.From + (Part.To - Part.From) * Math.Min(1, _copied / Math.Max(1d, total));
 
     public static string Size(long bytes) =>
         bytes switch

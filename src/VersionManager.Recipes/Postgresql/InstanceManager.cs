@@ -35,14 +35,16 @@ internal sealed class InstanceManager(Options options)
         switch (command)
         {
             case ManagerCommands.PrepareFinal:
+                prepared?.Dispose();
                 _prepared = FinalCopy.Open(servers, warmsUp: true, killed);
                 break;
             case ManagerCommands.Final when prepared?.CanRun(servers.Cutover) == true:
-                prepared.Run(killed);
+                prepared.Run(servers.Hook, killed);
                 break;
             case ManagerCommands.Final:
+                prepared?.Dispose();
                 using (FinalCopy final = FinalCopy.Open(servers, warmsUp: false, killed))
-                    final.Run(killed);
+                    final.Run(servers.Hook, killed);
                 break;
             case ManagerCommands.InstallCopy:
                 Exchange(supervisor, () => swap.Install(servers.Cutover.Id), killed);

@@ -75,7 +75,7 @@ $$;
 
 CREATE TABLE vmproxy_cutover.baseline AS
 SELECT vmproxy_cutover.catalog_checksum(), :'blocks_ddl'::boolean AS blocks_ddl, current_database() AS database,
-    oldest AS oldest_transaction, oldest AS streamed_since
+    oldest AS oldest_transaction
 FROM CAST((txid_snapshot_xmin(txid_current_snapshot()) % 4294967296)::text AS xid) oldest;
 
 -- A user's publication of all tables would otherwise make updates of these tables fail.

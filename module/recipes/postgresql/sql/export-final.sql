@@ -18,19 +18,8 @@ CALL vmproxy_cutover.assert_replicable();
 SELECT 'UPDATE vmproxy_cutover.baseline SET blocks_ddl = false;';
 \ir export-sequences.sql
 
--- DELETE fails on a table without a key that is in one of the user's publications. TRUNCATE fails on a referenced one.
-SELECT format('SELECT %L', format('%3$s ONLY %1$s; COPY %1$s %2$s FROM stdin;', relation, columns, CASE
-        WHEN EXISTS (SELECT FROM pg_publication WHERE pubname <> 'vmproxy_cutover') AND vmproxy_cutover.lacks_identity(relation)
-            AND NOT EXISTS (SELECT FROM pg_constraint WHERE confrelid = relation) THEN 'TRUNCATE'
-        ELSE 'DELETE FROM'
-    END)),
-    format('COPY %s %s TO stdout', relation, columns),
-    $$SELECT '\.'$$
-FROM vmproxy_cutover.user_relations, LATERAL (
-    SELECT '(' || string_agg(quote_ident(attname), ', ') || ')' AS columns
-    FROM pg_attribute WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
-) attributes
-WHERE relkind = 'r' AND relation NOT IN (TABLE vmproxy_cutover.published) \gexec
+\set tables 'relation NOT IN (TABLE vmproxy_cutover.published)'
+\ir export-tables.sql
 
 -- Large objects that were deleted, created or written since the pre-copy started.
 SELECT format('SELECT lo_unlink(oid) FROM pg_largeobject_metadata WHERE oid <> ALL (%L);', coalesce(array_agg(oid), '{}'))

@@ -47,8 +47,6 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
             Copy(database, slot[2], meter);
         }
         servers.Hook.Begin(meter.Fraction, $"Subscribing to database {database.Name}");
-        using (Session copy = servers.Target.Open(database.Staged()))
-            copy.Execute("UPDATE vmproxy_cutover.baseline SET streamed_since = (txid_current() % 4294967296)::text::xid");
         replication.Subscribe(database, database.Staged(), slot[1]);
     }
 
@@ -58,7 +56,7 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
         servers.Hook.Begin(meter.Fraction, $"Copying database {database.Name}");
         dump.Restore(meter);
         servers.Hook.Begin(meter.Fraction, $"Comparing database {database.Name}");
-        dump.Compare();
+        dump.Compare(database.Staged());
     }
 
     private long TableBytes(Database database)

@@ -103,13 +103,6 @@ internal sealed class Replication(ServerPair servers)
         }
     }
 
-    /// <summary>Returns when everything that the source has committed so far is on the target.</summary>
-    public void Flush(Session source, Session target)
-    {
-        for (long marker = SendMarker(source); !HasArrived(target, marker, "1 s"); )
-            WatchSlots(source);
-    }
-
     /// <summary>Starts the time that replication has to connect.</summary>
     public void StartWatching() => _lastConnected = Stopwatch.GetTimestamp();
 

@@ -66,12 +66,13 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         loader.Wait();
     }
 
-    public void Compare()
+    /// <summary>Compares the tables that are not streamed. The verifier sees those only in the pause of a switch.</summary>
+    public void Compare(string copy)
     {
         (string source, string target) = ("", "");
         Concurrently.Run(
             () => source = SnapshotPsql.Scripts("checksums").Run(),
-            () => target = servers.Target.Psql(database.Staged()).Scripts("checksums").Run()
+            () => target = servers.Target.Psql(copy).Scripts("checksums").Run()
         );
         string[] different = [.. source.Split('\n').Except(target.Split('\n')).Select(line => line.Split('|', 3)[^1])];
         if (different.Length > 0)

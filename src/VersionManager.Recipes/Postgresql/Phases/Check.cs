@@ -137,10 +137,7 @@ internal sealed partial class Check(ServerPair servers)
         if (!_cutover.IsForward)
         {
             if (reverse.Usable(out string? reason) is not null)
-            {
-                _findings.Add("note|compares only tables of up to 8 MB");
                 return CopyMethod.Followed;
-            }
             if (reason is not null)
                 _findings.Add($"warning|The rollback copies everything. Reverse replication has ended, because {reason}.");
             return CopyMethod.Logical;

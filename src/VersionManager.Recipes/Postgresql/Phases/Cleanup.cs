@@ -3,6 +3,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -55,6 +56,8 @@ internal sealed class Cleanup(ServerPair servers)
             AwaitPrimary();
         }
         BaseBackup.Clear(servers, keptCutover: null);
+        if (_reverse.State is not { Ended: null })
+            VerifierState.Delete(servers.Options);
         Files.DeleteFolder(folder);
     }
 

@@ -3,6 +3,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -15,6 +16,9 @@ internal sealed class FinalCopy : IDisposable
     // Further databases connect during the pause, so that the recipe takes few of the servers' connections.
     private const int Concurrency = 8;
 
+    // What is written in this time before the fence is left for the pause to read.
+    private static readonly TimeSpan KeepUpInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly ServerPair _servers;
     private readonly CopyPlan _plan;
     private readonly List<IDisposable> _open = [];
@@ -22,6 +26,8 @@ internal sealed class FinalCopy : IDisposable
     private readonly Session _source;
     private readonly Session _target;
     private readonly PsqlSession? _swap;
+    private readonly Verifier? _verifier;
+    private readonly Keeper? _keeper;
     private bool _isKilled;
 
     private FinalCopy(ServerPair servers, CopyPlan plan, bool warmsUp, CancellationToken killed)
@@ -43,6 +49,15 @@ internal sealed class FinalCopy : IDisposable
                 target.Run("SELECT vmproxy_cutover.await_marker(0, '0 s');");
             }
             _swap?.Run("");
+            // The source of a shadow goes on taking writes.
+            if (plan.Method == CopyMethod.Standby || servers.Cutover.IsShadow || File.Exists(SwappedFile))
+                return;
+            _verifier = Keep(new Verifier(servers, plan.Streamed, plan.CopyOf));
+            if (warmsUp)
+            {
+                _verifier.Save();
+                _keeper = new Keeper(_verifier, KeepUpInterval);
+            }
         }
         catch
         {
@@ -50,6 +65,8 @@ internal sealed class FinalCopy : IDisposable
             throw;
         }
     }
+
+    private string SwappedFile => Path.Join(_servers.Work, "swapped");
 
     public static string WayBackFile(ServerPair servers) => Path.Join(servers.Work, "way-back.json");
 
@@ -69,7 +86,7 @@ internal sealed class FinalCopy : IDisposable
         if (!File.Exists(DoneFile(servers)) && !ControlSocket.TrySend(ManagerCommands.Final, servers.Hook))
         {
             using FinalCopy final = Open(servers, warmsUp: false);
-            final.Run(CancellationToken.None);
+            final.Run(servers.Hook, CancellationToken.None);
         }
         servers.Hook.Progress(1, "In sync", 0);
     }
@@ -89,7 +106,7 @@ internal sealed class FinalCopy : IDisposable
         }
     }
 
-    public void Run(CancellationToken killed)
+    public void Run(Hook hook, CancellationToken killed)
     {
         if (File.Exists(DoneFile(_servers)))
             return;
@@ -101,20 +118,25 @@ internal sealed class FinalCopy : IDisposable
             return;
 
         File.WriteAllText(StartedFile(_servers), "");
-        string swapped = Path.Join(_servers.Work, "swapped");
-        if (!File.Exists(swapped))
+        string endSessions = File.ReadAllText(Options.SqlFile("end-sessions"));
+        if (!File.Exists(SwappedFile))
         {
+            // A write to the inactive version waits in its commit, and becomes visible when its session ends.
+            _target.Execute(endSessions);
             Concurrently.ForEach(_plan.Streamed, Concurrency, Complete);
             _plan.Baseline.AssertUnchanged(_servers.Source, _source);
             AssertPatroniUnchanged();
+            _keeper?.Dispose();
+            if (_verifier is not null)
+                Verifier.Conclude(hook, _verifier.InPause(_plan.Consumers.Count == 0 ? Repair : null, killed));
             if (!_servers.Cutover.IsShadow)
                 new ConsumerSlots(_servers).Advance(_source, _plan.Consumers);
             _swap?.Run(RawText.ReadFile(LogicalCopy.SwapFile(_servers)));
-            File.WriteAllText(swapped, "");
+            File.WriteAllText(SwappedFile, "");
         }
         if (_plan.Method == CopyMethod.Followed)
             _target.Execute(Teardown.DropFollowerSlot);
-        _target.Execute(File.ReadAllText(Options.SqlFile("end-sessions")));
+        _target.Execute(endSessions);
         if (_plan.WayBack is FollowState state)
         {
             // If this file is lost, a rollback copies everything.
@@ -130,6 +152,7 @@ internal sealed class FinalCopy : IDisposable
     /// <summary>Returns at once, because clients may still be waiting.</summary>
     public void Dispose()
     {
+        _keeper?.Dispose();
         IDisposable[] open;
         lock (_open)
         {
@@ -181,10 +204,20 @@ internal sealed class FinalCopy : IDisposable
         return (Keep(new PsqlSession(source)), Keep(new PsqlSession(_servers.Target.Loader(_plan.CopyOf(database)))));
     }
 
-    private void Complete(Database database)
+    private void Complete(Database database) => Transfer(database, PsqlSession.Include("export-final"));
+
+    private void Repair(Database database, List<Table> tables) =>
+        Transfer(
+            database,
+            $"\\set tables 'relation::oid IN ({string.Join(',', tables.Select(table => table.Oid))})'\n"
+                + $"SELECT 'BEGIN;';\n{PsqlSession.Include("export-tables")}SELECT 'COMMIT;';"
+        );
+
+    // Runs a script on the source, and its output on the target.
+    private void Transfer(Database database, string script)
     {
         (PsqlSession source, PsqlSession target) = _prepared.TryGetValue(database, out var pair) ? pair : Connect(database);
-        source.Run(PsqlSession.Include("export-final"), target.Write);
+        source.Run(script, target.Write);
         target.Run("");
         if (!_prepared.ContainsKey(database))
         {

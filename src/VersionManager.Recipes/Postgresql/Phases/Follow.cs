@@ -2,6 +2,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 
@@ -43,7 +44,7 @@ internal sealed class Follow(ServerPair servers)
         else if (!now.IsSubscribed)
             _hook.Readiness(false, $"Version {servers.Cutover.To} has not subscribed yet.");
         else
-            Report(now);
+            Report(now, staging);
     }
 
     /// <summary>Starts replication, or ends it if it cannot go on. An older server that is down catches up later.</summary>
@@ -77,6 +78,7 @@ internal sealed class Follow(ServerPair servers)
         if (state.Ended is null)
             return Remember(state);
         _reverse.End(state);
+        VerifierState.Delete(servers.Options);
         if (!isOlderUp)
             return state;
         ReverseReplication.StopFollowing(Older);
@@ -118,7 +120,7 @@ internal sealed class Follow(ServerPair servers)
             _hook.Readiness(false, $"Version {Older.Version} is not a streaming standby on this node.");
     }
 
-    private void Report(FollowState state)
+    private void Report(FollowState state, IDisposable staging)
     {
         (long lag, bool isStreaming, string position) = (0, false, "");
         // Workers connect a moment after their subscription is created.
@@ -157,10 +159,33 @@ internal sealed class Follow(ServerPair servers)
             using Session target = Older.Open(database.Name);
             Replication.CopySequences(source, target);
         }
-        string status =
-            isStreaming ? "follows"
-            : isOlderUp ? "is catching up, or failing; see its log"
-            : "is not reachable";
-        _hook.Readiness(isStreaming, $"{older} {status}.", lag);
+        // The check of a rollback must not wait for the verifier.
+        staging.Dispose();
+        if (isOlderUp && isStreaming)
+            Verify(state, lag);
+        else
+            _hook.Readiness(
+                false,
+                $"{older} {(isOlderUp ? "is catching up, or failing; see its log" : "is not reachable")}.",
+                lag
+            );
+    }
+
+    private void Verify(FollowState state, long lag)
+    {
+        Evidence evidence;
+        bool isVerified;
+        using (var verifier = new Verifier(servers, state.Streamed))
+            evidence = verifier.InBackground(checksIndexes: true, out isVerified);
+        _hook.Report(evidence);
+        if (evidence.Differences.Count == 0)
+        {
+            _hook.Readiness(isVerified, $"Version {Older.Version} follows{(isVerified ? "" : ", and is being verified")}.", lag);
+            return;
+        }
+        string reason = $"version {Older.Version} differs in {DifferenceException.List(evidence.Differences)}";
+        using (ServerPair.Lock())
+            Maintain(state with { Ended = reason });
+        _hook.Readiness(false, $"Reverse replication has ended, because {reason}.");
     }
 }

@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -47,8 +48,20 @@ internal sealed class HeldCopy(ServerPair servers)
         else if (lag >= servers.FreeBytes(servers.Source))
             servers.Hook.Readiness(false, $"The lag of {CopyMeter.Size(lag)} exceeds the free disk space.");
         else if (isConnected)
-            servers.Hook.Readiness(true, $"Version {servers.Cutover.To} follows.", lag);
+            Verify(plan, lag);
         else
             throw new HookException("Replication is disconnected. The target's log has the cause.");
+    }
+
+    // The switch waits for this hook, and checks the indexes itself.
+    private void Verify(CopyPlan plan, long lag)
+    {
+        using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
+        Evidence evidence = verifier.InBackground(checksIndexes: false, out _);
+        servers.Hook.Report(evidence);
+        if (evidence.Differences.Count > 0)
+            servers.Hook.Readiness(false, new DifferenceException(evidence.Differences).Message);
+        else
+            servers.Hook.Readiness(true, $"Version {servers.Cutover.To} follows.", lag);
     }
 }

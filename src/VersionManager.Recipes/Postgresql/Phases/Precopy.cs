@@ -1,7 +1,9 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -9,14 +11,14 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// <summary>Copies the source while it serves, streams changes until the lag is small, and verifies the result.</summary>
 internal sealed class Precopy(ServerPair servers)
 {
-    // A rollback must not take longer with more data.
-    private const long VerifiedBytesInRollback = 8 << 20;
-
     private readonly Hook _hook = servers.Hook;
     private readonly Cutover _cutover = servers.Cutover;
     private readonly Replication _replication = new(servers);
     private readonly ReverseReplication _reverse = new(servers);
     private readonly PatroniCluster _patroni = new(servers);
+
+    // What differed in a follower that has been replaced by a full copy.
+    private IReadOnlyList<string> _replaced = [];
 
     public void Run()
     {
@@ -41,7 +43,7 @@ internal sealed class Precopy(ServerPair servers)
             new CopyPlan(CopyMethod.Standby, [], new([], [])).Save(servers);
         }
         else
-            Finish(plan is not null ? Synchronize(plan) : FromFollower() ?? Synchronize(Copy()));
+            Finish(plan is not null ? Synchronize(plan, isNew: false) : FromFollower() ?? Synchronize(Copy(), isNew: true));
         ControlSocket.TrySend(ManagerCommands.PrepareFinal, _hook);
     }
 
@@ -63,11 +65,12 @@ internal sealed class Precopy(ServerPair servers)
             return null;
         try
         {
-            return Synchronize(new CopyPlan(CopyMethod.Followed, state.Streamed, state.Baseline));
+            return Synchronize(new CopyPlan(CopyMethod.Followed, state.Streamed, state.Baseline), isNew: false);
         }
         catch (HookException error)
         {
             _hook.Warn($"The rollback copies everything, because reverse replication failed. {error.Message}");
+            _replaced = (error as DifferenceException)?.Objects ?? [];
             return null;
         }
     }
@@ -78,6 +81,7 @@ internal sealed class Precopy(ServerPair servers)
         if (!_cutover.IsForward && _reverse.State is not null)
             ReverseReplication.StopFollowing(servers.Target);
         _reverse.Forget();
+        VerifierState.Delete(servers.Options);
         if (_cutover.IsForward)
             _patroni.Leave();
         Teardown.All(servers.Target);
@@ -129,7 +133,7 @@ internal sealed class Precopy(ServerPair servers)
         }
     }
 
-    private CopyPlan Synchronize(CopyPlan plan)
+    private CopyPlan Synchronize(CopyPlan plan, bool isNew)
     {
         foreach (Database database in plan.Streamed)
         {
@@ -138,10 +142,9 @@ internal sealed class Precopy(ServerPair servers)
             _hook.Activity = "Catching up";
             _replication.StartWatching();
             _replication.CatchUp(source, target);
-            _hook.Begin(0.95, $"Verifying database {database.Name}");
-            long? limit = plan.Method == CopyMethod.Followed ? VerifiedBytesInRollback : null;
-            new Verification(servers, _replication, source, target).Run(database, plan.CopyOf(database), limit);
         }
+        _hook.Begin(0.9, "Verifying the copy");
+        Verify(plan, isNew);
         _hook.Activity = null;
         using Session server = servers.Source.Open();
         return plan with
@@ -151,12 +154,41 @@ internal sealed class Precopy(ServerPair servers)
         };
     }
 
+    private void Verify(CopyPlan plan, bool isNew)
+    {
+        // A logical copy has compared its templates already.
+        foreach (
+            Database template in plan.Method == CopyMethod.Logical ? [] : servers.Source.Databases().Where(d => d.IsTemplate)
+        )
+            new DatabaseDump(servers, template).Compare(template.Name);
+        using Session source = servers.Source.Open();
+        using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
+        CopyAge age =
+            !isNew ? CopyAge.Followed
+            : plan.Method == CopyMethod.Physical ? CopyAge.Upgraded
+            : CopyAge.Restored;
+        // A consumer would see a repair as changes.
+        Evidence evidence = verifier.BeforePause(age, canRepair: !_cutover.IsShadow && ConsumerSlot.Read(source).Count == 0);
+        // Indexes and columns differ after DDL, which is the better explanation.
+        Replication.AssertUnchanged(servers.Source, evidence.Differences.Count > 0 ? plan.Streamed : []);
+        Verifier.Conclude(_hook, evidence with { Repaired = [.. _replaced, .. evidence.Repaired] });
+    }
+
     private void Finish(CopyPlan plan)
     {
         plan = plan with { WayBack = null };
         plan.Save(servers);
         if (_cutover.IsShadow)
             return;
+        using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
+        // Standbys and consumers can take hours, and the servers do not keep their WAL for the verifier.
+        using (new Keeper(verifier, Pass.Slice))
+            PrepareSwitch(plan);
+        verifier.Save();
+    }
+
+    private void PrepareSwitch(CopyPlan plan)
+    {
         if (_cutover.Members.Length > 1)
         {
             var standbys = new Standby(servers);

@@ -83,6 +83,9 @@ internal sealed class Options
     /// <summary>In megabytes per second; 0 means no limit.</summary>
     public int CopyRate => Hook.Number("POSTGRES_COPY_RATE_MB", 0);
 
+    /// <summary>In megabytes per second, from both servers together; 0 means no limit.</summary>
+    public int VerifyRate(bool isBackground) => Hook.Number("POSTGRES_VERIFY_RATE_MB", isBackground ? 64 : 2 * CopyRate);
+
     public int CopyJobs => Math.Max(1, Hook.Number("POSTGRES_COPY_JOBS", Math.Min(4, Environment.ProcessorCount)));
 
     public long RollbackWalBytes => (long)Hook.Number("POSTGRES_ROLLBACK_WAL_MB", 10240) << 20;
@@ -106,7 +109,16 @@ internal sealed class Options
 
     /// <summary>Reads the options that only some phases use, so that the check reports a wrong one.</summary>
     public void Validate() =>
-        _ = (BlocksDdl, WantsReverseReplication, CopyMethod, PauseCopyMegabytes, CopyRate, CopyJobs, RollbackWalBytes);
+        _ = (
+            BlocksDdl,
+            WantsReverseReplication,
+            CopyMethod,
+            PauseCopyMegabytes,
+            CopyRate,
+            CopyJobs,
+            RollbackWalBytes,
+            VerifyRate(false)
+        );
 
     /// <summary>One of PostgreSQL's programs, with the guest's environment.</summary>
     public Tool Program(string name, params string[] arguments) =>

@@ -1,0 +1,14 @@
+-- Prints a script that replaces the rows of the tables selected by :tables with those that they have here.
+-- DELETE fails on a table without a key that is in one of the user's publications. TRUNCATE fails on a referenced one.
+SELECT format('SELECT %L', format('%3$s ONLY %1$s; COPY %1$s %2$s FROM stdin;', relation, columns, CASE
+        WHEN EXISTS (SELECT FROM pg_publication WHERE pubname <> 'vmproxy_cutover') AND vmproxy_cutover.lacks_identity(relation)
+            AND NOT EXISTS (SELECT FROM pg_constraint WHERE confrelid = relation) THEN 'TRUNCATE'
+        ELSE 'DELETE FROM'
+    END)),
+    format('COPY %s %s TO stdout', relation, columns),
+    $$SELECT '\.'$$
+FROM vmproxy_cutover.user_relations, LATERAL (
+    SELECT '(' || string_agg(quote_ident(attname), ', ') || ')' AS columns
+    FROM pg_attribute WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = ''
+) attributes
+WHERE relkind = 'r' AND :tables \gexec

@@ -1,0 +1,15 @@
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Postgresql.Verifying;
+
+/// <summary>The copy is not equal to its source.</summary>
+internal sealed class DifferenceException(IReadOnlyList<string> objects)
+    : HookException($"The copy differs from the source in {List(objects)}.")
+{
+    private const int Shown = 10;
+
+    public IReadOnlyList<string> Objects => objects;
+
+    public static string List(IReadOnlyList<string> objects) =>
+        string.Join(", ", objects.Take(Shown)) + (objects.Count > Shown ? $" and {objects.Count - Shown} more" : "");
+}

@@ -1,0 +1,98 @@
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Verifying;
+
+/// <summary>Checks the indexes of the target's tables against their rows, and rebuilds a damaged one.</summary>
+internal sealed class IndexCheck : IDisposable
+{
+    /// <summary>Replication waits for a rebuild, so only a small table gets one in place of a check.</summary>
+    private const long RebuiltBytes = 8 << 20;
+
+    private readonly Session _session;
+    private readonly bool _hasAmcheck;
+
+    public IndexCheck(Session session)
+    {
+        _session = session;
+        session.Execute("RESET lock_timeout");
+        _hasAmcheck = session.Value<bool>("SELECT EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')");
+        // Creating the extension would change the user's database.
+        if (_hasAmcheck)
+            session.Execute(
+                """
+                CREATE FUNCTION pg_temp.check_index(regclass, boolean) RETURNS void LANGUAGE c STRICT
+                AS '$libdir/amcheck', 'bt_index_check'
+                """
+            );
+    }
+
+    /// <summary>The indexes whose catalog rows have changed. One that was switched off meanwhile has missed writes.</summary>
+    /// <param name="before">An earlier value of <see cref="Table.Indexes"/>.</param>
+    /// <param name="now">Its present value.</param>
+    public static HashSet<string> Altered(string before, string now)
+    {
+        static string Oid(string entry) => entry.Split(':')[0];
+        string[] known = before.Split(' ');
+        return before == now ? [] : [.. now.Split(' ').Except(known).Select(Oid).Intersect(known.Select(Oid))];
+    }
+
+    public static bool IsAltered(TableDigest table) => Altered(table.State.Indexes, table.Table.Indexes).Count > 0;
+
+    /// <summary>Returns the indexes that were damaged or altered, and have been rebuilt.</summary>
+    /// <param name="table">A table of the target.</param>
+    /// <param name="isUpgraded">Whether a physical copy has just rebuilt the indexes for which no check exists.</param>
+    public List<string> Run(TableDigest table, bool isUpgraded)
+    {
+        Table described = table.Table;
+        HashSet<string> altered = Altered(table.State.Indexes, described.Indexes);
+        (List<string> repaired, List<string> skipped) = ([], []);
+        foreach ((string oid, string name, bool isBtree) in List(described))
+        {
+            bool canCheck = isBtree && _hasAmcheck;
+            try
+            {
+                bool isDamaged = altered.Contains(oid) || (canCheck && !Passes(oid));
+                if (isDamaged || (!canCheck && !isUpgraded && table.Bytes <= RebuiltBytes && described.Oid >= 16384))
+                    _session.Execute($"DO $$BEGIN EXECUTE format('REINDEX INDEX %s', {oid}::regclass); END$$");
+                else if (!canCheck && !isUpgraded)
+                    skipped.Add($"index {name}: {(isBtree ? "amcheck is not installed" : "no check exists for its type")}");
+                if (isDamaged)
+                    repaired.Add($"index {name}");
+            }
+            // Its expression needs a search path, or it has just been dropped. A failed rebuild is an error.
+            catch (SqlException error) when (error.State.StartsWith("42", StringComparison.Ordinal) && !altered.Contains(oid))
+            {
+                skipped.Add($"index {name}: {error.Message}");
+            }
+        }
+        (table.State.Indexes, table.State.UncheckedIndexes) = (described.Indexes, skipped);
+        table.State.IndexesCheckedAt = TimeProvider.System.GetUtcNow();
+        return repaired;
+    }
+
+    public void Dispose() => _session.Dispose();
+
+    private List<(string Oid, string Name, bool IsBtree)> List(Table table) =>
+        _session.Query(
+            $"""
+            SELECT indexrelid::text, textsend(nspname || '.' || relname), amname = 'btree'
+            FROM pg_index JOIN pg_class c ON c.oid = indexrelid JOIN pg_namespace n ON n.oid = relnamespace
+                JOIN pg_am a ON a.oid = relam
+            WHERE indrelid = {table.Oid} AND indisvalid AND indisready
+            """,
+            row => (row.GetString(0), Session.Name(row, 1), row.GetBoolean(2))
+        );
+
+    private bool Passes(string oid)
+    {
+        try
+        {
+            _session.Execute($"SELECT pg_temp.check_index({oid}, true)");
+            return true;
+        }
+        catch (SqlException error) when (error.State is "XX001" or "XX002")
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,147 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Verifying;
+
+/// <summary>Keeps the digests of one server's tables up to date. One thread uses it at a time.</summary>
+internal sealed class ServerDigest : IDisposable
+{
+    // Further databases connect when they are read, so that the recipe takes few of the server's connections.
+    private const int KeptSessions = 8;
+
+    private readonly WriteTracker _tracker;
+    private readonly uint[] _oids;
+
+    public ServerDigest(Options options, Server server, IEnumerable<string> databases, VerifierState verifier)
+    {
+        string name = $"vmproxy_cutover verifier {options.Hook["VM_VERSION"]}";
+        Session Connect(string? database)
+        {
+            Session session = server.Open(database);
+            session.Execute($"SET application_name = '{name}'; SET lock_timeout = '1s'; SET max_parallel_workers_per_gather = 0");
+            return session;
+        }
+        verifier.Servers.TryAdd(server.Version, new ServerState());
+        ServerState state = verifier.Servers[server.Version];
+        string folder = Directory.CreateDirectory(Path.Join(VerifierState.Folder(options), server.Version)).FullName;
+        using Session first = server.Open();
+        // The statements of a killed hook may still be running.
+        first.Execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = $1", name);
+        Dictionary<string, uint> oids = first
+            .Query("SELECT textsend(datname), oid::bigint FROM pg_database", row => (Session.Name(row, 0), (uint)row.GetInt64(1)))
+            .ToDictionary();
+        Databases =
+        [
+            .. databases.Select(database =>
+                oids.TryGetValue(database, out uint oid)
+                    ? new DatabaseDigest(oid, () => Connect(database), state, folder)
+                    : throw new HookException($"Version {server.Version} has no database {database}.")
+            ),
+        ];
+        (_tracker, _oids) = (new WriteTracker(state, server.Major), [.. Databases.Select(database => database.Oid)]);
+    }
+
+    public IReadOnlyList<DatabaseDigest> Databases { get; }
+
+    public IEnumerable<TableDigest> Tables => Databases.SelectMany(database => database.Tables.Values);
+
+    /// <summary>Whether a statement has failed only because of a client's lock or DDL, so that it can succeed later.</summary>
+    public static bool IsTransient(Exception error) =>
+        error is SqlException { State: "55P03" or "40P01" or "42P01" or "42703" or "3F000" or "55000" };
+
+    public static bool IsUnread(TableDigest table) => table.Total is null && !table.Table.IsUnlogged;
+
+    /// <summary>Reads what has been written since the last time. A database that a client has locked stays stale.</summary>
+    public void Refresh()
+    {
+        Advance(Databases[0]);
+        ForEach(database => Try(() => database.Refresh(_tracker.Stale)));
+    }
+
+    /// <summary>Refreshes one database within its session's transaction. Returns false if it must be read again first.</summary>
+    public bool Refresh(DatabaseDigest database)
+    {
+        if (Advance(database))
+            database.Refresh(_tracker.Stale);
+        return database.IsListed;
+    }
+
+    /// <summary>Refreshes, and reads the unread tables and then those that are due. Returns whether it has finished.</summary>
+    public bool Read(Func<TableDigest, bool> isDue, CopyMeter? meter, CancellationToken timeUp)
+    {
+        Refresh();
+        Func<TableDigest, bool>[] choices = [IsUnread, table => !table.Table.IsUnlogged && isDue(table)];
+        foreach (Func<TableDigest, bool> isWanted in choices)
+        {
+            ForEach(database =>
+            {
+                foreach (TableDigest table in database.Tables.Values.Where(isWanted).OrderBy(table => table.Bytes))
+                    Try(() => Read(database, table, meter, timeUp));
+            });
+        }
+        return !choices.Any(Tables.Any);
+    }
+
+    /// <summary>Brings every digest up to date, on a server that takes no writes. Unlogged tables have no WAL to rely on.</summary>
+    public void Complete(CancellationToken killed)
+    {
+        Advance(Databases[0]);
+        ForEach(database =>
+        {
+            database.Refresh(_tracker.Stale);
+            foreach (TableDigest table in database.Tables.Values)
+            {
+                if (table.Table.IsUnlogged)
+                    table.Invalidate();
+                if (table.Total is null)
+                    Read(database, table, null, killed);
+            }
+        });
+        if (killed.IsCancellationRequested)
+            throw new HookException("The hook was killed.");
+    }
+
+    public void ForEach(Action<DatabaseDigest> action)
+    {
+        foreach ((int index, DatabaseDigest database) in Databases.Index())
+        {
+            action(database);
+            if (index >= KeptSessions)
+                database.Dispose();
+        }
+    }
+
+    /// <summary>Closes the sessions. The next use opens others.</summary>
+    public void Dispose() => Databases.ToList().ForEach(database => database.Dispose());
+
+    private static void Try(Action action)
+    {
+        try
+        {
+            action();
+        }
+        catch (HookException error) when (IsTransient(error))
+        {
+            // What could not be read stays stale or unread.
+        }
+    }
+
+    private static void Read(DatabaseDigest database, TableDigest table, CopyMeter? meter, CancellationToken timeUp)
+    {
+        while (!timeUp.WaitHandle.WaitOne(meter?.Add(0) ?? TimeSpan.Zero))
+        {
+            long bytes = table.ReadNext(database.Session);
+            meter?.Add(bytes);
+            if (table.State.Next == 0)
+                return;
+        }
+    }
+
+    private bool Advance(DatabaseDigest through)
+    {
+        bool isComplete = _tracker.Advance(through.Session, _oids);
+        foreach (DatabaseDigest database in isComplete ? [] : Databases)
+            database.Forget();
+        return isComplete;
+    }
+}
