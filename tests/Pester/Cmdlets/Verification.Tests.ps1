@@ -70,7 +70,7 @@ Describe 'Get-AppTraffic' -Tag Unit {
     It 'shows how far the copy is verified' {
         Reset-FakeNode $node
         $record = New-FakeVerification @{ coverage = 0.9999 }
-        Set-FakeCutover $node -Before @{ rollbackReady = $false; verification = $record }
+        Set-FakeCutover $node -Before @{ rollbackReady = $false; verification = $record; cutover = New-FakeCutover }
         "$(Get-AppTraffic web -Node $node.name | Format-AtWidth 120)" | Should -BeLike '*Rollback not ready. 99.9% verified.*'
     }
 }
