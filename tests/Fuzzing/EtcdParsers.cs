@@ -24,7 +24,7 @@ internal static class EtcdParsers
         try
         {
             var metrics = new Metrics(text);
-            _ = (metrics.Writes, metrics.AuthChanges, metrics.Quota);
+            _ = (metrics.Writes, metrics.AuthChanges, metrics.AuthRevision, metrics.Quota);
         }
         catch (HookException)
         {

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Checks that the copy has a quorum, and the source's revision and leases.
+# Checks that the copy has a quorum, and compares it with the source.
 # shellcheck source=etcd.sh
 . "${0%/*}/etcd.sh" verify "$@"

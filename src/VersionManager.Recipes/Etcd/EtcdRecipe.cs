@@ -29,7 +29,7 @@ internal static class EtcdRecipe
             "copy" when options.IsShadow => new ShadowCopy(pair).Run,
             "copy" => new FinalCopy(pair).Run,
             "verify" when options.IsShadow => new ShadowCopy(pair).Verify,
-            "verify" => new FinalCopy(pair).Verify,
+            "verify" => new Verify(pair).Run,
             "resume" => new Pause(pair).End,
             "cleanup" => new Pause(pair).CleanUp,
             _ => throw new HookException($"The etcd recipe has no command '{command}'."),

@@ -59,7 +59,7 @@ until etcdctl --endpoints 127.0.0.1:1379 snapshot save seed.db; do :; done; kill
         $results = $demo.VmNodes | Test-AppRelease $release.Path -Rehearse -ErrorAction SilentlyContinue
 
         $results.Passed | Should -Be $false, $false, $false
-        "$($results.Reason)" | Should -BeLike '*Cannot read revision * of the copy*'
+        "$($results.Reason)" | Should -BeLike '*The copy differs from the source: key * is missing*'
     }
 
     It 'refuses a part of the cluster' {

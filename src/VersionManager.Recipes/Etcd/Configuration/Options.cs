@@ -24,6 +24,9 @@ internal sealed class Options(Hook hook, Settings settings)
 
     public int PeerPort => hook.Number("ETCD_PEER_PORT", 2380);
 
+    /// <summary>The bytes per second that a rehearsal reads from the source to compare them; 0 for no limit.</summary>
+    public long VerifyRate => (long)hook.Number("ETCD_VERIFY_RATE_MB", 50) << 20;
+
     public bool HasClientTls => settings.HasTls("client");
 
     public bool HasPeerTls => settings.HasTls("peer");

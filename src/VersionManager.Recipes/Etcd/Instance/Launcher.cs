@@ -24,6 +24,7 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
         "ETCD_MEMBERS",
         "ETCD_CLIENT_PORT",
         "ETCD_PEER_PORT",
+        "ETCD_VERIFY_RATE_MB",
         "ETCD_NAME",
         "ETCD_LISTEN_CLIENT_URLS",
         "ETCD_LISTEN_PEER_URLS",

@@ -15,7 +15,7 @@ namespace VersionManager.Recipes.Etcd.Instance;
 /// active       exists while this version has the clients
 /// members      the cluster's members, for a newer version that starts while this one's etcd does not run
 /// initialized  exists once the initial content has been accepted
-/// seed*        in a shadow, the snapshot that all members restore, and its description
+/// seed*        in a shadow, the snapshot that all members restore, its fingerprint and its contents
 /// </code></remarks>
 internal sealed class StateFolder(string root)
 {

@@ -31,15 +31,20 @@ internal sealed class Check(VersionPair pair)
         );
         Programs.RequireSupported(version);
         long size = pair.Source.ReadStatus().DbSize;
-        SourceCheck.Run(pair);
+        int members = SourceCheck.Run(pair).Addresses.Length;
         CheckGateway();
         bool hasAuthentication = pair.Source.Session.HasAuthentication();
         if (hasAuthentication)
             CheckAuthentication(token);
         CheckSpace(size, long.TryParse(quota, out long bytes) && bytes != 0 ? bytes : 2048 * MiB);
         CheckSettings();
+        _ = _options.VerifyRate;
         if (pair.Cutover.IsForward)
+        {
             CheckWayBack(hasAuthentication);
+            foreach (string warning in KnownBugs.Warnings(version, targetVersion, members, hasAuthentication))
+                _hook.Warn(warning);
+        }
         _hook.Print(
             $"etcd {version} to {targetVersion}: clients wait for a restore of {(size + MiB - 1) / MiB} MiB and an election."
         );

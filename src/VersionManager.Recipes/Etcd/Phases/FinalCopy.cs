@@ -1,11 +1,10 @@
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
-using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Etcd.Phases;
 
-/// <summary>Copies and verifies. Only a snapshot preserves revisions and leases, so nothing is copied before the pause.</summary>
+/// <summary>The copy. Only a snapshot preserves revisions and leases, so nothing is copied before the pause.</summary>
 internal sealed class FinalCopy(VersionPair pair)
 {
     private readonly Server _source = pair.Source;
@@ -34,27 +33,6 @@ internal sealed class FinalCopy(VersionPair pair)
         }
         control.Request("restore", $"{limit}", pair.Cutover.Id, cluster, pair.Options.EncodeCredentials()[0]);
         Attempt.Require(_target.RequireRunning, $"Version {pair.To} did not start with the restored data. See its log.", limit);
-    }
-
-    /// <summary>Only members with equal contents form a cluster, so if each has a quorum, all have the same contents.</summary>
-    public void Verify()
-    {
-        pair.StartElection();
-        Attempt.Require(
-            _target.BlockWrites,
-            "The restored member has no quorum: its peers are unreachable, or the source changed between their snapshots.",
-            seconds: 15
-        );
-        // After a restart, etcd replays the end of its log. It would then accept a write that precedes the alarm in that log.
-        if (Metrics.Of(_target).Writes != 0)
-            throw new HookException($"A command in the guest of version {pair.To} tried to write before the switch. Stop it.");
-        if (!pair.TargetState.ManagesWrites)
-            _target.AllowWrites();
-        (string expected, string actual) = (_source.ReadFingerprint(), _target.ReadFingerprint());
-        if (actual != expected)
-            throw new HookException($"The copy ({actual}) differs from the source ({expected}).");
-        if ($"{Metrics.Of(_source).AuthChanges}" != pair.OwnState.ReadNote("auth-changes"))
-            throw new HookException($"Users or roles of version {pair.From} changed during the copy. Try again.");
     }
 
     private long Send(SnapshotSocket socket)

@@ -52,6 +52,7 @@ internal sealed class Pause(VersionPair pair)
             _own.Request("release-leases");
             pair.OwnState.Remove("seed");
             pair.OwnState.Remove("seed.db");
+            pair.OwnState.Remove("seed.json");
         }
         else if (pair.Hook["VM_OUTCOME"] == "aborted")
             target.Request("revert", pair.Cutover.Id);

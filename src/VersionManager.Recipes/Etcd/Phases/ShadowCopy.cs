@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
+using VersionManager.Recipes.Etcd.Verification;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Etcd.Phases;
@@ -8,7 +9,7 @@ namespace VersionManager.Recipes.Etcd.Phases;
 /// <summary>
 /// Copies into a shadow. Clients keep writing, so the snapshots of the source's members all differ and cannot form one cluster.
 /// The coordinator therefore restores its snapshot as a single member without clients, the seed. In the pre-copy every member
-/// saves a snapshot of the seed, and in the final copy it restores that one.
+/// saves a snapshot of the seed and compares the seed with its own source. In the final copy it restores that snapshot.
 /// </summary>
 internal sealed class ShadowCopy(VersionPair pair)
 {
@@ -25,48 +26,64 @@ internal sealed class ShadowCopy(VersionPair pair)
             return;
         }
         string coordinator = pair.Hook.Require("VM_COORDINATOR");
-        if (coordinator == _options.OwnAddress)
-            StartSeed();
-        FetchSeed(coordinator == _options.OwnAddress ? Options.Loopback : coordinator);
+        bool isCoordinator = coordinator == _options.OwnAddress;
+        (Catalog Before, Catalog After)? source = isCoordinator ? StartSeed() : null;
+        using var seed = new Server(_options, isCoordinator ? Options.Loopback : coordinator);
+        Contents contents = FetchSeed(seed);
+
+        // Not in the verify hook, whose time counts towards the estimate of the pause.
+        pair.Hook.Begin(0.05, "comparing the keys");
+        var findings = new Findings();
+        var meter = new CopyMeter(pair.Hook, contents.Bytes, _options.VerifyRate, () => { }, TimeProvider.System);
+        new KeyRanges(pair.Source, contents.Keys.Revision, seed, findings).Compare(bytes => Thread.Sleep(meter.Add(bytes)));
+        if (source is (Catalog before, Catalog after))
+        {
+            Catalog.Compare(before, after, contents.Catalog, findings);
+            findings.Method += "; leases, users and roles";
+        }
+        findings.NotCompared.Add("the history of keys: a hash would delay the source's writes");
+        findings.Conclude(pair.Hook);
     }
 
+    /// <summary>Compares this member with the seed, which the pre-copy has compared with the source.</summary>
     public void Verify()
     {
         pair.StartElection();
         const string Failure = "The restored member has no quorum: its peers are unreachable, or restored other data.";
         Attempt.Require(pair.Target.Barrier, Failure, seconds: 60);
-        long[] seed = [.. _state.Read("seed").Split(' ')[..2].Select(long.Parse)];
-        RequireKeys(seed[0], seed[1]);
+        var actual = Contents.Read(pair.Target, Metrics.Of(pair.Target));
+        Contents.Compare(pair.Source, Contents.FromJson(_state.Read("seed.json")), pair.Target, actual).Conclude(pair.Hook);
     }
 
-    private void StartSeed()
+    // Returns the source's catalog before and after its snapshot.
+    private (Catalog, Catalog) StartSeed()
     {
         pair.Hook.Begin(0, "restoring a snapshot on the leading node");
-        (long revision, long keys) = pair.Source.CountKeys(0, Seconds);
+        var before = Catalog.Read(pair.Source, Metrics.Of(pair.Source));
         Snapshots.Save(pair.Source, _state["incoming.db"]);
-        // An expiring lease would change the seed between the members' snapshots.
-        _state.Control.Request("hold-leases", _options.EncodeCredentials());
+        var after = Catalog.Read(pair.Source, Metrics.Of(pair.Source));
         Install("incoming.db", Membership.OfSeed(_options), "seed", pair.Target.Barrier);
         _state.RemoveLeftovers();
-        RequireKeys(revision, keys);
+        return (before, after);
     }
 
-    private void FetchSeed(string host)
+    private Contents FetchSeed(Server seed)
     {
-        pair.Hook.Begin(0.5, "fetching the snapshot from the leading node");
-        using var seed = new Server(_options, host);
+        pair.Hook.Begin(0.03, "fetching the snapshot from the leading node");
         for (bool isSeed = false; !isSeed; Thread.Sleep(200))
         {
             void Ask() => isSeed = seed.ListPeers() is [(_, Options.Loopback)];
             Attempt.Require(Ask, "Its shadow does not respond.", Seconds);
         }
         Attempt.Require(seed.Barrier, "Its shadow does not respond.", Seconds);
-        string contents = seed.ReadFingerprint();
-        (long revision, long keys) = seed.CountKeys(0, Seconds);
+        string fingerprint = seed.ReadFingerprint();
+        var contents = Contents.Read(seed, Metrics.Of(seed));
         Snapshots.Save(seed, _state["seed.db"]);
-        if (seed.ReadFingerprint() != contents)
+        if (seed.ReadFingerprint() != fingerprint)
             throw new HookException("A lease expired in its shadow. Try again.");
-        _state.Write("seed", $"{revision} {keys} {contents}");
+        _state.Write("seed", fingerprint);
+        _state.Write("seed.json", contents.ToJson());
+        return contents;
     }
 
     private void RestoreSeed()
@@ -81,19 +98,10 @@ internal sealed class ShadowCopy(VersionPair pair)
 
     private void Install(string snapshot, Membership members, string contents, Action probe)
     {
+        // An expiring lease would change the copy before it has been compared.
+        _state.Control.Request("hold-leases", _options.EncodeCredentials());
         new Restore(_options, _state, pair.Cutover.Id).FromFile(snapshot, members, contents);
         _state.Control.Request("install");
         Attempt.Require(probe, $"Version {pair.To} did not start with the restored data. See its log.", Seconds);
-    }
-
-    private void RequireKeys(long revision, long expected)
-    {
-        long keys = expected;
-        string? cause = Attempt.Failure(() => keys = pair.Target.CountKeys(revision, Seconds).Keys);
-        // A client may have compacted the source just before its snapshot. The restore has still verified the checksum.
-        if (cause?.Contains("has been compacted") == false)
-            throw new HookException($"Cannot read revision {revision} of the copy: {cause}");
-        if (keys != expected)
-            throw new HookException($"The copy has {keys} keys at revision {revision}, but the source had {expected}.");
     }
 }

@@ -12,6 +12,9 @@ internal sealed partial class Metrics(string text)
     /// <summary>The alarm does not block these requests, and they change no revision.</summary>
     public long AuthChanges => Sum(AuthCounter());
 
+    /// <summary>Counts the changes to users and roles. Zero before etcd 3.3.21 and 3.4.8.</summary>
+    public long AuthRevision => Sum(AuthGauge());
+
     /// <summary>In bytes; zero if unknown.</summary>
     public long Quota => Sum(QuotaGauge());
 
@@ -27,6 +30,9 @@ internal sealed partial class Metrics(string text)
 
     [GeneratedRegex("^grpc_server_started_total.*method=\"(Auth(En|Dis)able|(User|Role)(Add|Delete|Change|Grant|Revoke))")]
     private static partial Regex AuthCounter();
+
+    [GeneratedRegex("^etcd_debugging_auth_revision ")]
+    private static partial Regex AuthGauge();
 
     [GeneratedRegex("^etcd_server_quota_backend_bytes ")]
     private static partial Regex QuotaGauge();

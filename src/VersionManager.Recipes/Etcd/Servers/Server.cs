@@ -1,5 +1,4 @@
 using Etcdserverpb;
-using Google.Protobuf;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hooks;
 
@@ -71,21 +70,6 @@ internal sealed class Server : IDisposable
         if (!Attempt.Succeeds(() => hosts = ListPeers().Select(peer => peer.Host)))
             hosts = ListMembers().Select(member => Membership.HostOf(member.PeerURLs[0]));
         return new(_options, hosts);
-    }
-
-    /// <summary>The current revision, and the number of keys at the given one.</summary>
-    public (long Revision, long Keys) CountKeys(long revision, int seconds)
-    {
-        var all = ByteString.CopyFrom(0);
-        var request = new RangeRequest
-        {
-            Key = all,
-            RangeEnd = all,
-            Revision = revision,
-            CountOnly = true,
-        };
-        RangeResponse response = Session.Call((channel, call) => new KV.KVClient(channel).Range(request, call), seconds);
-        return (response.Header.Revision, response.Count);
     }
 
     public void RequireRoot() => Session.Call((channel, call) => new Auth.AuthClient(channel).UserList(new(), call));

@@ -24,22 +24,25 @@ internal sealed class Session(Port port, string? password) : IDisposable
         "user not found",
     ];
 
-    private GrpcChannel? _channel;
+    private const int BoundedBytes = 4 << 20;
+
+    private readonly Dictionary<bool, GrpcChannel> _channels = [];
     private string? _token;
 
-    public T Call<T>(Func<GrpcChannel, CallOptions, T> call, int seconds = Port.TimeoutSeconds)
+    /// <summary>A bounded call gets the status ResourceExhausted in place of a response of more than 4 MiB.</summary>
+    public T Call<T>(Func<GrpcChannel, CallOptions, T> call, int seconds = Port.TimeoutSeconds, bool isBounded = false)
     {
         try
         {
             try
             {
-                return Send(call, seconds);
+                return Send(call, seconds, isBounded);
             }
             catch (RpcException error) when (Denials.Any(error.Status.Detail.Contains))
             {
                 _token = null;
                 _token = LogIn();
-                return Send(call, seconds);
+                return Send(call, seconds, isBounded);
             }
         }
         catch (RpcException error)
@@ -68,13 +71,25 @@ internal sealed class Session(Port port, string? password) : IDisposable
             }
         );
 
-    public void Dispose() => _channel?.Dispose();
-
-    private T Send<T>(Func<GrpcChannel, CallOptions, T> call, int seconds)
+    public void Dispose()
     {
-        // Given a client instead of a handler, gRPC does not reconnect in the background.
-        _channel ??= GrpcChannel.ForAddress(port.Url, new() { HttpClient = port.Client, MaxReceiveMessageSize = null });
-        return call(_channel, new(_token is null ? null : new() { { "token", _token } }, DateTime.UtcNow.AddSeconds(seconds)));
+        foreach (GrpcChannel channel in _channels.Values)
+            channel.Dispose();
+    }
+
+    private T Send<T>(Func<GrpcChannel, CallOptions, T> call, int seconds, bool isBounded = false)
+    {
+        if (!_channels.TryGetValue(isBounded, out GrpcChannel? channel))
+        {
+            // Given a client instead of a handler, gRPC does not reconnect in the background.
+            GrpcChannelOptions options = new()
+            {
+                HttpClient = port.Client,
+                MaxReceiveMessageSize = isBounded ? BoundedBytes : null,
+            };
+            _channels[isBounded] = channel = GrpcChannel.ForAddress(port.Url, options);
+        }
+        return call(channel, new(_token is null ? null : new() { { "token", _token } }, DateTime.UtcNow.AddSeconds(seconds)));
     }
 
     private string LogIn()

@@ -1,0 +1,49 @@
+namespace VersionManager.Recipes.Etcd.Configuration;
+
+/// <summary>The bugs in etcd's changelogs for 3.3 to 3.5 that lose writes, or leave members with different data.</summary>
+internal static class KnownBugs
+{
+    // Where etcd names no first version, all supported ones are assumed to have the bug.
+    private static readonly Bug[] All =
+    [
+        new("3.3.0", "3.3.19 3.4.4 3.5.0", When.Always, "can corrupt its database in a defragmentation", 11613),
+        new("3.3.0", "3.3.21 3.4.8 3.5.0", When.Cluster | When.Authentication, "can skip writes after a restart", 11652, true),
+        new("3.5.0", "3.5.3", When.Always, "can lose committed writes when it is killed under load", 13908, true),
+        new("3.3.0", "3.4.21 3.5.5", When.SingleMember, "can lose an acknowledged write in a crash", 14424),
+        new("3.3.0", "3.4.22 3.5.6", When.Cluster | When.Authentication, "can skip writes after a peer's snapshot", 14648),
+        new("3.5.0", "3.5.6", When.Always, "can get a wrong revision by a crash in a defragmentation", 14733),
+        new("3.3.0", "3.4.32 3.5.14", When.Always, "can return to a lower revision by a crash in a compaction", 17865),
+        new("3.3.0", "3.4.38 3.5.23", When.Cluster, "can corrupt data if a defragmentation meets a peer's snapshot", 20653),
+    ];
+
+    [Flags]
+    private enum When
+    {
+        Always = 0,
+        SingleMember = 1,
+        Cluster = 2,
+        Authentication = 4,
+    }
+
+    /// <summary>Names the bugs that a switch introduces, and common ones that may have damaged a member of the source.</summary>
+    public static IEnumerable<string> Warnings(string source, string target, int members, bool hasAuthentication)
+    {
+        When facts = (members > 1 ? When.Cluster : When.SingleMember) | (hasAuthentication ? When.Authentication : When.Always);
+        foreach (Bug bug in All.Where(bug => facts.HasFlag(bug.Condition)))
+        {
+            string text = $"{bug.Effect} (https://github.com/etcd-io/etcd/pull/{bug.PullRequest}).";
+            if (bug.Affects(target) && !bug.Affects(source))
+                yield return $"etcd {target} {text} The fix is in {bug.Fixes.Replace(" ", ", ")}.";
+            if (bug.IsCommon && members > 1 && bug.Affects(source))
+                yield return $"etcd {source} {text} The switch stops if members differ: see 'etcdctl endpoint hashkv --cluster'.";
+        }
+    }
+
+    private sealed record Bug(string Since, string Fixes, When Condition, string Effect, int PullRequest, bool IsCommon = false)
+    {
+        public bool Affects(string text) =>
+            Version.TryParse(text.Split('-', '+')[0], out Version? version)
+            && version >= Version.Parse(Since)
+            && !Fixes.Split(' ').Select(Version.Parse).Any(fix => fix.Minor == version.Minor && fix <= version);
+    }
+}
