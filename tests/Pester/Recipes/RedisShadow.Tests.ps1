@@ -52,14 +52,14 @@ Describe 'A Redis shadow, <Method>' -Tag Recipes -ForEach @(
         $delete = "redis.call('SELECT', 15); return redis.call('DEL', 'lost \0\n')"
         $null = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $target) + '-r', -1, 'EVAL', $delete, 0)
 
-        { Invoke-Phase $cutover precopy } | Should -Throw '*Keys of database 15 are missing*"lost \x00\n"*'
+        { Invoke-Phase $cutover precopy } | Should -Throw '*differs from*db15 "lost \x00\n": missing*'
     }
 
     It 'finds keys that were lost after the pre-copy' -Skip:$Skip {
         $null = Invoke-Phase $cutover precopy
         $null = Send-Command $target 'DEL sample:empty'
 
-        { Invoke-Phase $cutover final } | Should -Throw '*The key counts differ*'
+        { Invoke-Phase $cutover final } | Should -Throw '*differs from*db0 "sample:empty": missing*'
     }
 }
 

@@ -39,6 +39,13 @@ internal sealed class Expiry(long horizon, bool targetHasFieldTtls)
     /// <summary>The database that the commands so far have selected.</summary>
     public long Database { get; set; }
 
+    /// <summary>The time that a postponed one stands for, or null for any other. No horizon is a month away.</summary>
+    public static long? Original(long time, bool isField) =>
+        time - (isField ? FieldDelay : KeyDelay) is >= 0 and long original
+        && original < Now + TimeSpan.FromDays(30).TotalMilliseconds
+            ? original
+            : null;
+
     public static string FileOf(Options options) => options.Work("postponed");
 
     public static Expiry? Load(Options options)

@@ -28,6 +28,9 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
     private (string Log, long Offset)? _position;
     private string _problem = "";
 
+    /// <summary>How much longer than usual it may take from a snapshot to the pause.</summary>
+    public TimeSpan Reserve { get; set; }
+
     /// <summary>For a target that keeps the last complete part of a failed copy.</summary>
     public static void RestoreExpiryTimes(Server target)
     {
@@ -43,13 +46,13 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
 
     public void Precopy()
     {
-        using var shards = new Shards(servers, topology);
+        using var shards = Shards.OfCluster(servers, topology);
         if (Converge(shards))
             return;
         new Limits(servers, isLogical: true).CheckTypes(Timeout.InfiniteTimeSpan);
         foreach (TimeSpan margin in Margins)
         {
-            CopySnapshot(margin + TimeSpan.FromMilliseconds(3 * shards.LongestCopy()));
+            CopySnapshot(margin + Reserve + TimeSpan.FromMilliseconds(3 * shards.LongestCopy()));
             _target.AwaitRewrite();
             // Flush the bulk of the data now, outside the pause.
             if (_target.Info.Has("aof_enabled"))
@@ -65,9 +68,24 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
         servers.Hook.Warn($"Recent writes cannot be replayed ({_problem}), so all data is copied during the pause.");
     }
 
+    public bool Advance()
+    {
+        TakeCheckpoint();
+        _source.AwaitWritten(hasClients: true);
+        return ReplayLogs() is not null;
+    }
+
+    public void SavePosition()
+    {
+        if (_position is not (string log, long offset))
+            return;
+        _expiry.Save(_options);
+        Files.Replace(_checkpoint, RawText.From($"{servers.Runs} {offset} {log}"), isDurable: false);
+    }
+
     public void CatchUp()
     {
-        _source.AwaitWritten();
+        _source.AwaitWritten(hasClients: servers.IsShadow);
         TakeCheckpoint();
         if (!servers.Source.Info.Has("aof_enabled") || ReplayLogs() is null)
         {
@@ -137,16 +155,15 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
     {
         for (long previous = long.MaxValue; ReplayLogs() is long lag; previous = lag)
         {
+            servers.Report(0.9, "copying recent writes", lag);
             if (lag >= 16384 && lag < previous)
                 continue;
-            if (shards.AreOthersCopying())
+            if (shards.AreOthersBusy())
             {
                 Thread.Sleep(50);
                 continue;
             }
-            _expiry.Save(_options);
-            (string log, long offset) = _position!.Value;
-            Files.Replace(_checkpoint, RawText.From($"{servers.Runs} {offset} {log}"), isDurable: false);
+            SavePosition();
             return true;
         }
         return false;
@@ -183,7 +200,6 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
                 }
             }
             _position = _expiry.IsOverdue ? throw new ReplayException("the copy is too slow") : (log, offset);
-            servers.Report(0.9, "copying recent writes", total);
             return total;
         }
         catch (ReplayException error)

@@ -10,12 +10,27 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
     private readonly Server _source = servers.Source;
     private readonly Server _target = servers.Target;
 
+    private long Lag => _source.Info.Number("master_repl_offset") - _target.Info.Number("slave_repl_offset");
+
     public void Precopy()
     {
         CatchUp(interval: 50);
         // Clients kept writing while the target rewrote its append-only file.
         CatchUp(interval: 50);
     }
+
+    public bool Advance()
+    {
+        for (_source.Refresh(); IsReplicating(); Thread.Sleep(1))
+        {
+            if (Lag <= 0)
+                return true;
+        }
+        return false;
+    }
+
+    // The target remembers it.
+    public void SavePosition() { }
 
     public void CatchUp() => CatchUp(interval: 1);
 
@@ -34,9 +49,8 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
         {
             if (!IsReplicating())
                 Start();
-            long lag = _source.Info.Number("master_repl_offset") - _target.Info.Number("slave_repl_offset");
-            servers.Report(0.9, "replicating", lag);
-            if (lag <= 0)
+            servers.Report(0.9, "replicating", Lag);
+            if (Lag <= 0)
                 break;
         }
         _target.AwaitRewrite();

@@ -5,47 +5,57 @@ using VersionManager.Recipes.Redis.Servers;
 namespace VersionManager.Recipes.Redis.Copying;
 
 /// <summary>
-/// Lets a Cluster primary see whether others are still copying. The pause starts after the slowest, and would otherwise have to
-/// replay all that a small shard got meanwhile. A hook shows that it is copying by the name of a connection to its own server.
+/// Lets a member see whether others are still busy. The pause starts after the slowest, and would otherwise have to replay and
+/// compare all that a small shard got meanwhile. A hook shows its activity by the name of a connection to its own server.
 /// </summary>
 internal sealed class Shards : IDisposable
 {
-    private const string Prefix = "vmproxy-copying-";
-    private readonly List<Server> _others = [];
+    private readonly string _prefix;
+    private readonly List<Server> _others;
     private readonly Server? _own;
 
-    public Shards(ServerPair servers, Topology topology)
+    public Shards(ServerPair servers, string activity, IEnumerable<(string Host, string Port)> others)
     {
-        if (topology.Nodes.Count == 0 || servers.IsShadow)
+        _prefix = $"vmproxy-{activity}-";
+        _others = [.. others.Select(other => At(servers.Options, other))];
+        if (_others.Count == 0)
             return;
         _own = new Server(servers.Options, isOwn: true).Connect();
-        _own.Call("CLIENT", "SETNAME", $"{Prefix}{servers.Source.Info.CopyMilliseconds}");
+        _own.Call("CLIENT", "SETNAME", $"{_prefix}{servers.Source.Info.CopyMilliseconds}");
         // A subscriber has no idle timeout.
-        _own.Try("SUBSCRIBE", Prefix);
-        foreach (ClusterNode node in topology.Nodes.Where(node => !node.IsSelf && node.Slots.Length > 0))
-            _others.Add(new Server(servers.Options, isOwn: true) { Host = node.Host, Port = (int)Words.Number(node.Port) });
+        _own.Try("SUBSCRIBE", _prefix);
     }
 
-    /// <summary>The largest estimate of the others, in milliseconds.</summary>
-    public long LongestCopy() => _others.SelectMany(Estimates).DefaultIfEmpty().Max();
+    /// <summary>For the snapshots of a Cluster's primaries.</summary>
+    public static Shards OfCluster(ServerPair servers, Topology topology) => new(servers, "copying", topology.OtherShards);
 
-    /// <summary>Also tells the others that this shard is ready.</summary>
-    public bool AreOthersCopying()
+    /// <summary>Whether the hook at an address shows an activity.</summary>
+    public static bool Shows(Options options, (string Host, string Port) address, string activity) =>
+        Estimates(At(options, address), $"vmproxy-{activity}-").Length > 0;
+
+    /// <summary>The largest estimate of the others, in milliseconds.</summary>
+    public long LongestCopy() => _others.SelectMany(other => Estimates(other, _prefix)).DefaultIfEmpty().Max();
+
+    /// <summary>Also tells the others that this member is ready.</summary>
+    public bool AreOthersBusy()
     {
         Dispose();
-        return _others.SelectMany(Estimates).Any();
+        return _others.Exists(other => Estimates(other, _prefix).Length > 0);
     }
 
     public void Dispose() => _own?.Dispose();
 
-    private static long[] Estimates(Server server)
+    private static Server At(Options options, (string Host, string Port) address) =>
+        new(options, isOwn: true) { Host = address.Host, Port = (int)Words.Number(address.Port) };
+
+    private static long[] Estimates(Server server, string prefix)
     {
         using (server)
         {
             try
             {
                 string clients = server.Connect().Call("CLIENT", "LIST", "TYPE", "pubsub")[0];
-                return [.. clients.Split($" name={Prefix}").Skip(1).Select(rest => Words.Number(rest.Split(' ')[0]))];
+                return [.. clients.Split($" name={prefix}").Skip(1).Select(rest => Words.Number(rest.Split(' ')[0]))];
             }
             catch (HookException)
             {

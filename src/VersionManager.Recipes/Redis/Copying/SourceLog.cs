@@ -47,11 +47,11 @@ internal sealed class SourceLog(Server source)
     }
 
     /// <summary>With "appendfsync everysec", acknowledged writes can wait in memory for a slow disk.</summary>
-    public void AwaitWritten()
+    public void AwaitWritten(bool hasClients)
     {
         string size = source.Refresh()["aof_current_size"];
-        // The source of a shadow keeps filling the buffer. Each flush writes all of it.
-        source.WaitWhile(info => info.Has("aof_buffer_length") && !(source.Options.IsShadow && info["aof_current_size"] != size));
+        // Clients keep filling the buffer. Each flush writes all of it.
+        source.WaitWhile(info => info.Has("aof_buffer_length") && !(hasClients && info["aof_current_size"] != size));
     }
 
     private string FindManifest()

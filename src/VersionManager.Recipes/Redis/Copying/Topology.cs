@@ -48,6 +48,18 @@ internal sealed class Topology
 
     public (string Host, string Port) Primary => (_info["master_host"], _info["master_port"]);
 
+    /// <summary>The other primaries of a Cluster that switch together with this server.</summary>
+    public IEnumerable<(string Host, string Port)> OtherShards =>
+        Nodes.Where(node => IsRebuilt && !node.IsSelf && node.Slots.Length > 0).Select(node => (node.Host, node.Port));
+
+    /// <summary>The servers that this one knows to switch together with it.</summary>
+    public IEnumerable<(string Host, string Port)> Peers =>
+        !IsRebuilt ? []
+        : Nodes.Count > 0
+            ? Nodes.Where(node => !node.IsSelf && !Members.IsExcluded(_options, node.Host)).Select(node => (node.Host, node.Port))
+        : IsReplica ? [Primary]
+        : _replicas.Select(replica => (replica["ip"], replica["port"]));
+
     private string RecordFile => _options.Work($"topology-{_options.Cutover.Id}");
 
     // The replication id also changes if the role has been lost and regained.

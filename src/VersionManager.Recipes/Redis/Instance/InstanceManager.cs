@@ -16,6 +16,7 @@ internal sealed class InstanceManager
     private readonly Role _role;
     private readonly Sentinel _sentinel;
     private readonly IdlePorts _idle;
+    private readonly Trackers _trackers;
     private readonly Supervisor _supervisor;
     private readonly TaskCompletionSource _started = new();
     private readonly Lock _handling = new();
@@ -26,7 +27,7 @@ internal sealed class InstanceManager
     {
         (_options, _state) = (options, options.Own);
         (_files, _users, _role, _sentinel) = (new(options), new(options), new(options), new(options));
-        _idle = new IdlePorts(options);
+        (_idle, _trackers) = (new(options), new(options.Index));
         _supervisor = new Supervisor(Launch, StopEventually);
     }
 
@@ -61,7 +62,7 @@ internal sealed class InstanceManager
     // A child that is saving would replace restored files.
     private static void Kill(Process server) => server.Kill(entireProcessTree: true);
 
-    private void Handle(Request request, string argument)
+    private void Handle(Request request, string argument, Hook hook)
     {
         _started.Task.Wait();
         if (request is Request.Join or Request.Rejoin or Request.TrySentinel or Request.StartSentinel)
@@ -84,6 +85,9 @@ internal sealed class InstanceManager
             Request.TrySentinel => () => TrySentinel(argument),
             Request.StartSentinel => _sentinel.Start,
             Request.StopSentinel => _sentinel.Stop,
+            Request.TrackChanges => () => _trackers.Start(bool.Parse(argument), hook),
+            Request.TakeChanges => () => _trackers.Print(bool.Parse(argument), hook),
+            Request.StopTracking => _trackers.Stop,
             _ => null,
         };
         lock (_handling)

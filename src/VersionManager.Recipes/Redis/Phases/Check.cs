@@ -3,6 +3,7 @@ using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -24,8 +25,6 @@ internal sealed class Check(ServerPair servers)
         bool isLogical = CheckMethod(servers);
         _topology.Check();
         _notes.Add(Describe(isLogical));
-        if (servers.IsShadow)
-            Array.ForEach([_source, _target], server => Require(server, "SCAN", "EXISTS"));
         if (_topology.Nodes.Count > 0)
             _source.Call("READONLY");
         var limits = new Limits(servers, isLogical && !_topology.IsReplica);
@@ -41,6 +40,7 @@ internal sealed class Check(ServerPair servers)
         new Bind(_options).Compare(_source, _target);
         access.Run();
         new SettingsComparison(servers).Run();
+        CheckComparison(isLogical);
         if (_target["aclfile"].Length == 0 && _source.Users().Count > 1)
             _notes.Add("Without an aclfile, ACL users last until a restart.");
         if (_source.Info.Has("number_of_cached_scripts"))
@@ -100,6 +100,14 @@ internal sealed class Check(ServerPair servers)
             if (source == _source && !target.Info.Modules.Contains(name))
                 _hook.Warn($"The commands of the module '{name}' are missing in {target.Label}.");
         }
+    }
+
+    private void CheckComparison(bool isLogical)
+    {
+        _ = Keyspace.BytesPerSecond(_hook);
+        if (Keyspace.FindObstacle(servers) is string obstacle)
+            _hook.Warn($"Only the key counts of the copy will be compared, because {obstacle}.");
+        KnownBugs.Warn(servers, isLogical);
     }
 
     private void CheckPersistence()

@@ -37,6 +37,8 @@ internal sealed class Cleanup(Options options)
         // A server that is down loses all temporary changes.
         if (!server.TryOpen())
             return;
+        if (isOwn && server.State.IsSupervised)
+            server.State.Send(Request.StopTracking);
         if (isTarget && !_cutover.IsShadow && server.State.IsSupervised)
         {
             if (_isAborted)

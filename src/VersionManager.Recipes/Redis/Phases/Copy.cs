@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -37,13 +38,7 @@ internal sealed class Copy
         // The target may also have been a replica before the source lost all of its own.
         if (_topology.IsRebuilt || (!_target.Info.IsPrimary && !_target.IsAttached))
             _place.Run();
-        if (_topology.IsReplica)
-            return;
-        _method.Precopy();
-        if (!_servers.IsShadow)
-            return;
-        new KeyComparison(_servers, _method).CompareNames();
-        _method.Precopy();
+        new Verifier(_servers, _topology, _method).CopyAndCompare();
     }
 
     public void Final()
@@ -52,15 +47,10 @@ internal sealed class Copy
         CheckLimits();
         if (_topology.IsRebuilt)
             _place.AssertKept();
-        if (!_servers.IsShadow)
-            StopWrites();
-        if (!_topology.IsReplica)
-        {
-            new KeyComparison(_servers, _method).CatchUpAndCount();
-            // The same data can take more memory in another version, which evicts keys once the copy is finished.
-            _limits.CheckMemory(_target);
-            _method.Finish();
-        }
+        if (_servers.IsShadow)
+            FinishShadow();
+        else
+            FinishAndCompare();
         new SettingsCopy(_servers).Run();
         new UserCopy(_servers).Run();
         if (_topology.IsRebuilt)
@@ -89,10 +79,40 @@ internal sealed class Copy
         _limits.CheckMemory(_source);
     }
 
-    private void StopWrites()
+    private void FinishShadow()
     {
+        _method.CatchUp();
+        new Verifier(_servers, _topology, _method).CompareShadow();
+        Finish();
+    }
+
+    private void FinishAndCompare()
+    {
+        using var comparison = new FinalComparison(_servers, _topology);
+        StopWrites();
+        comparison.TakeSourceChanges();
         // Discard commands that fenced clients have left in the source's buffers. None of them was acknowledged.
         _source.Call("CLIENT", "KILL", "TYPE", "normal");
+        if (_topology.IsReplica)
+        {
+            comparison.RunOnReplica();
+            return;
+        }
+        _method.CatchUp();
+        comparison.TakeTargetChanges();
+        Finish();
+        comparison.Run();
+    }
+
+    private void Finish()
+    {
+        // The same data can take more memory in another version, which evicts keys once the copy is finished.
+        _limits.CheckMemory(_target);
+        _method.Finish();
+    }
+
+    private void StopWrites()
+    {
         if (WriteLock.Of(_source).IsLocked)
             return;
         // The source's release cannot undo a lock, but this pause ends by itself.

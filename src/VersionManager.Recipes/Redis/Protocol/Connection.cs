@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using System.Text.Unicode;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -19,6 +20,7 @@ internal sealed class Connection : IDisposable
     private readonly RespInput _input;
     private readonly ArrayBufferWriter<byte> _output = new();
     private readonly string _label;
+    private ResponseInput? _responses;
 
     private Connection(Socket socket, Stream stream, string label) =>
         (_socket, _stream, _input, _label) = (socket, stream, new(stream), label);
@@ -64,10 +66,10 @@ internal sealed class Connection : IDisposable
 
     public void Queue(params IReadOnlyList<string> command)
     {
-        Append($"*{command.Count}");
+        Append('*', command.Count);
         foreach (string word in command)
         {
-            Append($"${word.Length}");
+            Append('$', word.Length);
             Append(word);
         }
     }
@@ -77,14 +79,26 @@ internal sealed class Connection : IDisposable
     {
         try
         {
-            if (QueuedBytes > 0)
-                _stream.Write(_output.WrittenSpan);
-            _output.ResetWrittenCount();
+            Flush();
             return _input.Read() ?? throw new HookException($"Lost the connection to {_label}.");
         }
         catch (IOException error)
         {
-            throw new HookException($"Lost the connection to {_label}: {error.GetBaseException().Message}");
+            throw Lost(error);
+        }
+    }
+
+    /// <summary>Like <see cref="Read"/>. Change between the two only when no response is outstanding.</summary>
+    public Response ReadResponse(Verbatim verbatim)
+    {
+        try
+        {
+            Flush();
+            return (_responses ??= new(_stream)).Read(verbatim);
+        }
+        catch (IOException error)
+        {
+            throw Lost(error);
         }
     }
 
@@ -95,6 +109,21 @@ internal sealed class Connection : IDisposable
     }
 
     public void Dispose() => _stream.Dispose();
+
+    private HookException Lost(IOException error) => new($"Lost the connection to {_label}: {error.GetBaseException().Message}");
+
+    private void Flush()
+    {
+        if (QueuedBytes > 0)
+            _stream.Write(_output.WrittenSpan);
+        _output.ResetWrittenCount();
+    }
+
+    private void Append(char kind, int length)
+    {
+        Utf8.TryWrite(_output.GetSpan(16), $"{kind}{length}\r\n", out int written);
+        _output.Advance(written);
+    }
 
     private void Append(string line)
     {

@@ -41,4 +41,11 @@ internal enum Request
 
     StartSentinel,
     StopSentinel,
+
+    /// <summary>Starts to collect the names of changed keys. The argument tells whether it is this version's server.</summary>
+    TrackChanges,
+
+    /// <summary>Prints the names since the last such request, or fails if they are unknown.</summary>
+    TakeChanges,
+    StopTracking,
 }

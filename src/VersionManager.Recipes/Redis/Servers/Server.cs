@@ -7,6 +7,7 @@ namespace VersionManager.Recipes.Redis.Servers;
 internal sealed class Server(Options options, bool isOwn) : IDisposable
 {
     private Connection? _connection;
+    private Connection? _prepared;
     private Info? _info;
 
     public Options Options => options;
@@ -112,6 +113,26 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
         all.ForEach(command => connection.Queue(command));
         List<Reply> replies = all.ConvertAll(_ => connection.Read());
         return replies.Zip(all, (reply, command) => Expect(reply, command[0])).ToList()[1..];
+    }
+
+    /// <summary>Pipelines reads in a database, and returns their errors too. Since 7.2 they do not count as use of a key.</summary>
+    public Response[] Query(int database, IReadOnlyList<(string[] Command, Verbatim Verbatim)> reads)
+    {
+        Connection connection = Live();
+        if (_prepared != connection)
+        {
+            if (Info.Series >= 702)
+                connection.Try("CLIENT", "NO-TOUCH", "ON");
+            if (Info.Has("cluster_enabled"))
+                connection.Try("READONLY");
+            _prepared = connection;
+        }
+        connection.Queue("SELECT", $"{database}");
+        foreach ((string[] command, _) in reads)
+            connection.Queue(command);
+        string? error = connection.ReadResponse(Verbatim.All).Error;
+        Response[] responses = [.. reads.Select(read => connection.ReadResponse(read.Verbatim))];
+        return error is null ? responses : throw new HookException($"SELECT {database} failed on {Label}: {error}");
     }
 
     /// <summary>The names of a database's keys, in batches.</summary>

@@ -84,21 +84,31 @@ internal sealed class StateFolder(string folder)
             Files.Replace(path, raw, isDurable);
     }
 
-    public void Serve(Action<Request, string> handle)
+    public void Serve(Action<Request, string, Hook> handle)
     {
         Array.ForEach(Directory.GetFiles(Directory.CreateDirectory(Control).FullName, "supervisor-*"), File.Delete);
         using SafeFileHandle control = Libc.OpenForReading(Control);
         ControlSocket.Serve(
-            (command, hook, _) => handle(Enum.Parse<Request>(command), hook["argument"] ?? ""),
+            (command, hook, _) => handle(Enum.Parse<Request>(command), hook["argument"] ?? "", hook),
             SocketIn(control)
         );
     }
 
     /// <summary>Returns when the request has been carried out.</summary>
-    public void Send(Request request, string argument = "")
+    public void Send(Request request, string argument = "") =>
+        Send(request, new Hook(new Dictionary<string, string> { ["argument"] = argument }, Console.Out));
+
+    /// <summary>Passes on all variables of a hook, and returns the lines that the request prints.</summary>
+    public string[] Ask(Request request, Hook hook)
+    {
+        using var output = new StringWriter();
+        Send(request, new Hook(hook.Variables, output));
+        return output.ToString().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+    }
+
+    private void Send(Request request, Hook hook)
     {
         using SafeFileHandle control = Libc.OpenForReading(Control);
-        var hook = new Hook(new Dictionary<string, string> { ["argument"] = argument }, Console.Out);
         if (!ControlSocket.TrySend($"{request}", hook, SocketIn(control)))
             throw new HookException("The recipe's supervising process is not running.");
     }

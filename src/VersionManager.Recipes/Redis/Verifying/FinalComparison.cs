@@ -1,0 +1,224 @@
+using System.Diagnostics;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Verifying;
+
+/// <summary>
+/// Compares in the pause what either server has changed since the pre-copy compared it. The source takes no writes, so a
+/// mismatch that remains is a difference.
+/// </summary>
+internal sealed class FinalComparison(ServerPair servers, Topology topology) : IDisposable
+{
+    private readonly Keyspace _keyspace = new(servers);
+    private readonly Dictionary<Key, Outcome> _sampled = [];
+    private readonly Dictionary<Key, Outcome> _mismatches = [];
+    private readonly (long Source, long Target) _evictedBefore = (Evicted(servers.Source), Evicted(servers.Target));
+    private Ledger? _ledger;
+    private string? _obstacle;
+    private long _spent;
+
+    /// <summary>Call it when the source takes no more writes, and before its clients are disconnected.</summary>
+    public void TakeSourceChanges()
+    {
+        _ledger = Ledger.Take(_keyspace.LedgerFile);
+        Take(_keyspace.SourceChanges, isSource: true);
+    }
+
+    /// <summary>Call it when the target has caught up. Finishing the copy may disconnect its tracker.</summary>
+    public void TakeTargetChanges() => Take(_keyspace.TargetChanges, isSource: false);
+
+    /// <summary>Compares a primary whose copy is finished, and repairs it if that fits into the pause.</summary>
+    public void Run()
+    {
+        _keyspace.Refresh();
+        CompareOpen(mayScan: true);
+        // A key can expire between the two reads.
+        for (int round = 0; round < 2 && _mismatches.Count > 0; round++)
+            CompareAgain();
+        List<string> libraries = _obstacle is null ? _keyspace.CompareFunctions() : [];
+        List<string> found = Describe(libraries);
+        List<string> failure = [];
+        if (found.Count > 0 && KeyRepair.IsFeasible([.. _mismatches.Values.Select(outcome => outcome.Cost)], _keyspace.Allowance))
+        {
+            try
+            {
+                new KeyRepair(servers, topology.Followers).Run(
+                    _mismatches.Keys.Select(key => (key.Database, key.Name)),
+                    libraries.Count > 0
+                );
+                for (int round = 0; round < 3 && _mismatches.Count > 0; round++)
+                    CompareAgain();
+                libraries = libraries.Count > 0 ? _keyspace.CompareFunctions() : [];
+            }
+            catch (ReplayException error)
+            {
+                failure.Add($"the repair: {error.Message}");
+            }
+        }
+        List<string> left = [.. Describe(libraries), .. failure];
+        if (left.Count == 0 && CompareCounts() is string counts)
+            left.Add(counts);
+        Conclude(left, [.. found.Except(left)]);
+    }
+
+    /// <summary>Waits until a replica equals the source's replica. Its primary is still finishing and repairing the copy.</summary>
+    public void RunOnReplica()
+    {
+        TakeTargetChanges();
+        _keyspace.Refresh();
+        // Without valid results, the primary may be copying everything again.
+        CompareOpen(mayScan: false);
+        for (var clock = Stopwatch.StartNew(); ; Thread.Sleep(1))
+        {
+            List<string> left = Describe(_mismatches.Count == 0 && _obstacle is null ? _keyspace.CompareFunctions() : []);
+            if (left.Count == 0 && CompareCounts() is string counts)
+                left.Add(counts);
+            if (left.Count == 0 || clock.ElapsedMilliseconds > 0.8 * servers.MaxPause)
+            {
+                Conclude(left, []);
+                return;
+            }
+            CompareAgain();
+        }
+    }
+
+    public void Dispose() => _keyspace.Dispose();
+
+    private static long Evicted(Server server) => server.Info.Number("evicted_keys");
+
+    // A full cache evicts keys even without clients. A replica does not count what its primary evicts.
+    private long Evictions(Server server) =>
+        !topology.IsReplica ? Evicted(server) - (server == servers.Source ? _evictedBefore.Source : _evictedBefore.Target)
+        : server.Info["maxmemory_policy"] != "noeviction"
+        && server.Info.Number("maxmemory") is > 0 and long limit
+        && server.Info.Number("used_memory") > 0.8 * limit
+            ? int.MaxValue
+        : 0;
+
+    private string? CompareCounts() =>
+        _keyspace.CompareCounts(0) is null
+            ? null
+            : _keyspace.CompareCounts(Evictions(servers.Source) + Evictions(servers.Target));
+
+    private void Take(Changes changes, bool isSource)
+    {
+        if (_ledger is null || changes.Take() is not { } names)
+        {
+            _ledger = null;
+            return;
+        }
+        if (isSource)
+            servers.Source.Refresh();
+        _ledger.Reopen(names, _keyspace.Databases, isWritten: isSource);
+    }
+
+    private void CompareOpen(bool mayScan)
+    {
+        Ledger now = _keyspace.NewLedger();
+        if (_ledger?.Epoch == now.Epoch)
+        {
+            Ledger ledger = _ledger;
+            List<Key> elements =
+            [
+                .. ledger.Open.Keys.Union(
+                    ledger.Postponed.Where(entry => entry.Value == Depth.Elements).Select(entry => entry.Key)
+                ),
+            ];
+            List<Key> summaries =
+            [
+                .. ledger.Postponed.Keys.Union(now.GroupCounters == ledger.GroupCounters ? [] : ledger.Streams).Except(elements),
+            ];
+            Compare(elements, Depth.Elements);
+            Compare(summaries, Depth.Summary);
+            return;
+        }
+        _ledger = now;
+        _obstacle =
+            Keyspace.FindObstacle(servers)
+            ?? (
+                !mayScan ? "a flush or a new copy has made the replica's comparison void"
+                : IsAffordable() ? null
+                : "their changes since the pre-copy cannot be tracked without the recipe's start script and CLIENT TRACKING"
+            );
+        foreach (List<Key> batch in _obstacle is null ? _keyspace.Scan() : [])
+            Compare(batch, Depth.Elements, isScan: true);
+    }
+
+    // Where tracking works, its loss is rare, and the next attempt has a short pause again.
+    private bool IsAffordable()
+    {
+        if (5 * _keyspace.KeyCount + servers.Source.Info.Number("used_memory_dataset") / 200 <= _keyspace.Allowance)
+            return true;
+        try
+        {
+            _keyspace.SourceChanges.Start();
+            _keyspace.TargetChanges.Start();
+            return servers.Options.Own.IsSupervised;
+        }
+        catch (HookException)
+        {
+            return false;
+        }
+    }
+
+    private void CompareAgain()
+    {
+        _keyspace.Refresh();
+        (long inSource, long inTarget) = (Evictions(servers.Source), Evictions(servers.Target));
+        foreach ((Key key, Outcome outcome) in _mismatches.Where(entry => entry.Value.IsInSource != entry.Value.IsInTarget))
+        {
+            if ((outcome.IsInSource ? inTarget-- : inSource--) > 0)
+                _mismatches.Remove(key);
+        }
+        Compare([.. _mismatches.Keys], Depth.Elements);
+    }
+
+    private void Compare(List<Key> keys, Depth depth, bool isScan = false)
+    {
+        var comparer = new KeyComparer(servers, isPostponed: false) { MayReadAll = isScan ? (_, _) => true : MayReadAll };
+        foreach ((Key key, Outcome outcome) in comparer.Compare(keys, depth))
+        {
+            if (isScan)
+                _ledger!.Count(outcome);
+            _ledger!.Note(key, outcome, isScan);
+            _mismatches.Remove(key);
+            if (outcome.IsMismatch)
+                _mismatches[key] = outcome;
+            else if (outcome.Verdict == Verdict.Sampled)
+                _sampled[key] = outcome;
+        }
+    }
+
+    // A key that only the target has changed is suspect, and is read whatever its size.
+    private bool MayReadAll(Key key, long cost)
+    {
+        if (_ledger!.Open.TryGetValue(key, out bool isWritten) && !isWritten)
+            return true;
+        if (_mismatches.ContainsKey(key) && !topology.IsReplica)
+            return true;
+        if (_spent + cost > _keyspace.Allowance)
+            return false;
+        _spent += cost;
+        return true;
+    }
+
+    private List<string> Describe(List<string> libraries) =>
+        [
+            .. _mismatches.Select(entry => $"{entry.Key}: {entry.Value.Detail}"),
+            .. libraries.Select(name => $"function library {name}"),
+        ];
+
+    private void Conclude(List<string> differences, List<string> repaired)
+    {
+        Evidence evidence = _obstacle is not null
+            ? Keyspace.NothingCompared(_obstacle)
+            : _ledger!.Summarize(
+                _keyspace.Databases.Count,
+                _sampled.ExceptBy(_mismatches.Keys, entry => entry.Key).Concat(_mismatches).ToDictionary(),
+                "busy, and too large to read again within -MaxPause; its length and expiry time agree"
+            );
+        _keyspace.Conclude(evidence with { Differences = differences, Repaired = repaired });
+    }
+}

@@ -1,0 +1,129 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
+
+namespace VersionManager.Recipes.Redis.Verifying;
+
+/// <summary>What the verifier asks both servers beyond single keys.</summary>
+internal sealed class Keyspace(ServerPair servers) : IDisposable
+{
+    private readonly Server _source = servers.Source;
+    private readonly Server _target = servers.Target;
+    private readonly HashSet<string> _notes = [];
+
+    public Changes SourceChanges { get; } = new(servers.Source);
+
+    public Changes TargetChanges { get; } = new(servers.Target);
+
+    public string LedgerFile => servers.Options.Work($"ledger-{servers.Options.Cutover.Id}");
+
+    /// <summary>How many small elements of large keys the pause may read. That takes about a twentieth of its limit.</summary>
+    public long Allowance => 25L * servers.MaxPause;
+
+    public long KeyCount => _source.Info.Databases.Sum(db => db.Parts.Number("keys"));
+
+    /// <summary>Those that have keys in either server.</summary>
+    public List<int> Databases => [.. _source.Info.Databases.Concat(_target.Info.Databases).Select(db => db.Number).Distinct()];
+
+    /// <summary>Null if all keys can be compared, otherwise the reason.</summary>
+    public static string? FindObstacle(ServerPair servers) =>
+        servers.Hook.Choice("REDIS_VERIFY", "on", "on", "off") == "off" ? "REDIS_VERIFY is off"
+        : new[] { servers.Source, servers.Target }.FirstOrDefault(server => !server.Try("SCAN", "0", "COUNT", "1").IsOk)
+            is Server refusing
+            ? $"{refusing.Label} refuses SCAN"
+        : null;
+
+    public static long BytesPerSecond(Hook hook) => (long)hook.Number("REDIS_VERIFY_RATE_MB", 0) << 20;
+
+    public static Evidence NothingCompared(string reason, string method = "key counts") =>
+        new(method, 0, 0, 0, 0) { NotCompared = [$"all keys: {reason}"] };
+
+    public void Refresh()
+    {
+        _source.Refresh();
+        _target.Refresh();
+    }
+
+    /// <summary>An empty ledger for the present moment.</summary>
+    public Ledger NewLedger()
+    {
+        (var source, var target) = (SourceChanges.Counters(), TargetChanges.Counters());
+        return new()
+        {
+            Epoch = $"{servers.Runs} {source.Swaps} / {target.Swaps}",
+            GroupCounters = $"{source.Groups} / {target.Groups}",
+        };
+    }
+
+    /// <summary>All keys of the source in batches, and then those that only the target has.</summary>
+    public IEnumerable<List<Key>> Scan()
+    {
+        foreach (int database in Databases)
+        {
+            foreach (List<string> names in _source.Scan(database))
+                yield return names.ConvertAll(name => new Key(database, name));
+            foreach (List<string> names in _target.Scan(database))
+            {
+                Response[] exists = _source.Query(database, names.ConvertAll(name => (new[] { "EXISTS", name }, Verbatim.None)));
+                yield return [.. names.Where((_, index) => exists[index].Number == 0).Select(name => new Key(database, name))];
+            }
+        }
+    }
+
+    /// <summary>The libraries whose code differs.</summary>
+    public List<string> CompareFunctions()
+    {
+        if (Libraries(_source) is not { } source || Libraries(_target) is not { } target)
+        {
+            _notes.Add("functions: a server refuses FUNCTION LIST");
+            return [];
+        }
+        return [.. source.Except(target).Concat(target.Except(source)).Select(library => library.Name).Distinct()];
+
+        static List<(string Name, string? Code)>? Libraries(Server server) =>
+            server.Info.Series < 700 ? []
+            : server.Query(0, [(["FUNCTION", "LIST", "WITHCODE"], Verbatim.None)]) is [{ Error: null } list]
+                ? [.. list.Items.Select(library => (library["library_name"].Text ?? "", library["library_code"].Text))]
+            : null;
+    }
+
+    /// <summary>Compares the numbers of the keys that cannot expire. Returns null if they agree.</summary>
+    public string? CompareCounts(long tolerance)
+    {
+        Refresh();
+        return (
+            from database in Databases
+            let source = Lasting(_source, database)
+            let target = Lasting(_target, database)
+            where Math.Abs(source - target ?? 0) > tolerance
+            select $"db{database}: the key counts differ, {target} instead of {source} without an expiry time"
+        ).FirstOrDefault();
+
+        // A hash also disappears with its last field.
+        static long? Lasting(Server server, int database) =>
+            server.Info.Databases.FirstOrDefault(db => db.Number == database).Parts is not Info keys ? 0
+            : keys.Has("subexpiry") || keys.Has("keys_with_volatile_items") ? null
+            : keys.Number("keys") - keys.Number("expires");
+    }
+
+    /// <summary>Reports the evidence, and stops the switch if it has differences.</summary>
+    public void Conclude(Evidence evidence)
+    {
+        if (KeyComparer.HasRelativeTimes(servers))
+            _notes.Add($"expiry times within {KeyComparer.RelativeToleranceSeconds} s: Redis 6.2 replicates relative TTLs");
+        servers.Hook.Report(evidence with { NotCompared = [.. _notes, .. evidence.NotCompared] });
+        if (evidence.Differences.Count > 0)
+            throw new HookException(
+                $"The copy in {_target.Label} differs from {_source.Label}: {string.Join("; ", evidence.Differences.Take(3))}"
+                    + $"{(evidence.Differences.Count > 3 ? $"; and {evidence.Differences.Count - 3} more" : "")}. "
+                    + "The next attempt copies all data again."
+            );
+    }
+
+    public void Dispose()
+    {
+        SourceChanges.Dispose();
+        TargetChanges.Dispose();
+    }
+}
