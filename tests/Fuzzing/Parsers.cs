@@ -50,6 +50,7 @@ public static class Parsers
             ["journal-lines"] = Journals.ReadLines,
             ["mysql-options"] = MysqlParsers.ReadOptions,
             ["redis-log"] = RedisParsers.ReadLog,
+            ["redis-response"] = RedisParsers.ReadResponses,
             ["redis-text"] = RedisParsers.ReadText,
             ["known-hosts"] = ReadKnownHosts,
             ["marks"] = ReadMarks,

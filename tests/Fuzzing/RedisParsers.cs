@@ -3,6 +3,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Fuzzing;
 
@@ -25,6 +26,25 @@ internal static class RedisParsers
         catch (HookException)
         {
             // The operator gets this message.
+        }
+    }
+
+    public static void ReadResponses(byte[] input)
+    {
+        var responses = new ResponseInput(new MemoryStream(input));
+        string[] types = ["string", "list", "set", "zset", "hash", "stream", Part.Pending];
+        try
+        {
+            while (true)
+            {
+                Response response = responses.Read(Verbatim.Names);
+                foreach (Part part in types.Select(type => new Part("key", type, 1, 1 << 20)))
+                    _ = part.Parse(new(part), response);
+            }
+        }
+        catch (IOException)
+        {
+            // The hook reports a lost connection.
         }
     }
 

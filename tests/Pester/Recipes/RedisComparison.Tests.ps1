@@ -77,7 +77,8 @@ Describe 'The verifier of the redis recipe' -Tag Recipes {
         $null = Send-Command $cutover.Source (Get-Fill "'HSET', 'h', i, i" 60000)
         $null = Invoke-Phase $cutover precopy
         Send-Planting $cutover 'HSET h 31234 x'
-        $null = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $cutover.Source) + -split '-r -1 -i 0.001 HINCRBY h n 1')
+        $writes = -split '-r -1 -i 0.001 HINCRBY h n 1'
+        $null = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $cutover.Source) + $writes)
 
         { Invoke-Phase $cutover precopy } | Should -Throw '*db0 "h": element "31234"*'
     }

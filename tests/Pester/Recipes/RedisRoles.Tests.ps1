@@ -72,6 +72,22 @@ Describe 'Redis with the topology <Topology>' -Tag Recipes -ForEach @{ Topology 
         Assert-Unchanged 2.0 { Switch-AppVersion @on -Version 2.0 -Force }
     }
 
+    if ($Topology -eq 'sentinel') {
+        It 'aborts a switch if only a replica of the target differs' {
+            $plant = 'export REDISCLI_AUTH=$REDIS_PASSWORD; redis-cli ROLE | grep -qx slave || exit 0; ' +
+                'printf "CONFIG SET replica-read-only no\nSETRANGE sample:bulk:0:7 9 planted\n" | ' +
+                'redis-cli -h $VM_PREDECESSOR_ADDRESS'
+            $null = Set-AppSetting redis DURING $plant -Node $demo.VmNodes 3>$null
+
+            try {
+                { Switch-AppVersion @on -Version 1.0 -MaxPause 0:00:15 -Force 6>$null } |
+                    Should -Throw '*"sample:bulk:0:7": other value*'
+            }
+            finally { $null = Set-AppSetting redis DURING true -Node $demo.VmNodes 3>$null }
+            Assert-RedisReplicasHost -Demo $demo -Version 2.0
+        }
+    }
+
     It 'aborts a switch after a failover during the copy' {
         Assert-AbortedRollback -During (Get-FailoverScript)
         Assert-RedisData -Demo $demo

@@ -12,7 +12,7 @@ namespace VersionManager.Recipes.Redis.Phases;
 /// <param name="Source">The pull request of redis/redis that fixed it.</param>
 internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, string Command, string Effect, int Source);
 
-/// <summary>docs/internals/recipes.md also lists the bugs that the verifier does find.</summary>
+/// <summary>docs/recipes/redis-verification.md also lists the bugs that the verifier does find.</summary>
 internal static class KnownBugs
 {
     private static readonly KnownBug[] All =

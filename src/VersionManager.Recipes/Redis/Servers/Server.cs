@@ -115,7 +115,7 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
         return replies.Zip(all, (reply, command) => Expect(reply, command[0])).ToList()[1..];
     }
 
-    /// <summary>Pipelines reads in a database, and returns their errors too. Since 7.2 they do not count as use of a key.</summary>
+    /// <summary>Pipelines reads in a database, and also returns errors. Since 7.2 they do not count for eviction.</summary>
     public Response[] Query(int database, IReadOnlyList<(string[] Command, Verbatim Verbatim)> reads)
     {
         Connection connection = Live();

@@ -63,7 +63,7 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
         Conclude(left, [.. found.Except(left)]);
     }
 
-    /// <summary>Waits until a replica equals the source's replica. Its primary is still finishing and repairing the copy.</summary>
+    /// <summary>Waits until a replica equals the source's, while its primary finishes and repairs the copy.</summary>
     public void RunOnReplica()
     {
         TakeTargetChanges();

@@ -24,7 +24,7 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
     /// <summary>Whether the source still has clients.</summary>
     public bool IsLive { get; init; }
 
-    /// <summary>Lets the target apply all writes so far. Without it, no element counts as <see cref="Verdict.Different"/>.</summary>
+    /// <summary>Makes the target apply all writes so far. Without it, nothing is <see cref="Verdict.Different"/>.</summary>
     public Action? CatchUp { get; init; }
 
     /// <summary>Gets the bytes of each read.</summary>

@@ -9,7 +9,7 @@ namespace VersionManager.Recipes.Redis.Verifying;
 /// server changes it. A mismatch is a difference only if the target had caught up and the source has not changed the key.
 /// </summary>
 /// <param name="servers">The target has a complete copy.</param>
-/// <param name="method">Null for a replica, whose primary is in charge of the copy. Only the pause then finds differences.</param>
+/// <param name="method">Null for a replica, whose lag is unknown. Only the pause then finds differences.</param>
 /// <param name="isPostponed">Whether the copy is a logical one.</param>
 internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bool isPostponed) : IDisposable
 {
@@ -228,7 +228,8 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
         throw method is null
             ? new VoidResultsException()
             : new HookException(
-                $"More than {MostOpenKeys} keys of {servers.Target.Label} differ, or change faster than they can be compared. Switch when there are fewer writes."
+                $"More than {MostOpenKeys} keys of {servers.Target.Label} differ, or change faster than they can be "
+                    + "compared. Switch when there are fewer writes."
             );
     }
 

@@ -1,0 +1,102 @@
+using System.Text;
+using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Phases;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class RedisComparisonTests
+{
+    [Fact]
+    public void Read_LongValues_HashesThemButNotTheirNames()
+    {
+        string text = new('a', 5 * ResponseInput.LongestText + 1);
+
+        Response pairs = Read(
+            $"*6\r\n{Bulk(text)}{Bulk(text)}{Bulk("")}{Bulk(text)}$-1\r\n{Bulk($"{text[1..]}b")}",
+            Verbatim.Names
+        );
+
+        Assert.Equal([text, "", null], [pairs[0].Text, pairs[2].Text, pairs[4].Text]);
+        Assert.Equal(65, pairs[1].Text!.Length);
+        Assert.Equal(pairs[1], pairs[3]);
+        Assert.NotEqual(pairs[1], pairs[5]);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("\r\n")]
+    [InlineData("$x\r\n")]
+    [InlineData("$1\r\nabc")]
+    [InlineData("*2000000000\r\n:1\r\n")]
+    public void Read_BadInput_Throws(string input) => Assert.ThrowsAny<IOException>(() => Read(input, Verbatim.All));
+
+    [Theory]
+    [InlineData("0.10000000000000001", "0.1", true)]
+    [InlineData("1.0000000000000001e+300", "1e300", true)]
+    [InlineData("-0", "0", true)]
+    [InlineData("0.1", "0.10000000000000002", false)]
+    [InlineData("inf", "-inf", false)]
+    public void Parse_ScoresOfTwoVersions_ComparesTheirValues(string scanned, string lookedUp, bool areEqual)
+    {
+        var part = new Part("z", "zset", 1, 1);
+
+        Content first = part.Parse(new(part), Read($"*2\r\n{Bulk("0")}*2\r\n{Bulk("m")}{Bulk(scanned)}", part.Verbatim));
+        Content second = part.Parse(new(part, Names: ["m"]), Read($"*1\r\n{Bulk(lookedUp)}", part.Verbatim));
+
+        Assert.Equal(areEqual, Assert.Single(first.Elements) == Assert.Single(second.Elements));
+    }
+
+    [Fact]
+    public void PieceLength_LargeElements_BoundsTheBytes() =>
+        Assert.Equal(4, new Part("l", "list", 1000, 1000 << 16).PieceLength);
+
+    [Theory]
+    [InlineData(1000, 1001, 0, true)]
+    [InlineData(1000, 1001, 60_000, false)]
+    [InlineData(1000, -1, 60_000, true)]
+    public void FindDifference_ExpiryTimes_AllowsOnlyTheTolerance(long source, long target, long tolerance, bool differs)
+    {
+        Outcome? found = KeyComparer.FindDifference(
+            new() { Type = "set", Expiry = source },
+            new() { Type = "set", Expiry = target },
+            tolerance,
+            false
+        );
+
+        Assert.Equal(differs, found is not null);
+    }
+
+    [Theory]
+    [InlineData("hash", true, false)]
+    [InlineData("hash", false, true)]
+    [InlineData("set", true, true)]
+    public void FindDifference_AbsentInTheTarget_LeavesAHashWithTtlsToItsFields(string type, bool hasFieldTtls, bool differs) =>
+        Assert.Equal(differs, KeyComparer.FindDifference(new() { Type = type }, new(), 0, hasFieldTtls) is not null);
+
+    [Theory]
+    [InlineData(1000, 1, 50_000, true)]
+    [InlineData(1001, 1, 50_000, false)]
+    [InlineData(1, 50_001, 1_000_000, false)]
+    [InlineData(2, 30_000, 50_000, false)]
+    public void IsFeasible_Keys_MustFitIntoMemoryAndThePause(int keys, long cost, long allowance, bool expected) =>
+        Assert.Equal(expected, KeyRepair.IsFeasible([.. Enumerable.Repeat(cost, keys)], allowance));
+
+    [Theory]
+    [InlineData("redis_version:6.2.14", false, "get", 8474)]
+    [InlineData("redis_version:7.2.4", true, "xreadgroup", 12898)]
+    [InlineData("redis_version:7.2.4", true, "get", 0)]
+    [InlineData("redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:8.6.0", true, "xadd", 0)]
+    [InlineData("redis_version:8.6.1", true, "xadd", 14794)]
+    [InlineData("redis_version:8.6.1", false, "xadd", 0)]
+    [InlineData("redis_version:8.6.2", true, "xadd", 0)]
+    public void Find_Source_NamesOnlyItsBugs(string info, bool isLogical, string command, int fix) =>
+        Assert.Equal(fix, KnownBugs.Find(new Info(info), isLogical, $"cmdstat_{command}:calls=1").SingleOrDefault()?.Source ?? 0);
+
+    private static string Bulk(string text) => $"${text.Length}\r\n{text}\r\n";
+
+    private static Response Read(string input, Verbatim verbatim) =>
+        new ResponseInput(new MemoryStream(Encoding.Latin1.GetBytes(input))).Read(verbatim);
+}
