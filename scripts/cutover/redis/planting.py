@@ -130,6 +130,8 @@ class Driver:
     def __init__(self, url: str) -> None:
         self._url = url
         self._server = connect(url)
+        # The library cannot parse the response to XAUTOCLAIM JUSTID unless it has built the command.
+        self._server.set_response_callback("XAUTOCLAIM", list)
         self._loaded: dict[int, list[object]] = {}
         self._stopping, self._running = threading.Event(), threading.Event()
         self._writing: Future[int] | None = None
@@ -160,6 +162,7 @@ class Driver:
         self._stopping.clear()
         self._running.clear()
         self._writing = ThreadPoolExecutor(1).submit(self._write, seed)
+        self._writing.add_done_callback(lambda _: self._running.set())
         if not self._running.wait(TIMEOUT_SECONDS):
             raise TimeoutError("The server accepts no write.")
 

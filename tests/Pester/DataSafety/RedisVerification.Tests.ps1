@@ -83,6 +83,21 @@ Describe 'A difference in a Redis copy, in group <Group>' -Tag DataSafety -ForEa
     }
 }
 
+Describe 'A difference in a Redis key that is too large to repair' -Tag DataSafety {
+    It 'stops the switch, and the next attempt copies the key again' {
+        Set-RedisCopy $app auto
+        $null = Send-Cache $app 'SETRANGE huge 30000000 x'
+        Set-Planting 'SETRANGE huge 20000000 y'
+
+        { Switch-UnderLoad 1 } | Should -Throw '*differs from*db0 "huge": other value*'
+
+        (Get-AppTraffic $app.Name -Node $Node).Cutover.Verification.Differences | Should -Be 'db0 "huge": other value'
+        Set-Planting
+        (Switch-UnderLoad 1).Repaired | Should -BeNullOrEmpty
+        Send-Cache $app 'BITCOUNT huge' | Should -Be 4
+    }
+}
+
 Describe 'A Redis copy without a planting' -Tag DataSafety {
     BeforeAll {
         Set-Planting
@@ -97,20 +112,5 @@ Describe 'A Redis copy without a planting' -Tag DataSafety {
         "$($record.Differences)$($record.Repaired)" | Should -BeNullOrEmpty
         $record.Coverage | Should -Be 1
         $record.Items | Should -BeGreaterThan 5
-    }
-}
-
-Describe 'A difference in a Redis key that is too large to repair' -Tag DataSafety {
-    It 'stops the switch, and the next attempt copies the key again' {
-        Set-RedisCopy $app auto
-        $null = Send-Cache $app 'SETRANGE huge 30000000 x'
-        Set-Planting 'SETRANGE huge 20000000 y'
-
-        { Switch-UnderLoad 1 } | Should -Throw '*differs from*db0 "huge": other value*'
-
-        (Get-AppTraffic $app.Name -Node $Node).Cutover.Verification.Differences | Should -Be 'db0 "huge": other value'
-        Set-Planting
-        (Switch-UnderLoad 1).Repaired | Should -BeNullOrEmpty
-        Send-Cache $app 'BITCOUNT huge' | Should -Be 4
     }
 }
