@@ -53,7 +53,7 @@ class Planting:
         if self._fault == "extra key":
             return [("SET", key, "x"), *self._expire()] if self._variant % 2 else [("SADD", key, "x"), *self._expire()]
         if self._fault == "expiry":
-            return [("PERSIST", key) if self._expires and self._variant % 2 else ("PEXPIREAT", key, EXPIRY + 1)]
+            return [("PERSIST", key)] if self._expires and self._variant % 2 else [("PEXPIREAT", key, EXPIRY + 1)]
         return self._plant_element()[FAULTS.index(self._fault) - 2 - (self._fault == "special")]
 
     def _expire(self) -> list[Command]:
@@ -65,7 +65,7 @@ class Planting:
             "string": [("SET", key, "v" * 400 * self._size)],
             "list": [("RPUSH", key, *numbers)],
             "set": [("SADD", key, *numbers)],
-            "hash": [("HSET", key, *[word for number in numbers for word in (number, "")])],
+            "hash": [("HSET", key, *[word for number in numbers for word in (str(number), "")])],
             "zset": [("ZADD", key, *[word for number in numbers for word in (number / 7, number)])],
             "stream": [("XADD", key, f"{number}-1", "n", number) for number in numbers],
         }
