@@ -62,6 +62,16 @@ Describe 'A rehearsal' -Tag Unit {
         @($warnings -like '*nothing has verified the copy*') | Should -HaveCount ($Verified ? 0 : 1)
     }
 
+    It 'returns what the hooks have compared, and warns about repairs' {
+        Set-FakeShadow $node db @{ verification = @(New-FakeVerification @{ repaired = @('shop.a') }) }
+
+        $result = Test-AppRelease (New-MigratingRelease @{ Strategy = 'Cutover' }) -Rehearse -Node $node.name `
+            -WarningVariable warnings -WarningAction SilentlyContinue
+
+        $result.Verification.Repaired | Should -Be shop.a
+        @($warnings -like '*repaired: shop.a') | Should -HaveCount 1
+    }
+
     It 'is refused if a shared database would leave the migration out' {
         $release = New-MigratingRelease @{ Strategy = 'Single' }
 

@@ -144,3 +144,33 @@ Describe 'Cutovers of <App>' -Tag DataSafety -ForEach @(
         ($nodes | Stop-AppVersion $App 2.0 -Force -WarningAction Ignore).State | Should -Be Obsolete, Obsolete, Obsolete
     }
 }
+
+Describe 'The evidence of a cluster' -Tag DataSafety {
+    It 'has every member, and Compare-AppVersion -Data finds a changed copy' {
+        $App, $Port, $Clustered = 'journal-evidence', 7413, $true
+        $with = @{ VerifyHook = 'run.sh', 'compare'; FollowHook = 'run.sh', 'compare' }
+        Publish-TestVersion -Path (New-Journal '1.0') -Application $App -Version 1.0
+        $null = $nodes | Publish-AppVersion (New-Journal '2.0' $with) | Wait-AppUpgrade -TimeoutSec 60 6>$null
+
+        $switch = $nodes | Switch-AppVersion $App -MaxPause 60s 6>$null
+        $switch.Verification.Member | Should -Be ($fleet.Hosts | ForEach-Object Address | Sort-Object)
+        $switch.Verification.Phase | Should -Be verify, verify, verify
+        (Compare-AppVersion $App -Data -Node $nodes -ErrorAction Stop).Coverage | Should -Be 1, 1, 1
+
+        $null = Invoke-VmGuest $App 1.0 -Node $nodes[1] -Command sh, -c, 'echo planted >>/data/list' 3>$null
+        $records = Compare-AppVersion $App -Data -Node $nodes -ErrorVariable failed -ErrorAction SilentlyContinue
+        $records.Differences | Should -Be list
+        $failed.FullyQualifiedErrorId | Should -BeLike 'CopyDiffers,*'
+        (Get-AppTraffic $App -Node $nodes 3>$null).RollbackReady | Should -Be $true, $false, $true
+
+        $nodes[0] | Set-AppSetting $App HANG_IN compare
+        $compare = { param($app, $node) Compare-AppVersion $app -Data -Node $node }
+        $running = Start-InSession $compare -ArgumentList $App, $nodes[0]
+        Wait-Until { (Get-AppTraffic $App -Node $nodes[0]).ComparisonStatus -eq 'hanging' } -Because 'the hook runs'
+        $running.Stop()
+        Wait-Until { -not (Get-AppTraffic $App -Node $nodes[0]).ComparisonStatus } -Because 'Ctrl-C ends the comparison'
+
+        $back = $nodes | Undo-AppUpgrade $App 2.0 -MaxPause 60s -Force 3>$null 6>$null
+        $back[0].Verification.Phase | Should -Be verify, verify, verify
+    }
+}

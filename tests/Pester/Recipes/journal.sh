@@ -15,6 +15,18 @@ serve)
     esac
     echo "$VM_VERSION: $(xargs <"$VM_STATE/list")"
     ;;
+compare)
+    if [[ -n ${VM_COMPARE-} && ${HANG_IN-} == compare ]]; then
+        echo '{"message":"hanging"}'
+        sleep infinity
+    fi
+    if [[ $VM_PHASE == verify || -n ${VM_COMPARE-} ]]; then
+        differences=
+        [[ $(xargs <"$VM_PREDECESSOR_STATE/0/list") == "$(xargs <"$VM_STATE/list")" ]] || differences='"list"'
+        echo '{"verification":{"method":"words","objects":1,"coverage":1,"differences":['"$differences"']}}'
+    fi
+    echo '{"ready":true}'
+    ;;
 hook)
     if [[ $VM_PHASE == "${FAIL_IN-}" ]]; then
         echo "Injected failure."

@@ -40,6 +40,6 @@ function Set-FakeShadow {
     $running += @{ state = 'Running'; phase = 'Ready' }
     foreach ($name in $Shadow.Keys) { $running[$name] = $Shadow[$name] }
     Set-FakeAnswer $Node 'POST /v1/releases' (ConvertTo-Json @{ application = $Application; version = '2.0'; missing = @() })
-    Set-FakeAnswer $Node 'GET /v1/shadows' (ConvertTo-Json @($running))
+    Set-FakeAnswer $Node 'GET /v1/shadows' (ConvertTo-Json @($running) -Depth 4)
     Set-FakeAnswer $Node "DELETE /v1/shadows/$Application" $null -Then @{ 'GET /v1/shadows' = '[]' }
 }

@@ -29,6 +29,21 @@ public sealed class ShadowTests
         Assert.Equal([One.Version], node.Guests.All.Select(guest => guest.Version));
     }
 
+    [Theory]
+    [InlineData(0, ShadowState.Running)]
+    [InlineData(1, ShadowState.Failed)]
+    public async Task Shadow_KeepsWhatItsHooksCompared(int status, ShadowState state)
+    {
+        await using NodeHarness node = await ShadowNode.StartAsync();
+        node.Guests.Hook = (_, command) =>
+            new(command.Environment["VM_PHASE"] == "verify" ? status : 0, """{"verification":{}}""");
+
+        await node.ShadowAsync();
+
+        ShadowInfo shadow = await node.UntilShadowAsync(state);
+        Assert.Equal(["precopy", "final", "verify"], shadow.Verification!.Select(record => record.Phase));
+    }
+
     [Fact]
     public async Task Shadow_WhenTheActiveVersionCrashes_IsNoFallback()
     {
