@@ -98,7 +98,13 @@ command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server
 command chromium = chromium
 command lintian = lintian
-file /usr/share/java/zookeeper.jar = zookeeper'
+file /usr/share/java/zookeeper.jar = zookeeper
+file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
+file /usr/share/postgresql/*/extension/pgq.control = postgresql-15-pgq3
+file /usr/share/postgresql/*/extension/periods.control = postgresql-15-periods
+file /usr/share/postgresql/*/extension/unit.control = postgresql-15-unit
+file /usr/share/postgresql/*/extension/pointcloud.control = postgresql-15-pointcloud
+file /usr/share/postgresql/*/extension/pg_track_settings.control = postgresql-15-pg-track-settings'
 bench_needs='command haproxy = haproxy'
 web_bench_needs='command nginx = nginx
 command wrk = wrk'

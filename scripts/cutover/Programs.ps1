@@ -19,6 +19,7 @@ $script:CondaPackages = @{
     'mysql 2.0'               = 'mysql=8.4'
 }
 if ($env:VM_OLDER_POSTGRESQL) { $script:CondaPackages['postgresql 1.0'] = "postgresql=$env:VM_OLDER_POSTGRESQL" }
+if ($env:VM_NEWER_POSTGRESQL) { $script:CondaPackages['postgresql 2.0'] = "postgresql=$env:VM_NEWER_POSTGRESQL" }
 
 # Returns the folder with the binaries of a release. Only the Redis recipe's tests use release 3.0.
 function Get-ProgramFolder {

@@ -1,10 +1,11 @@
 # After a switch and after a restart, forward and back, clients read what they read from a server that was never switched.
-# VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to twenty share the switches; see Seeds.ps1.
+# VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to a hundred share the switches; see Seeds.ps1.
 # With VM_COPY_METHOD=physical, the upgrade uses pg_upgrade and the rollback reverse replication. Otherwise both dump and restore.
+# VM_OLDER_POSTGRESQL and VM_NEWER_POSTGRESQL choose versions from conda-forge, such as 12 or 15.1.
 
 BeforeDiscovery {
     $first = [int]($env:VM_SEED ?? 1)
-    $batches = $first..($first + [int]($env:VM_SEED_COUNT ?? 10) - 1) | Group-Object { [math]::Floor(($_ - 1) / 20) } |
+    $batches = $first..($first + [int]($env:VM_SEED_COUNT ?? 10) - 1) | Group-Object { [math]::Floor(($_ - 1) / 100) } |
         ForEach-Object { @{ Seeds = [int[]]$_.Group } }
 }
 
@@ -26,17 +27,22 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
         $null = $demo.VmNodes | Wait-AppUpgrade reference 1.0 -ErrorAction Stop
         Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         $switched, $reference = 5432, 5433
+        # Old builds from conda-forge lack it.
+        $icu = "SELECT bool_or(collprovider = 'i') FROM pg_collation"
+        $hasIcu = 'f' -notin ('1.0', '2.0' | ForEach-Object { Invoke-GuestSql $_ $icu -Database postgres })
 
         function Invoke-Script([int] $Port, [string[]] $Lines) {
             Set-Content "$TestDrive/script.sql" $Lines
-            $arguments = '-XAtq', '--set=ON_ERROR_STOP=1', "--port=$Port", "--file=$TestDrive/script.sql"
+            $arguments = '-XAtq', '--set=ON_ERROR_STOP=1', "--set=has_icu=$hasIcu", "--port=$Port", "--file=$TestDrive/script.sql"
             Invoke-PostgresqlClient -Demo $demo -Database postgres -Program psql -ArgumentList $arguments
         }
 
         # Returns the lines that each seed's owner reads.
         function Read-Seed([int] $Port, [int[]] $Seeds) {
             $lines = @{}
-            foreach ($line in Invoke-Script $Port (Get-OwnerSql $Seeds "\include '$files/seed-read.sql'")) {
+            $settings = @($seedSettings.Keys) + $persistenceSettings.Keys + 'default_transaction_read_only' -ne 'TimeZone'
+            $script = @("\set settings $($settings -join ',')") + (Get-OwnerSql $Seeds "\include '$files/seed-read.sql'")
+            foreach ($line in Invoke-Script $Port $script) {
                 if ($line -match '^seed (\d+)$') { $seed = [int]$Matches[1] }
                 else { $lines[$seed] += @($line) }
             }
@@ -45,6 +51,11 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
     }
 
     AfterAll { Close-Demo -Demo $demo }
+
+    It 'runs the requested versions' {
+        Invoke-GuestSql 1.0 'SHOW server_version' -Database postgres | Should -Match "^$env:VM_OLDER_POSTGRESQL\b"
+        Invoke-GuestSql 2.0 'SHOW server_version' -Database postgres | Should -Match "^$env:VM_NEWER_POSTGRESQL\b"
+    }
 
     Context 'from seed <Seeds[0]>' -ForEach $batches {
         BeforeAll {

@@ -109,13 +109,13 @@ Describe 'The postgresql recipe with a physical copy and reverse replication' {
 
     It 'dumps and restores what pg_upgrade refuses' -Tag Recipes {
         Wait-Cleanup
-        Invoke-Sql "CREATE TABLE handlers AS SELECT 'now'::regproc AS handler",
+        Invoke-Sql 'CREATE TYPE callback AS (name regproc)', "CREATE TABLE handlers AS SELECT '(now)'::callback AS handler",
             "CREATE TABLE padding WITH (fillfactor = 10) AS SELECT repeat('x', 800) FROM generate_series(1, 16000)"
         { Switch-Postgresql 2.0 } | Should -Throw '*handlers.handler*'
         Wait-Cleanup
         $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD auto -Node $demo.VmNodes
         Switch-Postgresql 2.0
-        Invoke-Sql 'TABLE handlers', 'SHOW app.region' | Should -Be now, "it's"
+        Invoke-Sql 'TABLE handlers', 'SHOW app.region' | Should -Be '(now)', "it's"
     }
 
     It 'activates the older version with the writes that have arrived when the newer one is down' -Tag Recipes {

@@ -30,6 +30,12 @@ SELECT 'problem', message FROM (VALUES
             pg_size_pretty(:free_bytes::numeric)))
 ) checks (failed, message) WHERE failed;
 
+-- Reverse replication, and a rollback that copies everything, decode on the target.
+SELECT 'problem', format('add pgoutput to output_plugin_libraries on the %s', side) FROM (VALUES
+    ('source', current_setting('output_plugin_libraries', true)),
+    ('target', :'target_settings'::jsonb ->> 'output_plugin_libraries')
+) servers (side, allowed) WHERE allowed !~ '\mpgoutput\M';
+
 SELECT 'problem', format('set %s to at least %s on the source', name, :streams)
 FROM unnest('{max_replication_slots,max_wal_senders}'::text[]) name WHERE current_setting(name)::int < :streams;
 

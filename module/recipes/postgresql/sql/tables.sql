@@ -1,4 +1,8 @@
--- Classifies a database's tables. The objects are created in :schema.
+-- Classifies a database's tables. The objects are created in :schema. Tables with a trait in :avoided are not replicated.
+\if :{?avoided}
+\else
+    \set avoided {}
+\endif
 CREATE VIEW :schema.user_relations AS
 SELECT oid::regclass AS relation, relkind, relpersistence, relreplident
 FROM pg_class
@@ -26,11 +30,30 @@ CREATE FUNCTION :schema.has_exact_equality(type_id oid, modifier int, collation_
     FROM parts JOIN pg_type t ON t.oid = id LEFT JOIN pg_collation c ON c.oid = collation_id
 $$;
 
+-- The conditions of KnownBugs.cs that a table or index meets.
+CREATE FUNCTION :schema.traits(relation regclass) RETURNS SETOF text LANGUAGE sql AS $$
+    SELECT DISTINCT trait
+    FROM pg_class c JOIN pg_attribute a ON attrelid = c.oid AND attnum > 0 LEFT JOIN pg_type t ON t.oid = atttypid, LATERAL (
+        -- Without these, the subscriber finds a row by all its columns.
+        SELECT array_agg(k) AS key_columns FROM pg_index, unnest(indkey) k
+        WHERE indrelid = c.oid AND (indisprimary OR indisreplident) AND indimmediate
+    ) keys, LATERAL (VALUES
+        (relkind = 'r' AND attisdropped AND key_columns IS NULL, 'DroppedColumn'),
+        (relkind = 'r' AND atthasmissing AND (key_columns IS NULL OR attnum = ANY (key_columns)), 'AddedDefault'),
+        (relkind = 'r' AND attgenerated = 's', 'GeneratedColumn'),
+        (relkind = 'i' AND typname ~ '^_?ltree', 'LtreeIndex'),
+        (relkind = 'i' AND typname = 'bpchar' AND atttypmod < 0, 'BpcharIndex')
+    ) conditions (holds, trait)
+    WHERE c.oid = relation AND holds
+$$;
+
 -- Says why logical replication cannot carry a table; null if it can.
-CREATE FUNCTION :schema.replication_obstacle(relation regclass, own_schema text DEFAULT :'schema') RETURNS text
-LANGUAGE plpgsql AS $$
+CREATE FUNCTION :schema.replication_obstacle(
+    relation regclass, own_schema text DEFAULT :'schema', avoided text[] DEFAULT :'avoided'
+) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE
     inexact text;
+    bug text;
     key_columns int2[] := (SELECT indkey FROM pg_index WHERE indexrelid = pg_get_replica_identity_index(relation));
 BEGIN
     IF (SELECT relpersistence = 'u' FROM pg_class WHERE oid = relation) THEN
@@ -41,6 +64,12 @@ BEGIN
         WHERE attrelid = relation AND attgenerated <> '' AND (key_columns IS NULL OR attnum = ANY (key_columns))
     ) THEN
         RETURN 'no key without generated columns';
+    END IF;
+    IF avoided <> '{}' THEN
+        EXECUTE format('SELECT min(t) FROM %s.traits($1) t WHERE t = ANY ($2)', own_schema) INTO bug USING relation, avoided;
+    END IF;
+    IF bug IS NOT NULL THEN
+        RETURN 'replication bug: ' || lower(regexp_replace(bug, '(?<=.)(?=[A-Z])', ' ', 'g'));
     END IF;
     -- The target finds a row by its primary key, whatever the replica identity is.
     IF key_columns IS NOT NULL

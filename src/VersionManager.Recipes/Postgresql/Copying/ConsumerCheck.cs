@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 
@@ -17,7 +18,7 @@ internal sealed class ConsumerCheck(ServerPair servers)
         using Session source = servers.Source.Open();
         foreach (ConsumerSlot slot in ConsumerSlot.Read(source).Where(slot => !slot.IsSynced))
         {
-            if ((servers.Cutover.IsShadow ? FindShadowProblem(slot) : FindProblem(slot)) is string problem)
+            if ((servers.Cutover.IsShadow ? FindShadowProblem(slot) : FindProblem(slot) ?? TryPlugin(slot)) is string problem)
                 yield return $"problem|replication slot {slot.Name} {problem}";
             else if (!servers.Cutover.IsShadow)
                 yield return $"warning|{Describe(slot)}";
@@ -67,6 +68,36 @@ internal sealed class ConsumerCheck(ServerPair servers)
                 is [_, ..] tables
             ? $"would miss changes of {tables}, which the pause copies (add a primary key, or {Accept})"
             : null;
+    }
+
+    // The target may lack the plugin, or its output_plugin_libraries may.
+    private string? TryPlugin(ConsumerSlot slot)
+    {
+        const string Copied = """
+            SELECT setting FROM pg_settings WHERE name = 'output_plugin_libraries' AND sourcefile ~ '/postgresql\.auto\.conf$'
+            """;
+        using Session source = servers.Source.Open();
+        using Session target = servers.Target.Open();
+        try
+        {
+            // The target gets this ALTER SYSTEM setting before it gets the slot.
+            foreach (string allowed in source.Query(Copied, row => row.GetString(0)))
+                target.Execute(
+                    "SELECT set_config(name, $1, false) FROM pg_settings WHERE name = 'output_plugin_libraries'",
+                    allowed
+                );
+            target.Execute(
+                "SELECT pg_drop_replication_slot(slot_name) FROM pg_create_logical_replication_slot($1::name, $2::name, true)",
+                $"vmproxy_cutover_probe_{Guid.NewGuid():N}",
+                slot.Plugin
+            );
+            return null;
+        }
+        catch (HookException error)
+        {
+            return $"cannot be created on the target: {error.Message} (install {slot.Plugin} there, and list it in "
+                + "output_plugin_libraries if the target has that setting)";
+        }
     }
 
     private string? FindShadowProblem(ConsumerSlot slot) =>

@@ -15,6 +15,12 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
     public void Run(List<Database> databases)
     {
         Hook hook = servers.Hook;
+        // The check may have expected a physical copy.
+        IEnumerable<string> findings = new CopyDecision(replication.Facts, CopyMethod.Logical).Findings();
+        if (findings.FirstOrDefault(line => line.StartsWith("problem|", StringComparison.Ordinal)) is string problem)
+            throw new HookException($"A logical copy is impossible: {problem.Split('|', 2)[1]}.");
+        // Before any row is loaded, because clients also keep a row's xmin to detect changes.
+        replication.AdvanceCounters(CopyMethod.Logical);
         var roles = new Roles(servers);
         hook.Begin(0.05, "Copying roles and settings");
         if (!File.Exists(UndoFile(servers)))
@@ -37,7 +43,7 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
     private void Replicate(Database database, CopyMeter meter)
     {
         servers.Hook.Begin(meter.Fraction, $"Waiting for open transactions before copying database {database.Name}");
-        replication.Publish(database);
+        replication.Publish(database, CopyMethod.Logical);
         string[] slot;
         using (var session = new PsqlSession(servers.Source.Psql(database.Name).With("--dbname=replication=database")))
         {

@@ -39,11 +39,10 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     {
         obstacle = null;
         string method = _options.CopyMethod;
-        if (
-            !servers.Cutover.IsForward
-            || method == "logical"
-            || (method == "auto" && BaseBackup.Size(servers.Source) < SmallestBytes)
-        )
+        if (!servers.Cutover.IsForward || method == "logical")
+            return false;
+        bool isSmall = BaseBackup.Size(servers.Source) < SmallestBytes;
+        if (method == "auto" && isSmall && !CopyDecision.PrefersPhysical(replication.Facts))
             return false;
         obstacle = FindObstacle();
         return obstacle is not null && method == "physical"
@@ -57,7 +56,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
         foreach (Database database in streamed)
         {
             servers.Hook.Begin(0.05, $"Waiting for open transactions before copying database {database.Name}");
-            replication.Publish(database);
+            replication.Publish(database, CopyMethod.Physical);
             using Session session = servers.Source.Open(database.Name);
             session.Execute("SELECT pg_create_logical_replication_slot($1::name, 'pgoutput')", replication.SlotOf(database));
         }
@@ -112,6 +111,12 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
                 $"\\set source_major {servers.Source.Major}\n{collations}{PsqlSession.Include("repair-upgraded")}",
                 database.Name
             );
+            servers
+                .Target.Loader(database.Name)
+                .Set("schema", "pg_temp")
+                .Set("traits", CopyDecision.Literal(new CopyDecision(replication.Facts, CopyMethod.Physical).Reindexed()))
+                .Scripts("tables", "reindex")
+                .Run();
             if (!database.IsTemplate)
                 replication.Subscribe(database, database.Name, position);
         }
@@ -122,6 +127,8 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
         Server source = servers.Source;
         if ((BaseBackup.Obstacle(_options) ?? source.BackgroundWriter()) is string obstacle)
             return obstacle;
+        if (CopyDecision.PhysicalObstacle(replication.Facts) is string bug)
+            return bug;
         if (source.Major > servers.Target.Major || !Libc.IsExecutable(Path.Join(_options.Bin, "pg_upgrade")))
             return "the newer release has no pg_upgrade that can convert the source";
         if (source.Value<bool>("SELECT bool_or(datname ~ '[^ -~]' AND pg_encoding_to_char(encoding) <> 'UTF8') FROM pg_database"))

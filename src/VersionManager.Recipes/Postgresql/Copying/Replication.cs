@@ -11,6 +11,9 @@ internal sealed class Replication(ServerPair servers)
     private (string Position, long Senders) _last;
     private int _reconnections;
 
+    /// <summary>Observed at the first use, so that all steps of a hook decide alike.</summary>
+    public CopyFacts Facts => field ??= CopyFacts.Observe(servers);
+
     public string SlotOf(Database database) => $"vmproxy_cutover_{servers.Cutover.Id}_{database.Oid}";
 
     /// <summary>Gives a database's copy the values of its sequences.</summary>
@@ -79,8 +82,39 @@ internal sealed class Replication(ServerPair servers)
         )[0];
 
     /// <summary>Installs the recipe's schema in a database of the source, and publishes its tables.</summary>
-    public void Publish(Database database) =>
-        servers.Source.Psql(database.Name).Set("blocks_ddl", servers.Options.BlocksDdl).Scripts("publish").Run();
+    public void Publish(Database database, CopyMethod method) =>
+        servers
+            .Source.Psql(database.Name)
+            .Set("blocks_ddl", servers.Options.BlocksDdl)
+            .Set("avoided", CopyDecision.Literal(new CopyDecision(Facts, method).Avoided()))
+            .Scripts("publish")
+            .Run();
+
+    /// <summary>Asks the publications, because sizes and options may have changed since they were created.</summary>
+    /// <exception cref="HookException">A known bug would lose changes on the way back.</exception>
+    public void AssertReversible(CopyPlan plan)
+    {
+        var decision = new CopyDecision(Facts, plan.Method);
+        Trait[] traits = [.. decision.UnsafeBackward()];
+        foreach (Database database in traits.Length == 0 ? [] : plan.Streamed)
+        {
+            using Session session = servers.Source.Open(database.Name);
+            const string IsAffected = """
+                SELECT count(*) > 0 FROM vmproxy_cutover.published, vmproxy_cutover.traits(relation) trait
+                WHERE trait = ANY ($1::text[])
+                """;
+            if (session.Value<bool>(IsAffected, CopyDecision.Literal(traits)))
+                throw new HookException(decision.ReverseObstacle() ?? $"a known bug affects database {database.Name}");
+        }
+    }
+
+    /// <summary>Moves the target's transaction ids and OIDs beyond the source's.</summary>
+    public void AdvanceCounters(CopyMethod method)
+    {
+        servers.Hook.Activity = "Advancing transaction ids and OIDs";
+        if (!Counters.Advance(servers.Source, servers.Target, new(Counters.Usual, Counters.Usual)))
+            Counters.Advance(servers.Source, servers.Target, new CopyDecision(Facts, method).Limits());
+    }
 
     public void Subscribe(Database database, string copy, string position) =>
         Subscribe(

@@ -43,16 +43,29 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
 
     public string Definitions(params string[] arguments) => DumpAdapter.Adapt(Dump(arguments).Run(), servers.Target.Major);
 
+    /// <summary>A statement that fails in a copy whose extensions have other tables or columns.</summary>
+    public string ExtensionCheck() => SourcePsql.Scripts("export-extension-columns").Run();
+
     public void Restore(CopyMeter meter)
     {
         Server target = servers.Target;
         target.Load(CreationScript(database.Staged()) + Asynchronous + Definitions("--section=pre-data"));
 
+        // These come first, because a generated column can need them, as ST_Transform needs spatial_ref_sys.
+        List<string> ofExtensions = Tables(ofExtensions: true);
+        using (RunningTool first = target.Loader(database.Staged()).With("--file=-").Start())
+        {
+            first.Write(Asynchronous + ExtensionCheck());
+            Pipe(SnapshotPsql.Scripts("export-extension-rows"), first, meter);
+            first.CloseInput();
+            first.Wait();
+        }
+
         // Large tables get sessions of their own. The first session takes everything else.
-        List<string> large = snapshot is null || servers.Options.CopyJobs == 1 ? [] : LargeTables();
+        List<string> large = snapshot is null || servers.Options.CopyJobs == 1 ? [] : Tables(ofExtensions: false);
         List<string[]> parts =
         [
-            [.. large.Select(table => $"--exclude-table-data={table}")],
+            [.. large.Concat(ofExtensions).Select(table => $"--exclude-table-data={table}")],
             .. large.Select(t => (string[])[$"--table={t}"]),
         ];
         Concurrently.ForEach(parts, servers.Options.CopyJobs, part => CopyData(part, meter));
@@ -62,6 +75,7 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         using RunningTool loader = target.Loader(database.Staged()).With("--file=-").Start();
         loader.Write($"{Asynchronous}{Definitions("--section=post-data")}BEGIN;\n");
         Pipe(SnapshotPsql.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
+        loader.Write(SourcePsql.Scripts("export-extension-publication").Run());
         loader.Write("COMMIT;\n", isLast: true);
         loader.Wait();
     }
@@ -112,19 +126,21 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         loader.Wait();
     }
 
-    // Only names in ASCII can be arguments whatever the database's encoding is.
-    private List<string> LargeTables()
+    // Patterns for the extensions' tables, or for the other large ones. Only ASCII is valid whatever the encoding is.
+    private List<string> Tables(bool ofExtensions)
     {
         using Session session = servers.Source.Open(database.Name);
         return session.Query(
             """
-            SELECT name FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace,
+            SELECT textsend(name) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace,
                 format('"%s"."%s"', replace(nspname, '"', '""'), replace(relname, '"', '""')) name, pg_table_size(c.oid) size
-            WHERE c.oid >= 16384 AND relkind = 'r' AND relpersistence <> 't' AND size > 32 << 20 AND name ~ '^[ -~]*$'
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = ('pg_class'::regclass, c.oid, 'e'))
-            ORDER BY size DESC LIMIT 500
+            WHERE c.oid >= 16384 AND relkind = 'r' AND relpersistence <> 't' AND ($1 OR (size > 32 << 20 AND name ~ '^[ -~]*$'))
+                AND $1 = (c.oid IN (SELECT objid FROM pg_depend JOIN pg_extension e ON e.oid = refobjid
+                    WHERE (classid, deptype) = ('pg_class'::regclass, 'e') AND extname <> 'plpgsql'))
+            ORDER BY size DESC LIMIT CASE WHEN NOT $1 THEN 500 END
             """,
-            row => row.GetString(0)
+            row => Session.Name(row, 0),
+            ofExtensions
         );
     }
 }

@@ -14,6 +14,7 @@ internal sealed partial class Check(ServerPair servers)
 {
     private readonly Hook _hook = servers.Hook;
     private readonly Cutover _cutover = servers.Cutover;
+    private readonly Replication _replication = new(servers);
 
     // Lines of "problem|TEXT", "warning|TEXT" and "note|TEXT".
     private readonly List<string> _findings = [];
@@ -48,7 +49,7 @@ internal sealed partial class Check(ServerPair servers)
         if (Summarize("problem") is { Length: > 0 } problems)
             throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {problems}.");
         if (_finished is null && method is CopyMethod.Logical or CopyMethod.Physical)
-            new Trial(servers).Run();
+            new Trial(servers, isLogical: method == CopyMethod.Logical).Run();
         _hook.Print($"{Summarize("note")}.");
     }
 
@@ -99,6 +100,10 @@ internal sealed partial class Check(ServerPair servers)
     {
         (Server source, Server target) = (servers.Source, servers.Target);
         CopyMethod method = ChooseMethod();
+        var decision = new CopyDecision(_replication.Facts, method);
+        _findings.AddRange(decision.Findings());
+        if (_cutover.IsForward && !_cutover.IsShadow)
+            _findings.Add(DescribeRollback(decision));
         string facts = RawText.Decode(target.Psql().Scripts("describe-target").Run());
         Tool server = source
             .Psql()
@@ -117,7 +122,7 @@ internal sealed partial class Check(ServerPair servers)
             .. source
                 .Databases()
                 .Where(database => !database.IsTemplate || method != CopyMethod.Followed)
-                .Select(database => (Func<string>)(() => CheckDatabase(database, facts))),
+                .Select(database => (Func<string>)(() => CheckDatabase(database, facts, method))),
         ];
         string[] results = new string[checks.Count];
         Concurrently.ForEach([.. checks.Index()], 3, check => results[check.Index] = check.Item());
@@ -142,23 +147,21 @@ internal sealed partial class Check(ServerPair servers)
                 _findings.Add($"warning|The rollback copies everything. Reverse replication has ended, because {reason}.");
             return CopyMethod.Logical;
         }
-        if (!_cutover.IsShadow)
-        {
-            _findings.Add(
-                reverse.Obstacle() is string obstacle
-                    ? $"note|a rollback will copy everything, because {obstacle}"
-                    : $"note|version {_cutover.From} will follow by reverse replication, during which "
-                        + "no database can be dropped, renamed or copied"
-            );
-        }
         if (_finished is not null)
             return _finished.Method;
-        if (new PhysicalCopy(servers, new(servers)).IsChosen(out string? slower))
+        if (new PhysicalCopy(servers, _replication).IsChosen(out string? slower))
             return CopyMethod.Physical;
         if (slower is not null)
             _findings.Add($"warning|The copy is a dump and restore, which is slower than pg_upgrade, because {slower}.");
         return CopyMethod.Logical;
     }
+
+    private string DescribeRollback(CopyDecision decision) =>
+        new ReverseReplication(servers).Obstacle() is string obstacle
+            ? $"note|a rollback will copy everything, because {obstacle}"
+        : decision.ReverseObstacle() is string bug ? $"warning|A rollback will copy everything, because {bug}."
+        : $"note|version {_cutover.From} will follow by reverse replication, during which "
+            + "no database can be dropped, renamed or copied";
 
     private string ReplicationCheck() =>
         _cutover.IsShadow
@@ -169,13 +172,15 @@ internal sealed partial class Check(ServerPair servers)
                 .Scripts("check-replicas")
                 .Run();
 
-    private string CheckDatabase(Database database, string facts) =>
+    private string CheckDatabase(Database database, string facts, CopyMethod method) =>
         servers
             .Source.Psql(database.Name)
             .WithVariable("TARGET_FACTS", facts)
             .Set("limit_mb", servers.Options.PauseCopyMegabytes)
             .Set("schema", "pg_temp")
-            .Scripts("tables", "check-database")
+            .Set("method", method)
+            .Set("avoided", CopyDecision.Literal(new CopyDecision(_replication.Facts, method).Avoided()))
+            .Scripts("tables", "check-database", "check-expressions")
             .Run();
 
     // Debian's pg_dump has the version of the host's own cluster, and refuses a newer server.

@@ -130,7 +130,10 @@ internal sealed class FinalCopy : IDisposable
             if (_verifier is not null)
                 Verifier.Conclude(hook, _verifier.InPause(_plan.Consumers.Count == 0 ? Repair : null, killed));
             if (!_servers.Cutover.IsShadow)
+            {
+                Counters.Finish(_source, _target);
                 new ConsumerSlots(_servers).Advance(_source, _plan.Consumers);
+            }
             _swap?.Run(RawText.ReadFile(LogicalCopy.SwapFile(_servers)));
             File.WriteAllText(SwappedFile, "");
         }

@@ -159,6 +159,8 @@ internal sealed class Follow(ServerPair servers)
             using Session target = Older.Open(database.Name);
             Replication.CopySequences(source, target);
         }
+        if (isOlderUp && isStreaming)
+            Counters.Advance(servers.Source, Older, new(Counters.Quick, Counters.Quick));
         // The check of a rollback must not wait for the verifier.
         staging.Dispose();
         if (isOlderUp && isStreaming)

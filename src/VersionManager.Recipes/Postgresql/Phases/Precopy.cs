@@ -189,6 +189,7 @@ internal sealed class Precopy(ServerPair servers)
 
     private void PrepareSwitch(CopyPlan plan)
     {
+        _replication.AdvanceCounters(plan.Method);
         if (_cutover.Members.Length > 1)
         {
             var standbys = new Standby(servers);
@@ -204,6 +205,7 @@ internal sealed class Precopy(ServerPair servers)
         {
             try
             {
+                _replication.AssertReversible(plan);
                 plan = plan with { WayBack = _reverse.Prepare(plan) };
             }
             catch (HookException error)

@@ -7,7 +7,7 @@ using VersionManager.Recipes.Postgresql.Servers;
 namespace VersionManager.Recipes.Postgresql.Phases;
 
 /// <summary>Finds definitions that the target rejects, by restoring them there and dropping them again.</summary>
-internal sealed class Trial(ServerPair servers)
+internal sealed class Trial(ServerPair servers, bool isLogical)
 {
     // The check hook may take five minutes.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -53,7 +53,8 @@ internal sealed class Trial(ServerPair servers)
         string script =
             dump.CreationScript($"vmproxy_cutover_trial_{database.Oid}")
             + $"SET synchronous_commit = off;\n\\set ECHO errors\n{found[1]}"
-            + dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions");
+            + dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions")
+            + (isLogical ? $"\\set ECHO none\n{dump.ExtensionCheck()}" : "");
 
         // A switch runs the check twice.
         string passed = $"/tmp/postgresql-trial.{_target.Version}.{DatabaseDump.Checksum(new StringReader(script))}";
@@ -76,7 +77,9 @@ internal sealed class Trial(ServerPair servers)
         }
         catch (HookException error)
         {
-            throw new HookException($"{error.Message}. Change or drop it in the source, and switch again.", error.InnerException);
+            bool hasRemedy = error.Message.Contains("POSTGRES_COPY_METHOD", StringComparison.Ordinal);
+            string remedy = hasRemedy ? "" : " Change or drop it in the source, and switch again.";
+            throw new HookException($"{error.Message}.{remedy}", error.InnerException);
         }
     }
 }

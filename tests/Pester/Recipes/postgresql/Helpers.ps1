@@ -32,8 +32,10 @@ function New-PostgresqlRelease {
     $tree = (New-Item -ItemType Directory (Join-Path $demo.Folder "$($parameters.Application)-$Version")).FullName
     Copy-Item (Join-Path $PSScriptRoot 'inject.sh') $tree
     foreach ($name in $Files.Keys) { Set-Content (Join-Path $tree $name) $Files[$name] }
-    $programs = Get-DemoProgram -Demo $demo -Version ($Version.Major -eq 1 ? '1.0' : '2.0')
-    New-AppRelease $tree -Version $Version -Environment ($Environment + @{ POSTGRES_BIN = $programs }) @parameters
+    if (-not $Environment['POSTGRES_BIN']) {
+        $Environment += @{ POSTGRES_BIN = Get-DemoProgram -Demo $demo -Version ($Version.Major -eq 1 ? '1.0' : '2.0') }
+    }
+    New-AppRelease $tree -Version $Version -Environment $Environment @parameters
 }
 
 function Restart-Postgresql {
@@ -52,6 +54,24 @@ function Switch-Postgresql {
     $null = Set-AppSetting postgresql TEST_SQL $DuringCopy -Node $demo.VmNodes
     $null = Switch-AppVersion postgresql $Version -Node $demo.VmNodes -MaxPause 0:03:00 -ErrorAction Stop -WarningAction Ignore
     (Get-AppTraffic -Application postgresql -Node $demo.VmNodes).Active | Should -Be $Version
+}
+
+# Returns the warnings and the plan of a switch, or throws what the check refuses.
+function Test-PostgresqlSwitch {
+    param([version] $Version)
+    Switch-AppVersion postgresql $Version -Node $demo.VmNodes -WhatIf -ErrorAction Stop 3>&1 | Out-String -Width 9999
+}
+
+function Wait-RollbackReady {
+    Wait-Condition -Demo $demo -What 'the rollback is ready' -Condition {
+        (Get-AppTraffic -Application postgresql -Node $demo.VmNodes -WarningAction Ignore).RollbackReady
+    }
+}
+
+# Returns a checksum of each table, and the value of each sequence.
+function Get-Contents {
+    param([string] $Database = 'shop')
+    Invoke-Sql "\include '$PSScriptRoot/contents.sql'" -Database $Database
 }
 
 function Wait-Cleanup {

@@ -1,5 +1,5 @@
 # Generates the SQL of the differential test. A seed fixes a schema, its owner's settings and its writes. Twenty consecutive
-# seeds share a database, its settings and the server's.
+# seeds share a database and its settings, and a hundred the server's.
 
 # The literals mean the same under all settings. Many are equal without being identical.
 $seedTypes = [ordered]@{
@@ -39,6 +39,12 @@ $persistenceSettings = [ordered]@{
     wal_compression = 'pglz', 'off'; full_page_writes = 'off', 'on'; wal_writer_delay = '2s', '5ms'
 }
 
+# Servers before 15 lack these settings or print them differently, and old builds from conda-forge lack lz4.
+if ($env:VM_OLDER_POSTGRESQL -or $env:VM_NEWER_POSTGRESQL) {
+    $seedSettings.Remove('default_toast_compression')
+    $persistenceSettings.Remove('wal_compression')
+}
+
 function Select-Seeded([Random] $Random, [object[]] $From) { $From[$Random.Next($From.Count)] }
 
 function Get-SeedDatabase([int] $Seed) { "d$([math]::Floor(($Seed - 1) / 20))" }
@@ -56,6 +62,21 @@ function Get-RowSql([Random] $Random, [string[]] $Types) {
     $values -join ', '
 }
 
+# Returns migrations that leave traces in a table's rows: values of dropped columns, and defaults that only the catalog has.
+function Get-HistorySql([Random] $Random, [string] $Table, [scriptblock] $Insert) {
+    for ($step = $Random.Next(4); $step -gt 0; $step--) {
+        $type = Select-Seeded $Random @($seedTypes.Keys)
+        $add = "ALTER TABLE $Table ADD h$step"
+        switch ($Random.Next(4)) {
+            0 { "$add $type DEFAULT $(Get-RowSql $Random $type);" }
+            1 { "$add $type DEFAULT $(Get-RowSql $Random $type);", (& $Insert), "ALTER TABLE $Table DROP h$step;" }
+            2 { "$add int DEFAULT $step;", (& $Insert), "ALTER TABLE $Table ALTER h$step TYPE bigint;" }
+            3 { "$add varchar(9) DEFAULT 'short';", (& $Insert), "ALTER TABLE $Table ALTER h$step TYPE text;" }
+        }
+        & $Insert
+    }
+}
+
 # Returns a table's definition, and four rounds of writes to it.
 function Get-TableSql([Random] $Random, [string] $Table) {
     $types = @(0..$Random.Next(3) | ForEach-Object { Select-Seeded $Random @($seedTypes.Keys) })
@@ -65,6 +86,9 @@ function Get-TableSql([Random] $Random, [string] $Table) {
     if ($kind -ne 'keyless') {
         $definitions += "id $($kind -eq 'identity' ? 'bigint GENERATED ALWAYS AS IDENTITY (INCREMENT 7)' : 'serial') PRIMARY KEY"
     }
+    # A column before the others shifts their numbers in a dump.
+    $hadFirst = $Random.Next(3) -eq 0
+    if ($hadFirst) { $definitions = @("gone text DEFAULT 'old'") + $definitions }
     if ($Random.Next(4) -eq 0) { $definitions += 'missing bool GENERATED ALWAYS AS (c0 IS NULL) STORED' }
     $insert = { "INSERT INTO $Table ($columns) VALUES ($(Get-RowSql $Random $types));" }
     $setup = @(
@@ -75,7 +99,9 @@ function Get-TableSql([Random] $Random, [string] $Table) {
         }
         if ($kind -eq 'full') { "ALTER TABLE $Table REPLICA IDENTITY FULL;" }
         if ($types[0] -notin 'json', 'xml' -and $Random.Next(2)) { "CREATE INDEX ON $Table (c0);" }
-        1..8 | ForEach-Object { & $insert }
+        1..6 | ForEach-Object { & $insert }
+        Get-HistorySql $Random $Table $insert
+        if ($hadFirst) { "ALTER TABLE $Table DROP gone;" }
         "CREATE MATERIALIZED VIEW ${Table}_view AS TABLE $Table WITH $($Random.Next(4) ? '' : 'NO ')DATA;"
     )
     $rounds = foreach ($round in 1..4) {
@@ -109,11 +135,11 @@ function Get-SeedSql([int] $Seed) {
     Get-SettingSql $random "ROLE s$Seed"
 }
 
-# Returns the script that replaces a server's contents with those of up to twenty seeds.
+# Returns the script that replaces a server's contents with those of up to a hundred seeds.
 function Get-SetupSql([int[]] $Seeds) {
     '\getenv password PGPASSWORD'
     'ALTER SYSTEM RESET ALL; ALTER ROLE postgres RESET ALL; SELECT pg_reload_conf();'
-    "SELECT 'DROP DATABASE ' || datname || ' (FORCE)' FROM pg_database WHERE datname ~ '^d[0-9]' \gexec"
+    "SELECT 'DROP DATABASE ' || datname FROM pg_database WHERE datname ~ '^d[0-9]' \gexec"
     "SELECT 'DROP ROLE ' || rolname FROM pg_roles WHERE rolname ~ '^s[0-9]' \gexec"
     foreach ($database in $Seeds | Group-Object { Get-SeedDatabase $_ }) {
         "CREATE DATABASE $($database.Name);", "\connect $($database.Name)", "\include '$PSScriptRoot/seed-types.sql'"
@@ -124,7 +150,7 @@ function Get-SetupSql([int[]] $Seeds) {
         }
         else { Get-SettingSql ([Random]::new(1000000 + $database.Name.Substring(1))) "DATABASE $($database.Name)" }
     }
-    $random = [Random]::new(2000000 + [math]::Floor(($Seeds[0] - 1) / 20))
+    $random = [Random]::new(2000000 + [math]::Floor(($Seeds[0] - 1) / 100))
     if ($Seeds[0] -gt 20) { Get-SettingSql $random 'ROLE postgres' }
     Get-SettingSql $random SYSTEM ($seedSettings + $persistenceSettings)
     # These change how the check's own queries are parsed and printed.

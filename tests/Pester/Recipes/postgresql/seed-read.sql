@@ -1,8 +1,5 @@
 -- Prints what a seed's owner can read: settings, rows, sequences and definitions.
-SELECT name, setting FROM pg_settings WHERE name IN ('array_nulls', 'DateStyle', 'IntervalStyle', 'extra_float_digits',
-    'bytea_output', 'xmloption', 'standard_conforming_strings', 'transform_null_equals', 'quote_all_identifiers',
-    'default_transaction_isolation', 'default_transaction_read_only', 'client_encoding', 'synchronous_commit',
-    'default_toast_compression', 'wal_compression', 'full_page_writes', 'wal_writer_delay') ORDER BY 1;
+SELECT name, setting FROM pg_settings WHERE name = ANY (string_to_array(:'settings', ',')) ORDER BY 1;
 \encoding UTF8
 SELECT '2026-06-01 00:00+00'::timestamptz;
 SELECT relname, relkind, relpersistence, relispopulated FROM pg_class

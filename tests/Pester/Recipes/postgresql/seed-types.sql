@@ -1,6 +1,10 @@
 -- The types that seeds use, beyond the built-in ones.
 CREATE EXTENSION citext;
-CREATE COLLATION ignoring_case (PROVIDER = icu, LOCALE = '@colStrength=secondary', DETERMINISTIC = false);
+\if :has_icu
+    CREATE COLLATION ignoring_case (PROVIDER = icu, LOCALE = '@colStrength=secondary', DETERMINISTIC = false);
+\else
+    CREATE COLLATION ignoring_case FROM "C";
+\endif
 CREATE DOMAIN caseless AS text COLLATE ignoring_case;
 CREATE DOMAIN amount AS numeric;
 CREATE TYPE pair AS (name text, amount amount);

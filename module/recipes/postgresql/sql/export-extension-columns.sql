@@ -1,0 +1,20 @@
+-- Prints a statement that fails if the extensions of a logical copy have other tables or columns than those of this database.
+-- Rows would be lost, or could not be copied back.
+\ir extension-relations.sql
+SELECT format('DO %L;', format($$
+DECLARE
+    difference text;
+BEGIN
+    SELECT format('extension %%I is %%s in the source and %%s here, where %%s %%s. Update it in the source, or set '
+        'POSTGRES_COPY_METHOD to physical for the upgrade', extension, version, extversion, relation, CASE
+            WHEN to_regclass(relation) IS NULL THEN 'does not exist' ELSE 'has other columns' END) INTO difference
+    FROM json_to_recordset(%L) s (relation text, extension text, version text, columns text[])
+        JOIN pg_extension ON extname = extension,
+        LATERAL (SELECT ARRAY(SELECT attname::text FROM pg_attribute
+            WHERE attrelid = to_regclass(relation) AND attnum > 0 AND NOT attisdropped AND attgenerated = '')) t (here)
+    WHERE NOT (here @> columns AND here <@ columns);
+    IF FOUND THEN
+        RAISE '%%', difference;
+    END IF;
+END$$, json_agg(json_build_object('relation', relation, 'extension', extname, 'version', extversion, 'columns', columns))))
+FROM extension_relations HAVING count(*) > 0;

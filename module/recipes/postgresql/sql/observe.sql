@@ -1,0 +1,51 @@
+-- Prints "TRAIT|BYTES|NAME" for each object of this database that has a trait of CopyFacts.cs. Needs tables.sql.
+\getenv defaults TARGET_EXTENSIONS
+
+-- The columns that hold data, with the type beneath an array or a domain.
+CREATE TEMPORARY VIEW stored_columns AS
+SELECT relation, attname, attnum, atttypid, t.typname, format('%s.%I', relation, attname) AS name
+FROM user_relations JOIN pg_attribute ON attrelid = relation AND attnum > 0 JOIN pg_type outermost ON outermost.oid = atttypid
+    JOIN pg_type t ON t.oid = coalesce(nullif(outermost.typbasetype, 0), nullif(outermost.typelem, 0), atttypid)
+WHERE relkind IN ('r', 'm') AND t.oid < 16384;
+
+CREATE TEMPORARY TABLE handed_out (trait, types, functions) AS VALUES
+    ('TransactionId', '{xid,xid8,txid_snapshot,pg_snapshot}'::name[], '\m(txid_current|pg_current_xact_id|pg_current_snapshot)'),
+    ('WalPosition', '{pg_lsn}', '\mpg_current_wal_\w*lsn');
+
+SELECT trait, bytes, translate(format('%s in database %I', name, current_database()), E'\r\n', '  ') FROM (
+    SELECT trait, pg_table_size(relation), relation::text FROM user_relations, pg_temp.traits(relation) trait
+    WHERE relkind = 'r' AND pg_temp.replication_obstacle(relation) IS NULL
+        AND NOT (SELECT datistemplate FROM pg_database WHERE datname = current_database())
+    UNION ALL
+    SELECT h.trait, 0, name FROM stored_columns LEFT JOIN pg_attrdef ON (adrelid, adnum) = (relation, attnum), handed_out h
+    WHERE typname = ANY (types) OR pg_get_expr(adbin, adrelid) ~ functions
+    UNION ALL
+    -- A function that only reads such a value, as for monitoring, stores none.
+    SELECT h.trait, 0, 'function ' || f.oid::regprocedure
+    FROM pg_proc f, handed_out h, LATERAL (SELECT CASE WHEN prosrc = '' THEN pg_get_functiondef(f.oid) ELSE prosrc END) b (body)
+    WHERE f.oid >= 16384 AND pronamespace NOT IN (pg_my_temp_schema(), coalesce(to_regnamespace('vmproxy_cutover')::oid, 0))
+        AND body ~* functions AND (prorettype = 'trigger'::regtype OR body ~* '\m(insert|update|merge)\M' OR EXISTS (
+            SELECT FROM pg_depend WHERE (classid, refclassid, refobjid) = ('pg_attrdef'::regclass, 'pg_proc'::regclass, f.oid)))
+    UNION ALL
+    SELECT 'LargeObject', 0, 'large objects' WHERE EXISTS (SELECT FROM pg_largeobject_metadata)
+    UNION ALL
+    SELECT CASE typname WHEN 'aclitem' THEN 'AclColumn' ELSE 'RegColumn' END, 0, name FROM stored_columns
+    WHERE typname ~ '^(aclitem|reg(collation|config|dictionary|namespace|oper|operator|proc|procedure))$'
+    UNION ALL
+    SELECT 'NullableChild', 0, format('%s.%I', inhrelid::regclass, child.attname)
+    FROM pg_inherits JOIN user_relations ON relation = inhrelid AND relkind IN ('r', 'p')
+        JOIN pg_attribute parent ON parent.attrelid = inhparent AND parent.attnum > 0 AND parent.attnotnull
+        JOIN pg_attribute child ON (child.attrelid, child.attname) = (inhrelid, parent.attname) AND NOT child.attnotnull
+    UNION ALL
+    SELECT 'ExtensionTables', 0, format('extension %I %s', extname, extversion) FROM pg_extension e
+    WHERE extversion <> :'defaults'::jsonb ->> extname AND EXISTS (
+        SELECT FROM pg_depend JOIN user_relations ON relation = objid AND relkind = 'r'
+        WHERE (classid, refobjid, deptype) = ('pg_class'::regclass, e.oid, 'e'))
+) found (trait, bytes, name);
+
+-- The type oid also serves for large objects and plain numbers, so the values decide.
+SELECT format($$SELECT 'CatalogOid', 0, %L FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (id)
+    WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = id)
+        AND id IN (SELECT oid FROM pg_class UNION SELECT oid FROM pg_type UNION SELECT oid FROM pg_roles) LIMIT 1$$,
+    translate(format('%s in database %I', name, current_database()), E'\r\n', '  '), attname, relation)
+FROM stored_columns JOIN pg_class c ON c.oid = relation WHERE atttypid = 'oid'::regtype AND relispopulated \gexec

@@ -1,0 +1,157 @@
+namespace VersionManager.Recipes.Postgresql.Copying;
+
+/// <summary>Applies <see cref="KnownBugs"/> and the rules for stored values to a copy and to its way back.</summary>
+internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
+{
+    private const string Accept = "in POSTGRES_ACCEPT_CHANGES";
+
+    /// <summary>Why the copy must not be physical, or null.</summary>
+    public static string? PhysicalObstacle(CopyFacts facts) =>
+        UpgradeSteps(facts, BugAction.AvoidPhysicalCopy)
+            .Select(bug => $"{bug.Effect}: {Names(facts, bug.Condition)}")
+            .FirstOrDefault()
+        ?? Affecting(BugRole.Subscriber, facts.TargetVersion, BugAction.AvoidReplication)
+            .Where(bug => IsLostInDump(bug) && !FitsPause(facts, bug))
+            .Select(bug => Describe(facts, bug, facts.TargetVersion))
+            .FirstOrDefault();
+
+    /// <summary>Whether even a small server is better copied physically, which keeps counters, OIDs and extensions.</summary>
+    public static bool PrefersPhysical(CopyFacts facts) =>
+        Math.Max(facts.Lag.Transactions, facts.Lag.Oids) > Counters.Quick
+        || facts.With(Trait.CatalogOid).Any()
+        || facts.With(Trait.ExtensionTables).Any();
+
+    /// <summary>Traits as an array of PostgreSQL.</summary>
+    public static string Literal(IEnumerable<Trait> traits) => $"{{{string.Join(',', traits)}}}";
+
+    /// <summary>The traits of the tables that the pause copies, in both directions.</summary>
+    public IEnumerable<Trait> Avoided() =>
+        Forward(BugAction.AvoidReplication)
+            .Concat(ReverseObstacle() is null ? Backward(BugAction.AvoidReplication) : [])
+            .Select(found => found.Bug.Condition!.Value)
+            .Distinct();
+
+    /// <summary>The traits of the tables that must not be replicated back.</summary>
+    public IEnumerable<Trait> UnsafeBackward() =>
+        Backward(BugAction.AvoidReplication).Select(found => found.Bug.Condition!.Value);
+
+    /// <summary>Why the source must not follow the target, or null.</summary>
+    public string? ReverseObstacle() =>
+        Backward(BugAction.AvoidReplication)
+            .Where(found => !FitsPause(facts, found.Bug))
+            .Select(found => Describe(facts, found.Bug, found.Version))
+            .FirstOrDefault();
+
+    public IEnumerable<Trait> Reindexed() =>
+        KnownBugs
+            .All.Where(bug => bug.Action == BugAction.Reindex && bug.Affects(facts.SourceVersion, facts.TargetVersion))
+            .Select(bug => bug.Condition!.Value);
+
+    /// <summary>How far the copy advances the target's counters.</summary>
+    public Counters Limits() => new(Limit(Trait.TransactionId, "transaction_ids"), Limit(Trait.LargeObject, "object_ids"));
+
+    /// <summary>Lines of "problem|TEXT", "warning|TEXT" and "note|TEXT".</summary>
+    public IEnumerable<string> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings()];
+
+    private static IEnumerable<KnownBug> Affecting(BugRole role, int version, BugAction action) =>
+        KnownBugs.All.Where(bug => bug.Role == role && bug.Action == action && bug.Affects(version));
+
+    private static IEnumerable<KnownBug> UpgradeSteps(CopyFacts facts, BugAction action) =>
+        KnownBugs.All.Where(bug =>
+            bug.Action == action && facts.With(bug.Condition).Any() && bug.Affects(facts.SourceVersion, facts.TargetVersion)
+        );
+
+    // A dump does not carry an added default either, but the next migration can add one.
+    private static bool IsLostInDump(KnownBug bug) => bug.Condition == Trait.DroppedColumn;
+
+    private static bool FitsPause(CopyFacts facts, KnownBug bug) =>
+        facts.With(bug.Condition).GroupBy(table => table.Database).All(each => each.Sum(t => t.Bytes) <= facts.PauseCopyBytes);
+
+    private static string Release(int version) => $"PostgreSQL {version / 10000}.{version % 10000}";
+
+    private static string Describe(CopyFacts facts, KnownBug bug, int version) =>
+        $"{Release(version)} {bug.Effect}, and the pause cannot copy {Names(facts, bug.Condition)} (add a primary key, or raise "
+        + "POSTGRES_PAUSE_COPY_MB)";
+
+    private static string Names(CopyFacts facts, Trait? trait)
+    {
+        string[] names = [.. facts.With(trait).OrderByDescending(found => found.Bytes).Select(found => found.Name)];
+        return string.Join(", ", names.Take(10)) + (names.Length > 10 ? $" and {names.Length - 10} more" : "");
+    }
+
+    private IEnumerable<(KnownBug Bug, int Version)> Forward(BugAction action) =>
+        method == CopyMethod.Followed ? [] : Stream(BugRole.Publisher, BugRole.Subscriber, action);
+
+    private IEnumerable<(KnownBug Bug, int Version)> Backward(BugAction action) =>
+        facts is { IsForward: true, WantsReverseReplication: true } ? Stream(BugRole.Subscriber, BugRole.Publisher, action) : [];
+
+    private IEnumerable<(KnownBug Bug, int Version)> Stream(BugRole source, BugRole target, BugAction action) =>
+        Affecting(source, facts.SourceVersion, action)
+            .Select(bug => (bug, facts.SourceVersion))
+            .Concat(
+                Affecting(target, facts.TargetVersion, action)
+                    .Where(bug => method == CopyMethod.Physical || !IsLostInDump(bug))
+                    .Select(bug => (bug, facts.TargetVersion))
+            );
+
+    private long Limit(Trait trait, string name) =>
+        facts.With(trait).Any() && !facts.Accepts(name) ? Counters.Most : Counters.Usual;
+
+    private IEnumerable<string> BugFindings()
+    {
+        foreach (KnownBug bug in method == CopyMethod.Followed ? [] : UpgradeSteps(facts, BugAction.Refuse))
+            yield return $"problem|{Names(facts, bug.Condition)}: {bug.Effect}";
+        foreach (var server in Forward(BugAction.Warn).Concat(Backward(BugAction.Warn)).GroupBy(found => found.Version))
+        {
+            string effects = string.Join(", and ", server.Select(found => found.Bug.Effect).Distinct());
+            yield return $"warning|{Release(server.Key)} {effects}. If that happens, the copy fails or is repaired. Its later "
+                + "minor versions have fewer such bugs.";
+        }
+    }
+
+    private IEnumerable<string> CounterFindings()
+    {
+        (string What, long Lag, Trait Trait, string Name)[] counters =
+        [
+            ("transaction ids", facts.Lag.Transactions, Trait.TransactionId, "transaction_ids"),
+            ("OIDs", facts.Lag.Oids, Trait.LargeObject, "object_ids"),
+        ];
+        foreach ((string what, long lag, Trait trait, string name) in method == CopyMethod.Physical ? [] : counters)
+        {
+            string remedy = facts.IsForward ? "set POSTGRES_COPY_METHOD to physical, or " : "";
+            if (lag <= Counters.Quick)
+                continue;
+            if (lag <= Limit(trait, name))
+                yield return $"note|first uses up {lag} {what} on the target, so that none repeats";
+            else if (Limit(trait, name) == Counters.Usual)
+                yield return $"warning|The target's {what} are {lag} lower, so clients that store them will see them repeat.";
+            else
+            {
+                yield return $"problem|{what} would go back by {lag}, and are stored by {Names(facts, trait)} ({remedy}name "
+                    + $"{name} {Accept})";
+            }
+        }
+    }
+
+    private IEnumerable<string> StoredValueFindings()
+    {
+        if (Names(facts, Trait.WalPosition) is [_, ..] positions && !facts.Accepts("wal_positions"))
+        {
+            string cause = $"WAL positions would go backwards, and are stored by {positions} (name wal_positions {Accept})";
+            if (method != CopyMethod.Physical && !facts.HasHigherWalPosition)
+                yield return $"problem|{cause}";
+            else if (facts.IsForward)
+                yield return $"warning|Going back will be refused, because {cause}.";
+        }
+        if (Names(facts, Trait.CatalogOid) is [_, ..] columns && !facts.Accepts("object_ids"))
+        {
+            string cause =
+                $"a dump changes the OIDs that are stored in {columns} (use regclass, regtype or regrole, or name object_ids "
+                + $"{Accept})";
+            if (method == CopyMethod.Logical)
+                yield return $"problem|{cause}";
+            else if (facts.IsForward)
+                yield return $"warning|A rollback that copies everything will be refused, because {cause}.";
+        }
+    }
+}

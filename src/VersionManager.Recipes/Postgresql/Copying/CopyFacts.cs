@@ -1,0 +1,98 @@
+using System.Globalization;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Copying;
+
+/// <summary>A property of an object that affects how it can be copied. observe.sql and tables.sql print these names.</summary>
+internal enum Trait
+{
+    /// <summary>A table without a key has a dropped column. A dump does not carry that.</summary>
+    DroppedColumn,
+
+    /// <summary>Older rows lack a column that identifies them, and read its default.</summary>
+    AddedDefault,
+
+    GeneratedColumn,
+    LtreeIndex,
+    BpcharIndex,
+    AclColumn,
+    RegColumn,
+    NullableChild,
+
+    /// <summary>An extension has tables, and the target would create another version of it.</summary>
+    ExtensionTables,
+
+    TransactionId,
+    WalPosition,
+    LargeObject,
+
+    /// <summary>A column of type oid refers to tables, types or roles.</summary>
+    CatalogOid,
+}
+
+/// <summary>An object of the source. Only tables have a size.</summary>
+internal sealed record ObservedObject(Trait Trait, string Name, long Bytes = 0, long Database = 0);
+
+/// <summary>What <see cref="CopyDecision"/> needs to know. Versions are values of server_version_num.</summary>
+internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsForward, IReadOnlyList<ObservedObject> Objects)
+{
+    public bool WantsReverseReplication { get; init; } = true;
+
+    public long PauseCopyBytes { get; init; } = 16 << 20;
+
+    /// <summary>How far the target's counters are behind the source's.</summary>
+    public Counters Lag { get; init; }
+
+    public bool HasHigherWalPosition { get; init; }
+
+    public Func<string, bool> Accepts { get; init; } = _ => false;
+
+    public static CopyFacts Observe(ServerPair servers)
+    {
+        using Session source = servers.Source.Open();
+        using Session target = servers.Target.Open();
+        string extensions = target.Value<string>(
+            "SELECT json_object_agg(name, default_version)::text FROM pg_available_extensions"
+        );
+        // A template's objects matter only to pg_upgrade.
+        List<Database> databases = servers.Source.Databases().FindAll(each => servers.Cutover.IsForward || !each.IsTemplate);
+        var objects = new List<ObservedObject>[databases.Count];
+        Concurrently.ForEach([.. databases.Index()], 3, each => objects[each.Index] = Read(servers, each.Item, extensions));
+        const string Version = "SELECT current_setting('server_version_num')::int";
+        return new(
+            source.Value<int>(Version),
+            target.Value<int>(Version),
+            servers.Cutover.IsForward,
+            [.. objects.SelectMany(found => found)]
+        )
+        {
+            WantsReverseReplication = servers.Options.WantsReverseReplication && !servers.Cutover.IsShadow,
+            PauseCopyBytes = (long)servers.Options.PauseCopyMegabytes << 20,
+            Lag = Counters.Lag(source, target),
+            HasHigherWalPosition = servers.Target.WalPosition() > servers.Source.WalPosition(),
+            Accepts = servers.Options.Accepts,
+        };
+    }
+
+    public IEnumerable<ObservedObject> With(Trait? trait) => Objects.Where(found => found.Trait == trait);
+
+    private static List<ObservedObject> Read(ServerPair servers, Database database, string extensions)
+    {
+        Tool psql = servers.Source.Psql(database.Name).WithVariable("TARGET_EXTENSIONS", extensions).Set("schema", "pg_temp");
+        return
+        [
+            .. RawText
+                .Decode(psql.Scripts("tables", "observe").Run())
+                .Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => line.Split('|', 3))
+                .Select(parts => new ObservedObject(
+                    Enum.Parse<Trait>(parts[0]),
+                    parts[2],
+                    long.Parse(parts[1], CultureInfo.InvariantCulture),
+                    database.Oid
+                )),
+        ];
+    }
+}

@@ -1,0 +1,60 @@
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Copying;
+
+/// <summary>
+/// A server's next transaction id and OID. Clients can store both, so the target must continue beyond the source. A running
+/// server cannot set them, and therefore uses up values. A new epoch would be quicker, but no rollback could follow it.
+/// </summary>
+internal readonly record struct Counters(long Transactions, long Oids)
+{
+    /// <summary>This many take a few seconds.</summary>
+    public const long Quick = 1_000_000;
+
+    /// <summary>Every copy uses up this many if it must.</summary>
+    public const long Usual = 10_000_000;
+
+    /// <summary>The limit for a server that is known to store the values.</summary>
+    public const long Most = 200_000_000;
+
+    // With this lead, the pause seldom has anything left to do.
+    private const long Lead = 5000;
+    private const string NextOid = "pg_nextoid('pg_largeobject_metadata', 'oid', 'pg_largeobject_metadata_oid_index')";
+
+    public static Counters Lag(Session source, Session target)
+    {
+        (Counters from, Counters to) = (Read(source), Read(target));
+        return new(from.Transactions - to.Transactions, from.Oids - to.Oids);
+    }
+
+    /// <summary>Moves each counter of the target ahead, unless it lags by more than its limit.</summary>
+    /// <returns>Whether both are ahead.</returns>
+    public static bool Advance(Server source, Server target, Counters limits)
+    {
+        using Session from = source.Open();
+        using Session to = target.Open();
+        return Advance(from, to, limits, Lead);
+    }
+
+    /// <summary>The same for a source that hands out no more values.</summary>
+    public static void Finish(Session source, Session target) => Advance(source, target, new(Usual, Usual), lead: 0);
+
+    private static bool Advance(Session source, Session target, Counters limits, long lead)
+    {
+        Counters lag = Lag(source, target);
+        long transactions = lag.Transactions <= limits.Transactions ? lag.Transactions + lead : 0;
+        long oids = lag.Oids <= limits.Oids ? lag.Oids + lead : 0;
+        // They commit, because txid_status() should say so of a stored id.
+        if (transactions > 0)
+            target.Execute($"DO $$BEGIN FOR n IN 1..{transactions} LOOP PERFORM txid_current(); COMMIT; END LOOP; END$$");
+        if (oids > 0)
+            target.Execute($"DO $$BEGIN FOR n IN 1..{oids} LOOP PERFORM {NextOid}; END LOOP; END$$");
+        // The final copy has flushed the WAL already, and only a transaction that has written to it does so again.
+        if (lead == 0 && Math.Max(transactions, oids) > 0)
+            target.Execute("SELECT txid_current(), pg_create_restore_point('vmproxy_cutover')");
+        return lag.Transactions <= limits.Transactions && lag.Oids <= limits.Oids;
+    }
+
+    private static Counters Read(Session session) =>
+        session.Query($"SELECT txid_current(), {NextOid}::bigint", row => new Counters(row.GetInt64(0), row.GetInt64(1)))[0];
+}

@@ -1,0 +1,95 @@
+namespace VersionManager.Recipes.Postgresql.Copying;
+
+/// <summary>What a server does when a bug strikes.</summary>
+internal enum BugRole
+{
+    Publisher,
+    Subscriber,
+
+    /// <summary>pg_upgrade takes the data from a version without the change to one with it.</summary>
+    Upgrade,
+}
+
+internal enum BugAction
+{
+    /// <summary>The pause copies the tables. If they are too large, the copy is logical, or nothing replicates back.</summary>
+    AvoidReplication,
+
+    AvoidPhysicalCopy,
+    Reindex,
+    Warn,
+    Refuse,
+}
+
+/// <summary>An entry of PostgreSQL's release notes that affects a copy.</summary>
+/// <param name="Releases">The releases whose notes have the entry, oldest first. They are also its source.</param>
+/// <param name="Role">The server that must have the fix.</param>
+/// <param name="Condition">The objects that it affects, or null for any.</param>
+/// <param name="Action">What the recipe does.</param>
+/// <param name="Effect">What goes wrong otherwise.</param>
+internal sealed record KnownBug(string Releases, BugRole Role, Trait? Condition, BugAction Action, string Effect)
+{
+    /// <summary>Whether a server_version_num precedes the fix of its major version.</summary>
+    public bool Affects(int version) => Numbers().Any(number => number / 10000 == version / 10000 && version < number);
+
+    /// <summary>Whether an upgrade crosses the change. A later major version has it from the start.</summary>
+    public bool Affects(int from, int to) => Releases == "" || (!Has(from) && Has(to));
+
+    private bool Has(int version) => version >= Numbers().First() && !Affects(version);
+
+    private IEnumerable<int> Numbers() =>
+        Releases.Split(' ').Select(Version.Parse).Select(release => (release.Major * 10000) + release.Minor);
+}
+
+/// <summary>
+/// From the release notes of PostgreSQL 12 to 18. Left out are bugs in features that the recipe does not use, such as table
+/// synchronization, streaming and publishing through a partition's root, and notes on indexes that every physical copy rebuilds
+/// or checks. identities.sql works around the keys that are not logged before 12.11, 13.7 and 14.3.
+/// </summary>
+internal static class KnownBugs
+{
+    public static readonly KnownBug[] All =
+    [
+        new(
+            "12.15 13.11 14.8 15.3",
+            BugRole.Subscriber,
+            Trait.DroppedColumn,
+            BugAction.AvoidReplication,
+            "skips updates and deletes in a table that has a dropped column and no key"
+        ),
+        new(
+            "15.6 16.2",
+            BugRole.Publisher,
+            Trait.AddedDefault,
+            BugAction.AvoidReplication,
+            "identifies a row by NULL instead of the default of a column that was added later"
+        ),
+        new(
+            "12.3",
+            BugRole.Subscriber,
+            Trait.GeneratedColumn,
+            BugAction.AvoidReplication,
+            "mishandles generated columns in replicated updates"
+        ),
+        new("12.13 13.9 14.11 15.6", BugRole.Publisher, null, BugAction.Warn, "can decode with the wrong catalog snapshot"),
+        new("12.14 13.10 14.7 15.2", BugRole.Publisher, null, BugAction.Warn, "can use freed memory when decoding resumes"),
+        new("12.20 13.16 14.13 15.8 16.4", BugRole.Publisher, null, BugAction.Warn, "can start a slot inside a transaction"),
+        new("13.18 14.15 15.10 16.6 17.2", BugRole.Publisher, null, BugAction.Warn, "can remove WAL that a slot needs"),
+        new("16.5", BugRole.Subscriber, null, BugAction.Warn, "can skip a transaction when its apply worker exits"),
+        new("16.9 17.5", BugRole.Subscriber, null, BugAction.Warn, "can apply a transaction twice after a caught error"),
+        new("18.2", BugRole.Upgrade, Trait.LtreeIndex, BugAction.Reindex, "folds the case of labels differently"),
+        // An index keeps its merged entries when its server is updated, so this applies to all versions.
+        new("", BugRole.Upgrade, Trait.BpcharIndex, BugAction.Reindex, "merged values with different padding before 15.20"),
+        // These two are from the checks of pg_upgrade.
+        new("16.0", BugRole.Upgrade, Trait.AclColumn, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses the type aclitem"),
+        new("", BugRole.Upgrade, Trait.RegColumn, BugAction.AvoidPhysicalCopy, "pg_upgrade refuses most reg* types"),
+        // From the notes of 13.22, 14.19, 15.14, 16.10 and 17.6, which only detect it.
+        new(
+            "",
+            BugRole.Upgrade,
+            Trait.NullableChild,
+            BugAction.Refuse,
+            "no copy can restore a column that lacks the NOT NULL of its parent table (run ALTER TABLE ... SET NOT NULL)"
+        ),
+    ];
+}

@@ -1,0 +1,64 @@
+# The tables of extensions keep their rows in logical copies, forward and back.
+
+BeforeAll {
+    $files = Convert-Path (Join-Path $PSScriptRoot 'postgresql')
+    . (Join-Path $files 'Helpers.ps1')
+
+    function Start-Server([string] $Older, [string] $Newer, [string] $Script) {
+        Start-CutoverFleet -Demo $demo
+        Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0 @{} @{ POSTGRES_BIN = $Older })
+        Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0 @{} @{ POSTGRES_BIN = $Newer })
+        $null = Invoke-Sql 'CREATE DATABASE shop', '\connect shop', "\include '$files/$Script'" postgres
+    }
+
+    function Assert-RoundTrip([string] $Method, [string] $Follows) {
+        Wait-Cleanup
+        $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD $Method -Node $demo.VmNodes
+        $null = Set-AppSetting postgresql POSTGRES_REVERSE_REPLICATION $Follows -Node $demo.VmNodes
+        foreach ($version in '2.0', '1.0') {
+            Invoke-Sql 'CALL write()'
+            $before = Get-Contents
+            $before.Count | Should -BeGreaterThan 5
+            Switch-Postgresql $version
+            # A newer version of an extension may have further tables.
+            $after = Get-Contents
+            $before | Where-Object { $_ -cnotin $after } | Should -BeNullOrEmpty -Because "version $version must have it"
+        }
+    }
+}
+
+Describe 'The postgresql recipe from PostGIS 3.4 to 3.6' -Tag Recipes {
+    BeforeAll {
+        if (-not (Get-Command micromamba -ErrorAction Ignore)) { throw 'These tests need micromamba, for PostGIS.' }
+        $demo = New-PostgresqlDemo
+        Start-Server (Install-CondaPackage 'postgis=3.4') (Install-CondaPackage 'postgis=3.6') postgis.sql
+    }
+
+    AfterAll { Close-Demo -Demo $demo }
+
+    It 'keeps edited, deleted and added reference systems, with reverse replication set to <_>' -ForEach 'yes', 'no' {
+        Assert-RoundTrip logical $_
+    }
+
+    It 'names the topology, whose tables have changed, and copies it physically instead' {
+        Wait-Cleanup
+        $null = Invoke-Sql 'CREATE EXTENSION postgis_topology', "SELECT topology.CreateTopology('roads', 4326)",
+            "SELECT topology.TopoGeo_AddLineString('roads', 'SRID=4326;LINESTRING(0 0, 1 1)')"
+        { Test-PostgresqlSwitch 2.0 } | Should -Throw '*postgis_topology is 3.4*has other columns*POSTGRES_COPY_METHOD*'
+        Assert-RoundTrip auto no
+    }
+}
+
+Describe "The postgresql recipe with Debian's extensions" -Tag Recipes {
+    BeforeAll {
+        $demo = New-PostgresqlDemo
+        $programs = Get-ProgramFolder postgresql 1.0
+        Start-Server $programs $programs extensions.sql
+    }
+
+    AfterAll { Close-Demo -Demo $demo }
+
+    It 'keeps their rows and sequences, with reverse replication set to <_>' -ForEach 'yes', 'no' {
+        Assert-RoundTrip logical $_
+    }
+}

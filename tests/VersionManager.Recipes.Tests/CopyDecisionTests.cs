@@ -1,0 +1,121 @@
+using VersionManager.Recipes.Postgresql.Copying;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class CopyDecisionTests
+{
+    private const long Large = 17 << 20;
+
+    [Theory]
+    [InlineData("DroppedColumn", 140005, 180006, "Physical", true)]
+    [InlineData("DroppedColumn", 140005, 180006, "Logical", true)]
+    [InlineData("DroppedColumn", 120014, 180006, "Logical", true)]
+    [InlineData("DroppedColumn", 140008, 180006, "Physical", false)]
+    [InlineData("DroppedColumn", 140008, 150002, "Physical", true)]
+    [InlineData("DroppedColumn", 140008, 150002, "Logical", false)]
+    [InlineData("DroppedColumn", 140008, 150003, "Physical", false)]
+    [InlineData("AddedDefault", 150005, 180006, "Logical", true)]
+    [InlineData("AddedDefault", 140005, 160001, "Physical", true)]
+    [InlineData("AddedDefault", 140005, 160002, "Physical", false)]
+    [InlineData("GeneratedColumn", 120002, 180006, "Logical", true)]
+    [InlineData("GeneratedColumn", 120003, 180006, "Logical", false)]
+    public void Avoided_Upgrade_HasTraitsOfBothDirections(string trait, int from, int to, string method, bool isAvoided)
+    {
+        var decision = new CopyDecision(Facts(from, to, Enum.Parse<Trait>(trait)), Enum.Parse<CopyMethod>(method));
+        Assert.Equal(isAvoided, decision.Avoided().Contains(Enum.Parse<Trait>(trait)));
+        Assert.Null(decision.ReverseObstacle());
+    }
+
+    [Fact]
+    public void Avoided_WithoutReverseReplication_IgnoresTheWayBack()
+    {
+        CopyFacts facts = Facts(140005, 180006, Trait.DroppedColumn) with { WantsReverseReplication = false };
+        Assert.Empty(new CopyDecision(facts, CopyMethod.Physical).Avoided());
+    }
+
+    [Fact]
+    public void Avoided_FullRollback_HasOnlyThePublishersTraits()
+    {
+        CopyFacts facts = Facts(150001, 140005, Trait.DroppedColumn) with { IsForward = false };
+        Assert.Equal([Trait.AddedDefault], new CopyDecision(facts, CopyMethod.Logical).Avoided());
+    }
+
+    [Fact]
+    public void ReverseObstacle_TableTooLargeForThePause_NamesItAndStreamsForward()
+    {
+        var decision = new CopyDecision(Facts(140005, 180006, Trait.DroppedColumn, Large), CopyMethod.Physical);
+        Assert.Matches("PostgreSQL 14.5 .* the object", decision.ReverseObstacle());
+        Assert.Empty(decision.Avoided());
+        Assert.Equal([Trait.DroppedColumn], decision.UnsafeBackward());
+    }
+
+    [Theory]
+    [InlineData("DroppedColumn", Large, 140008, 150002, true)]
+    [InlineData("DroppedColumn", 0, 140008, 150002, false)]
+    [InlineData("DroppedColumn", Large, 140005, 150003, false)]
+    [InlineData("AclColumn", 0, 150018, 170000, true)]
+    [InlineData("AclColumn", 0, 160000, 170000, false)]
+    [InlineData("AclColumn", 0, 140005, 150018, false)]
+    [InlineData("RegColumn", 0, 170000, 180006, true)]
+    public void PhysicalObstacle_Object_DependsOnVersions(string trait, long bytes, int from, int to, bool isObstacle) =>
+        Assert.Equal(isObstacle, CopyDecision.PhysicalObstacle(Facts(from, to, Enum.Parse<Trait>(trait), bytes)) is not null);
+
+    [Theory]
+    [InlineData(140005, 180002, true)]
+    [InlineData(180001, 180006, true)]
+    [InlineData(180002, 180006, false)]
+    [InlineData(140005, 170009, false)]
+    public void Reindexed_Ltree_WhenTheUpgradeCrossesTheChange(int from, int to, bool isRebuilt) =>
+        Assert.Equal(
+            isRebuilt,
+            new CopyDecision(Facts(from, to, Trait.LtreeIndex), CopyMethod.Physical).Reindexed().Contains(Trait.LtreeIndex)
+        );
+
+    [Theory]
+    [InlineData("TransactionId", Counters.Quick, "Logical", "", "")]
+    [InlineData("TransactionId", Counters.Most, "Logical", "", "note")]
+    [InlineData("TransactionId", Counters.Most + 1, "Logical", "", "problem")]
+    [InlineData("TransactionId", Counters.Most + 1, "Followed", "", "problem")]
+    [InlineData("TransactionId", Counters.Most + 1, "Physical", "", "")]
+    [InlineData("TransactionId", Counters.Most + 1, "Logical", "transaction_ids", "warning")]
+    [InlineData("GeneratedColumn", Counters.Usual, "Logical", "", "note")]
+    [InlineData("GeneratedColumn", Counters.Usual + 1, "Logical", "", "warning")]
+    [InlineData("WalPosition", 0, "Physical", "", "warning")]
+    [InlineData("WalPosition", 0, "Logical", "", "problem")]
+    [InlineData("WalPosition", 0, "Logical", "wal_positions", "")]
+    [InlineData("CatalogOid", 0, "Physical", "", "warning")]
+    [InlineData("CatalogOid", 0, "Logical", "", "problem")]
+    [InlineData("CatalogOid", 0, "Logical", "object_ids", "")]
+    [InlineData("NullableChild", 0, "Physical", "", "problem")]
+    public void Findings_StoredValues_HaveTheirSeverity(string trait, long lag, string method, string accepted, string severity)
+    {
+        CopyFacts facts = Facts(170009, 180006, Enum.Parse<Trait>(trait)) with
+        {
+            Lag = new(lag, 0),
+            Accepts = name => name == accepted,
+        };
+        IEnumerable<string> findings = new CopyDecision(facts, Enum.Parse<CopyMethod>(method)).Findings();
+        Assert.Equal(severity, string.Join(' ', findings.Select(line => line.Split('|')[0])));
+    }
+
+    [Fact]
+    public void Findings_OldMinorVersion_WarnsOncePerServer()
+    {
+        string warning = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
+        Assert.Matches(@"^warning\|PostgreSQL 16.4 .*remove WAL.*skip a transaction", warning);
+    }
+
+    [Theory]
+    [InlineData("LargeObject", Counters.Quick, false)]
+    [InlineData("LargeObject", Counters.Quick + 1, true)]
+    [InlineData("CatalogOid", 0, true)]
+    [InlineData("ExtensionTables", 0, true)]
+    public void PrefersPhysical_WhatADumpWouldChange_IsTrue(string trait, long oids, bool expected) =>
+        Assert.Equal(
+            expected,
+            CopyDecision.PrefersPhysical(Facts(170009, 180006, Enum.Parse<Trait>(trait)) with { Lag = new(0, oids) })
+        );
+
+    private static CopyFacts Facts(int from, int to, Trait trait, long bytes = 8192) =>
+        new(from, to, IsForward: true, [new(trait, "the object", bytes)]);
+}
