@@ -1,13 +1,14 @@
 # pgbench beside the recorded clients, in a replicated topology.
 
 function Start-PostgresqlStandbysLoad {
-    param([pscustomobject] $Demo)
+    param([pscustomobject] $Demo, [string[]] $Option = @())
     $null = Invoke-PostgresqlClient -Demo $Demo -Program pgbench -ArgumentList '--initialize', '--quiet'
     $pgbench = Join-Path (Get-DemoProgram -Demo $Demo -Version 2.0) 'pgbench'
-    $endpoint = Get-CutoverEndpoint -Demo $Demo
+    $endpoint = @(Get-CutoverEndpoint -Demo $Demo)[0]
     $connection = "host=$($endpoint.address) port=$($endpoint.port) user=postgres dbname=shop " +
         'target_session_attrs=read-write connect_timeout=30 tcp_user_timeout=30000 keepalives_idle=1 keepalives_interval=1'
-    $start = [Diagnostics.ProcessStartInfo]::new((Join-Path $PSScriptRoot 'run-pgbench.sh'), [string[]]($pgbench, $connection))
+    $arguments = [string[]]($pgbench, $connection) + $Option
+    $start = [Diagnostics.ProcessStartInfo]::new((Join-Path $PSScriptRoot 'run-pgbench.sh'), [string[]]$arguments)
     $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
     $start.Environment['PGPASSWORD'] = $Demo.Driver.Password
     $null = 'PGHOSTADDR', 'PGSERVICE' | ForEach-Object { $start.Environment.Remove($_) }

@@ -64,6 +64,9 @@ internal sealed record FollowState(string Cutover, List<Database> Streamed, Base
     /// <summary>Why the older version no longer follows. Nothing resumes replication once this is set.</summary>
     public string? Ended { get; init; }
 
+    /// <summary>The tables that differed, if that is why it has ended.</summary>
+    public string? Differences { get; init; }
+
     /// <summary>Whether both servers are rid of the recipe's objects again.</summary>
     public bool IsRemoved { get; init; }
 

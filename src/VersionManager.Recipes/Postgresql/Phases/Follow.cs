@@ -185,9 +185,10 @@ internal sealed class Follow(ServerPair servers)
             _hook.Readiness(isVerified, $"Version {Older.Version} follows{(isVerified ? "" : ", and is being verified")}.", lag);
             return;
         }
-        string reason = $"version {Older.Version} differs in {DifferenceException.List(evidence.Differences)}";
+        string tables = DifferenceException.List(evidence.Differences);
+        string reason = $"version {Older.Version} differs in {tables}";
         using (ServerPair.Lock())
-            Maintain(state with { Ended = reason });
+            Maintain(state with { Ended = reason, Differences = tables });
         _hook.Readiness(false, $"Reverse replication has ended, because {reason}.");
     }
 }

@@ -17,8 +17,8 @@ internal sealed class Precopy(ServerPair servers)
     private readonly ReverseReplication _reverse = new(servers);
     private readonly PatroniCluster _patroni = new(servers);
 
-    // What differed in a follower that has been replaced by a full copy.
-    private IReadOnlyList<string> _replaced = [];
+    // What was wrong in a follower. If a full copy replaces it, the evidence still names that.
+    private readonly List<string> _replaced = [];
 
     public void Run()
     {
@@ -61,7 +61,11 @@ internal sealed class Precopy(ServerPair servers)
 
     private CopyPlan? FromFollower()
     {
-        if (_cutover.IsForward || _reverse.Usable(out _) is not FollowState state)
+        if (_cutover.IsForward)
+            return null;
+        if (_reverse.State?.Differences is string earlier)
+            _replaced.Add($"all data, after a difference in {earlier}");
+        if (_reverse.Usable(out _) is not FollowState state)
             return null;
         try
         {
@@ -70,7 +74,6 @@ internal sealed class Precopy(ServerPair servers)
         catch (HookException error)
         {
             _hook.Warn($"The rollback copies everything, because reverse replication failed. {error.Message}");
-            _replaced = (error as DifferenceException)?.Objects ?? [];
             return null;
         }
     }
@@ -171,7 +174,9 @@ internal sealed class Precopy(ServerPair servers)
         Evidence evidence = verifier.BeforePause(age, canRepair: !_cutover.IsShadow && ConsumerSlot.Read(source).Count == 0);
         // Indexes and columns differ after DDL, which is the better explanation.
         Replication.AssertUnchanged(servers.Source, evidence.Differences.Count > 0 ? plan.Streamed : []);
-        Verifier.Conclude(_hook, evidence with { Repaired = [.. _replaced, .. evidence.Repaired] });
+        evidence = evidence with { Repaired = [.. _replaced, .. evidence.Repaired] };
+        _replaced.AddRange([.. evidence.Differences, .. evidence.Repaired]);
+        Verifier.Conclude(_hook, evidence);
     }
 
     private void Finish(CopyPlan plan)

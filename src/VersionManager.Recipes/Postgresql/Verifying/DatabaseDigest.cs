@@ -48,7 +48,8 @@ internal sealed class DatabaseDigest(uint oid, Func<Session> connect, ServerStat
                 """
                 SELECT oid::bigint, coalesce(CASE WHEN oid IN (SELECT relation FROM pg_locks WHERE mode = 'AccessExclusiveLock')
                     THEN relpages * 8192::bigint ELSE pg_table_size(oid) END, 0)
-                FROM pg_class WHERE relkind IN ('r', 'm') AND relpersistence <> 't' AND (oid >= 16384 OR relname ~ '^pg_largeobject')
+                FROM pg_class
+                WHERE relkind IN ('r', 'm') AND relpersistence <> 't' AND (oid >= 16384 OR relname ~ '^pg_largeobject')
                 """,
                 row => ((uint)row.GetInt64(0), row.GetInt64(1))
             )

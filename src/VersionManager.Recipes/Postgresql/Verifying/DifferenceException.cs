@@ -8,8 +8,6 @@ internal sealed class DifferenceException(IReadOnlyList<string> objects)
 {
     private const int Shown = 10;
 
-    public IReadOnlyList<string> Objects => objects;
-
     public static string List(IReadOnlyList<string> objects) =>
         string.Join(", ", objects.Take(Shown)) + (objects.Count > Shown ? $" and {objects.Count - Shown} more" : "");
 }

@@ -99,7 +99,8 @@ internal sealed class Meeting(ServerDigest source, ServerDigest target, int inde
                             RAISE lock_not_available;
                         END IF;
                         EXECUTE format('LOCK ONLY %I.%I IN SHARE MODE', VARIADIC coalesce(
-                            (pg_identify_object_as_address('pg_class'::regclass, {locked.Oid}, 0)).object_names, ARRAY['?', '?']));
+                            (pg_identify_object_as_address('pg_class'::regclass, {locked.Oid}, 0)).object_names,
+                            ARRAY['dropped', 'dropped']));
                     END $$
                     """
                 );

@@ -82,7 +82,7 @@ internal sealed class ServerDigest : IDisposable
         return !choices.Any(Tables.Any);
     }
 
-    /// <summary>Brings every digest up to date, on a server that takes no writes. Unlogged tables have no WAL to rely on.</summary>
+    /// <summary>Brings every digest up to date, on a server that takes no writes. Unlogged tables are read in full.</summary>
     public void Complete(CancellationToken killed)
     {
         Advance(Databases[0]);

@@ -104,6 +104,11 @@ internal sealed class Verifier : IDisposable
         List<Comparison> results = _servers.Hook.ComparesEverything
             ? _pass.Run(_ => true, _ => true, isUpgraded: false, isBackground: false)
             : _pass.Run(table => _started - table.State.ReadAt > PassInterval, IsIndexDue, isUpgraded: false, isBackground: true);
+        if (_pass.Repaired.Count > 0)
+        {
+            _pair.State.Rebuilt.UnionWith(_pass.Repaired);
+            _pair.State.Save(_servers.Options);
+        }
         bool IsRecent(string name) => _started - _pair.State.Busy[name] < BusyLimit && !_pair.State.Suspects.Contains(name);
         isVerified = results
             .Where(table => table.Table.IsStreamed)
@@ -220,7 +225,7 @@ internal sealed class Verifier : IDisposable
         int waiting = indexed.Count(table => table.State.IndexesCheckedAt is null);
         return evidence with
         {
-            Repaired = [.. _pass.Repaired],
+            Repaired = [.. _pass.Repaired.Union(isPaused ? [] : _pair.State.Rebuilt)],
             NotCompared =
             [
                 .. evidence.NotCompared,

@@ -11,7 +11,7 @@ namespace VersionManager.Recipes.Postgresql.Verifying;
 /// </summary>
 internal sealed class VerifierState
 {
-    /// <summary>The layout of this cache and the host's boot, since a power failure can leave any mix of old and new files.</summary>
+    /// <summary>This cache's format and the host's boot, since a power failure can leave a mix of old and new files.</summary>
     public string Epoch { get; set; } = "";
 
     /// <summary>By version.</summary>
@@ -22,6 +22,9 @@ internal sealed class VerifierState
 
     /// <summary>The tables that have differed once, and are being read again.</summary>
     public HashSet<string> Suspects { get; set; } = [];
+
+    /// <summary>The indexes that the background pass has rebuilt. Later reports and the next switch name them too.</summary>
+    public HashSet<string> Rebuilt { get; set; } = [];
 
     public static string Folder(Options options) => Path.Join(options.State, "verification");
 

@@ -1,6 +1,6 @@
 namespace VersionManager.Recipes.Postgresql.Verifying;
 
-/// <summary>A set of written blocks that takes bounded memory. When it is full, its largest file counts as written entirely.</summary>
+/// <summary>Written blocks in bounded memory. When the set is full, its largest file counts as written entirely.</summary>
 internal sealed class WriteSet(HashSet<BlockWrite> writes, int capacity = 200_000)
 {
     private int _limit;

@@ -95,11 +95,11 @@ internal sealed class WriteTracker(ServerState state, int major)
         Dictionary<uint, (bool IsAborted, bool IsFinal)> ended = session
             .Query(
                 """
-                SELECT short, status IS NOT DISTINCT FROM 'aborted', current_setting('transaction_isolation') = 'read committed'
+                SELECT short, status = 'aborted', current_setting('transaction_isolation') = 'read committed'
                 FROM txid_current_snapshot() snapshot, txid_snapshot_xmax(snapshot) top, unnest($1::text::bigint[]) short,
                     CAST(top + ((short - top + 2147483648) & 4294967295) - 2147483648 AS bigint) id,
-                    CAST(CASE WHEN txid_visible_in_snapshot(id, snapshot) THEN txid_status(id) ELSE 'in progress' END AS text) status
-                WHERE status IS DISTINCT FROM 'in progress'
+                    concat(CASE WHEN txid_visible_in_snapshot(id, snapshot) THEN txid_status(id) ELSE 'in progress' END) status
+                WHERE status <> 'in progress'
                 """,
                 row => ((uint)row.GetInt64(0), (row.GetBoolean(1), row.GetBoolean(2))),
                 $"{{{string.Join(',', _uncommitted.Writes.Select(write => write.Transaction).Distinct())}}}"

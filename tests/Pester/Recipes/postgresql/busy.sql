@@ -1,0 +1,15 @@
+-- A load that writes to one hot row, to a table without a key, and to the first ten rows of each table named in seeds.
+CREATE TABLE seeds (name text PRIMARY KEY);
+CREATE TABLE hot AS SELECT 0 AS n;
+CREATE TABLE ledger (n int);
+
+CREATE PROCEDURE write(pick int) LANGUAGE plpgsql AS $$
+DECLARE seed text := (SELECT name FROM seeds OFFSET pick % greatest(1, (SELECT count(*) FROM seeds)) LIMIT 1);
+BEGIN
+    BEGIN
+        EXECUTE format('UPDATE %I SET n = n + 1 WHERE id = %s', coalesce(seed, 'none'), 1 + pick % 10);
+    EXCEPTION WHEN undefined_table THEN NULL;
+    END;
+    INSERT INTO ledger VALUES (pick);
+    UPDATE hot SET n = n + 1;
+END $$;
