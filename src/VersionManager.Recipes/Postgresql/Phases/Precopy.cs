@@ -138,6 +138,22 @@ internal sealed class Precopy(ServerPair servers)
 
     private CopyPlan Synchronize(CopyPlan plan, bool isNew)
     {
+        CatchUp(plan);
+        _hook.Begin(0.9, "Verifying the copy");
+        Verify(plan, isNew);
+        // The verifier has competed with replication.
+        CatchUp(plan);
+        _hook.Activity = null;
+        using Session server = servers.Source.Open();
+        return plan with
+        {
+            Baseline = plan.Baseline.AssertUnchanged(servers.Source, server),
+            Standbys = _cutover.IsShadow ? [] : Standby.Of(server),
+        };
+    }
+
+    private void CatchUp(CopyPlan plan)
+    {
         foreach (Database database in plan.Streamed)
         {
             using Session source = servers.Source.Open(database.Name);
@@ -146,15 +162,6 @@ internal sealed class Precopy(ServerPair servers)
             _replication.StartWatching();
             _replication.CatchUp(source, target);
         }
-        _hook.Begin(0.9, "Verifying the copy");
-        Verify(plan, isNew);
-        _hook.Activity = null;
-        using Session server = servers.Source.Open();
-        return plan with
-        {
-            Baseline = plan.Baseline.AssertUnchanged(servers.Source, server),
-            Standbys = _cutover.IsShadow ? [] : Standby.Of(server),
-        };
     }
 
     private void Verify(CopyPlan plan, bool isNew)
@@ -174,7 +181,12 @@ internal sealed class Precopy(ServerPair servers)
         Evidence evidence = verifier.BeforePause(age, canRepair: !_cutover.IsShadow && ConsumerSlot.Read(source).Count == 0);
         // Indexes and columns differ after DDL, which is the better explanation.
         Replication.AssertUnchanged(servers.Source, evidence.Differences.Count > 0 ? plan.Streamed : []);
-        evidence = evidence with { Repaired = [.. _replaced, .. evidence.Repaired] };
+        string[] standbys = _cutover.Members.Length > 1 ? ["standbys: they replay the WAL of the verified primary"] : [];
+        evidence = evidence with
+        {
+            Repaired = [.. _replaced, .. evidence.Repaired],
+            NotCompared = [.. standbys, .. evidence.NotCompared],
+        };
         _replaced.AddRange([.. evidence.Differences, .. evidence.Repaired]);
         Verifier.Conclude(_hook, evidence);
     }
