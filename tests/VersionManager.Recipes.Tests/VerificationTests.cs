@@ -44,6 +44,16 @@ public sealed class VerificationTests
     }
 
     [Fact]
+    public void Oversized_AreUnstreamedTablesBeyondTheLimitOfTheirDatabase()
+    {
+        var streamed = new Comparison("shop", Orders, Verdict.Equal, Rows, 9 << 20);
+        Comparison unstreamed = streamed with { Table = Orders with { IsStreamed = false } };
+
+        Assert.Empty(Comparison.Oversized([streamed, unstreamed, unstreamed with { Database = "other" }], 16));
+        Assert.Equal(2, Comparison.Oversized([streamed, unstreamed, unstreamed], 16).Length);
+    }
+
+    [Fact]
     public void Summarize_CountsOnlyEqualTablesAndExplainsTheOthers()
     {
         Comparison Named(string name, Verdict verdict, bool isStreamed = true) =>

@@ -175,14 +175,18 @@ internal sealed class Follow(ServerPair servers)
 
     private void Verify(FollowState state, long lag)
     {
-        Evidence evidence;
-        bool isVerified;
-        using (var verifier = new Verifier(servers, state.Streamed))
-            evidence = verifier.InBackground(checksIndexes: true, out isVerified);
+        var verifier = new Verifier(servers, state.Streamed);
+        (Evidence evidence, bool isVerified, string[] oversized) = verifier.InBackground(checksIndexes: true);
+        verifier.Dispose();
         _hook.Report(evidence);
         if (evidence.Differences.Count == 0)
         {
-            _hook.Readiness(isVerified, $"Version {Older.Version} follows{(isVerified ? "" : ", and is being verified")}.", lag);
+            string status =
+                oversized.Length > 0
+                    ? $", except in {DifferenceException.List(oversized)}. Add a key, or raise POSTGRES_PAUSE_COPY_MB"
+                : isVerified ? ""
+                : ", and is being verified";
+            _hook.Readiness(isVerified, $"Version {Older.Version} follows{status}.", lag, isStalled: oversized.Length > 0);
             return;
         }
         string tables = DifferenceException.List(evidence.Differences);

@@ -57,7 +57,7 @@ internal sealed class HeldCopy(ServerPair servers)
     private void Verify(CopyPlan plan, long lag)
     {
         using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
-        Evidence evidence = verifier.InBackground(checksIndexes: false, out _);
+        Evidence evidence = verifier.InBackground(checksIndexes: false).Evidence;
         servers.Hook.Report(evidence);
         if (evidence.Differences.Count > 0)
             servers.Hook.Readiness(false, new DifferenceException(evidence.Differences).Message);

@@ -56,6 +56,16 @@ internal sealed record Comparison(string Database, Table Table, Verdict Verdict,
         different.All(table => table is { Verdict: Verdict.OtherRows, Table.IsRepairable: true })
         && different.Sum(table => table.Bytes) <= limit;
 
+    /// <summary>The tables that the pause would copy, in the databases where they exceed a limit in megabytes.</summary>
+    public static string[] Oversized(IEnumerable<Comparison> tables, int limit) =>
+        [
+            .. tables
+                .Where(table => table.Table is { IsStreamed: false, IsRepairable: true })
+                .GroupBy(table => table.Database)
+                .Where(database => database.Sum(table => table.Bytes) >> 20 > limit)
+                .SelectMany(database => database.OrderByDescending(table => table.Bytes).Select(table => table.Name)),
+        ];
+
     /// <summary>Sums up for the operator. Before the pause, the coverage is that of the streamed tables.</summary>
     public static Evidence Summarize(string method, IReadOnlyCollection<Comparison> tables, bool isPaused)
     {

@@ -8,7 +8,8 @@ internal sealed class DigestPair : IDisposable
 {
     private const int AttemptsWithoutLock = 8;
 
-    // Under so many writes that no attempt without a lock succeeds, the background pass locks a table this often.
+    // Under so many writes that no attempt without a lock succeeds, the background pass locks a table this often. A migration has
+    // as long to reach the target.
     private static readonly TimeSpan LockInterval = TimeSpan.FromMinutes(1);
 
     private readonly Options _options;
@@ -86,11 +87,11 @@ internal sealed class DigestPair : IDisposable
         foreach (string key in open)
         {
             Comparison result = results[key];
-            bool mayLock =
-                !isBackground || !written.Contains(key) || now - State.Busy.GetValueOrDefault(result.Name, now) > LockInterval;
+            bool isDue = !isBackground || now - State.Busy.GetValueOrDefault(result.Name, now) > LockInterval;
             results[key] =
-                isHeld && result.Verdict == Verdict.OtherDefinition && !isBackground ? result
-                : isHeld && result.Verdict == Verdict.OtherRows && mayLock ? Decide(index, meeting, result)
+                isHeld && result.Verdict == Verdict.OtherDefinition && isDue ? result
+                : isHeld && result.Verdict == Verdict.OtherRows && (isDue || !written.Contains(key))
+                    ? Decide(index, meeting, result)
                 : result with { Verdict = Verdict.Busy };
         }
         foreach (Comparison result in results.Values)

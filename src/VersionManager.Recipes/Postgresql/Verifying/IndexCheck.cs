@@ -49,9 +49,10 @@ internal sealed class IndexCheck : IDisposable
         foreach ((string oid, string name, bool isBtree) in List(described))
         {
             bool canCheck = isBtree && _hasAmcheck;
+            bool isDamaged = altered.Contains(oid);
             try
             {
-                bool isDamaged = altered.Contains(oid) || (canCheck && !Passes(oid));
+                isDamaged = isDamaged || (canCheck && !Passes(oid));
                 if (isDamaged || (!canCheck && !isUpgraded && table.Bytes <= RebuiltBytes && described.Oid >= 16384))
                     _session.Execute($"DO $$BEGIN EXECUTE format('REINDEX INDEX %s', {oid}::regclass); END$$");
                 else if (!canCheck && !isUpgraded)
@@ -59,8 +60,8 @@ internal sealed class IndexCheck : IDisposable
                 if (isDamaged)
                     repaired.Add($"index {name}");
             }
-            // Its expression needs a search path, or it has just been dropped. A failed rebuild is an error.
-            catch (SqlException error) when (error.State.StartsWith("42", StringComparison.Ordinal) && !altered.Contains(oid))
+            // Its expression needs a search path, or it has just been dropped. A failed repair is an error.
+            catch (SqlException error) when (error.State.StartsWith("42", StringComparison.Ordinal) && !isDamaged)
             {
                 skipped.Add($"index {name}: {error.Message}");
             }

@@ -91,6 +91,7 @@ internal sealed class Meeting(ServerDigest source, ServerDigest target, int inde
                     $"""
                     BEGIN;
                     SET LOCAL lock_timeout = '50ms';
+                    SET LOCAL idle_in_transaction_session_timeout = '1s';
                     DO $$
                     BEGIN
                         IF EXISTS (SELECT FROM pg_locks WHERE relation = {locked.Oid} AND database = {_source.Oid}
@@ -104,6 +105,7 @@ internal sealed class Meeting(ServerDigest source, ServerDigest target, int inde
                     END $$
                     """
                 );
+            // This transaction locks several tables. In a deadlock it gives up long before a client does.
             _source.Session.Execute(
                 $"""
                 BEGIN;
@@ -111,6 +113,7 @@ internal sealed class Meeting(ServerDigest source, ServerDigest target, int inde
                 INSERT INTO vmproxy_cutover.markers VALUES ({marker});
                 COMMIT;
                 BEGIN ISOLATION LEVEL REPEATABLE READ;
+                SET LOCAL lock_timeout = '50ms';
                 SELECT
                 """
             );
@@ -118,7 +121,22 @@ internal sealed class Meeting(ServerDigest source, ServerDigest target, int inde
         finally
         {
             if (locked is not null)
-                _locker?.Execute("ROLLBACK");
+                Unlock();
+        }
+    }
+
+    private void Unlock()
+    {
+        try
+        {
+            _locker?.Execute("ROLLBACK");
+        }
+        catch (HookException error)
+        {
+            // This process was too slow, so the server has ended the session and let the writers go on.
+            _locker?.Dispose();
+            _locker = null;
+            throw new SqlException(error.Message, ServerDigest.LockNotAvailable);
         }
     }
 

@@ -6,6 +6,8 @@ namespace VersionManager.Recipes.Postgresql.Verifying;
 /// <summary>Keeps the digests of one server's tables up to date. One thread uses it at a time.</summary>
 internal sealed class ServerDigest : IDisposable
 {
+    public const string LockNotAvailable = "55P03";
+
     // Further databases connect when they are read, so that the recipe takes few of the server's connections.
     private const int KeptSessions = 8;
 
@@ -47,7 +49,7 @@ internal sealed class ServerDigest : IDisposable
 
     /// <summary>Whether a statement has failed only because of a client's lock or DDL, so that it can succeed later.</summary>
     public static bool IsTransient(Exception error) =>
-        error is SqlException { State: "55P03" or "40P01" or "42P01" or "42703" or "3F000" or "55000" };
+        error is SqlException { State: LockNotAvailable or "40P01" or "42P01" or "42703" or "3F000" or "55000" };
 
     public static bool IsUnread(TableDigest table) => table.Total is null && !table.Table.IsUnlogged;
 

@@ -92,8 +92,8 @@ internal sealed class Verifier : IDisposable
 
     /// <summary>Goes on with the background pass for a few seconds, or compares everything if the operator has asked.</summary>
     /// <param name="checksIndexes">Whether the hook has the time to check large indexes.</param>
-    /// <param name="isVerified">Whether every streamed table has been found equal lately.</param>
-    public Evidence InBackground(bool checksIndexes, out bool isVerified)
+    /// <returns>Also whether every streamed table has been found equal lately, and the tables that no pause can copy.</returns>
+    public (Evidence Evidence, bool IsVerified, string[] Oversized) InBackground(bool checksIndexes)
     {
         _pair.OnBoth(server => server.Refresh());
         // The first check waits a minute, so that it delays neither the first report nor an early rollback.
@@ -110,12 +110,16 @@ internal sealed class Verifier : IDisposable
             _pair.State.Save(_servers.Options);
         }
         bool IsRecent(string name) => _started - _pair.State.Busy[name] < BusyLimit && !_pair.State.Suspects.Contains(name);
-        isVerified = results
+        bool isVerified = results
             .Where(table => table.Table.IsStreamed)
             .All(table =>
                 table.Verdict == Verdict.Busy ? IsRecent(table.Name) : table is { Differs: false, Verdict: not Verdict.Unread }
             );
-        return Summarize(results, isPaused: false);
+        return (
+            Summarize(results, isPaused: false),
+            isVerified,
+            Comparison.Oversized(results, _servers.Options.PauseCopyMegabytes)
+        );
     }
 
     /// <summary>Reads what is being written until the token is cancelled, so that the pause has little left to read.</summary>

@@ -87,7 +87,8 @@ internal sealed class WriteTracker(ServerState state, int major)
     }
 
     // A write changes what a query returns only once its transaction has committed, and that leaves no record for the block.
-    // The snapshot does not list subtransactions, so an older snapshot may not see one whose status is committed.
+    // A snapshot does not list subtransactions, so an older snapshot may not see one whose status is committed. Old servers also
+    // report that status while the parent waits for a synchronous standby.
     private void Settle(Session session)
     {
         if (_uncommitted.Writes.Count == 0)
@@ -95,7 +96,9 @@ internal sealed class WriteTracker(ServerState state, int major)
         Dictionary<uint, (bool IsAborted, bool IsFinal)> ended = session
             .Query(
                 """
-                SELECT short, status = 'aborted', current_setting('transaction_isolation') = 'read committed'
+                SELECT short, status = 'aborted', current_setting('transaction_isolation') = 'read committed' AND (
+                    id < txid_snapshot_xmin(snapshot) OR NOT EXISTS (
+                        SELECT FROM txid_snapshot_xip(txid_current_snapshot()) parent WHERE txid_status(parent) = 'committed'))
                 FROM txid_current_snapshot() snapshot, txid_snapshot_xmax(snapshot) top, unnest($1::text::bigint[]) short,
                     CAST(top + ((short - top + 2147483648) & 4294967295) - 2147483648 AS bigint) id,
                     concat(CASE WHEN txid_visible_in_snapshot(id, snapshot) THEN txid_status(id) ELSE 'in progress' END) status
