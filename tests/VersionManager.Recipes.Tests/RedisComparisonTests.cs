@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Phases;
 using VersionManager.Recipes.Redis.Protocol;
@@ -94,6 +95,21 @@ public sealed class RedisComparisonTests
     [InlineData("redis_version:8.6.2", true, "xadd", 0)]
     public void Find_Source_NamesOnlyItsBugs(string info, bool isLogical, string command, int fix) =>
         Assert.Equal(fix, KnownBugs.Find(new Info(info), isLogical, $"cmdstat_{command}:calls=1").SingleOrDefault()?.Source ?? 0);
+
+    [Fact]
+    public void Merge_ServersOfOneGuest_HidesNoFinding()
+    {
+        Evidence merged = GuestEvidence.Merge(
+            new Dictionary<int, Evidence>
+            {
+                [6379] = new("keys", 1, 2, 3, 0.5) { Differences = ["db0 a"] },
+                [6380] = new("keys", 1, 5, 7, 1),
+            }
+        );
+
+        Assert.Equal((2, 7, 10, 0.5), (merged.Objects, merged.Items, merged.Bytes, merged.Coverage));
+        Assert.Equal(["port 6379 db0 a"], merged.Differences);
+    }
 
     private static string Bulk(string text) => $"${text.Length}\r\n{text}\r\n";
 

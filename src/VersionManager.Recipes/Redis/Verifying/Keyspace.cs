@@ -112,7 +112,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     {
         if (KeyComparer.HasRelativeTimes(servers))
             _notes.Add($"expiry times within {KeyComparer.RelativeToleranceSeconds} s: Redis 6.2 replicates relative TTLs");
-        servers.Hook.Report(evidence with { NotCompared = [.. _notes, .. evidence.NotCompared] });
+        GuestEvidence.Report(servers.Options, evidence with { NotCompared = [.. _notes, .. evidence.NotCompared] });
         if (evidence.Differences.Count > 0)
             throw new HookException(
                 $"The copy in {_target.Label} differs from {_source.Label}: {string.Join("; ", evidence.Differences.Take(3))}"

@@ -61,7 +61,8 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
             }
             method.CatchUp();
         }
-        servers.Hook.Report(
+        GuestEvidence.Report(
+            servers.Options,
             Keyspace.NothingCompared(
                 obstacle ?? "clients keep flushing or swapping databases, or the copy cannot follow them",
                 "nothing"
