@@ -111,6 +111,15 @@ public sealed class RedisComparisonTests
         Assert.Equal(["port 6379 db0 a"], merged.Differences);
     }
 
+    [Theory]
+    [InlineData("HYLL1...22222222r", true)]
+    [InlineData("HYLL1...11111111x", false)]
+    public void WithoutCachedCount_HyperLogLog_KeepsItsRegisters(string other, bool areEqual) =>
+        Assert.Equal(
+            areEqual,
+            new Element("0", "HYLL1...11111111r").WithoutCachedCount() == new Element("0", other).WithoutCachedCount()
+        );
+
     private static string Bulk(string text) => $"${text.Length}\r\n{text}\r\n";
 
     private static Response Read(string input, Verbatim verbatim) =>

@@ -17,8 +17,8 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
     // A value that clients toggle looks unchanged this often in a row once in a million million times.
     private const int Rechecks = 20;
 
-    private readonly KeyReader _source = new(servers.Source, isPostponed);
-    private readonly KeyReader _target = new(servers.Target, isPostponed);
+    private readonly KeyReader _source = new(servers.Source, isPostponed, !servers.Source.Info.IsPrimary);
+    private readonly KeyReader _target = new(servers.Target, isPostponed, !servers.Source.Info.IsPrimary);
     private readonly long _tolerance = HasRelativeTimes(servers) ? 1000 * RelativeToleranceSeconds : 0;
 
     /// <summary>Whether the source still has clients.</summary>

@@ -30,7 +30,8 @@ internal sealed class Summary
 /// <summary>Asks one server about keys, with the commands of an ordinary client.</summary>
 /// <param name="server">Its INFO must be recent.</param>
 /// <param name="isPostponed">Whether a logical copy has yet to restore its expiry times.</param>
-internal sealed class KeyReader(Server server, bool isPostponed)
+/// <param name="ofReplicas">Whether two replicas are compared.</param>
+internal sealed class KeyReader(Server server, bool isPostponed, bool ofReplicas)
 {
     private readonly bool _hasAbsoluteTimes = server.Info.Series >= 700;
     private readonly bool _hasFieldTimes = server.Info.Series >= (server.Info.IsValkey ? 900 : 704);
@@ -82,6 +83,11 @@ internal sealed class KeyReader(Server server, bool isPostponed)
                     .Where(pair => pair is ({ Part.Type: "hash" }, { Elements.Count: > 0 }))
                     .Select(pair => ExpireFields(pair.First.Part.Key, pair.Second.Elements))
             );
+        for (int index = 0; ofReplicas && index < pieces.Count; index++)
+        {
+            if (pieces[index].Part.Type == "string" && contents[index].Elements is [Element only])
+                contents[index].Elements[0] = only.WithoutCachedCount();
+        }
         return contents;
     }
 
@@ -179,7 +185,8 @@ internal sealed class KeyReader(Server server, bool isPostponed)
             // The key has changed since the previous question, and will be compared again.
             case ["WRONGTYPE" or "NOGROUP", ..] or ["ERR", "no", "such", "key"]:
                 break;
-            case ["NOPERM" or "MOVED", ..] or ["ERR", "unknown", ..]:
+            // Redis 6.0 takes an exclusive range for an invalid id.
+            case ["NOPERM" or "MOVED", ..] or ["ERR", "unknown" or "Invalid", ..]:
                 Refused[question.Key!] = $"{server.Label} refuses {question.Command[0]}";
                 break;
             default:

@@ -4,7 +4,12 @@ using VersionManager.Recipes.Redis.Protocol;
 namespace VersionManager.Recipes.Redis.Verifying;
 
 /// <summary>A member, field or entry, or what a string or list holds at a position. It is the same in every encoding.</summary>
-internal readonly record struct Element(string Name, string? Value, long Expiry = -1);
+internal readonly record struct Element(string Name, string? Value, long Expiry = -1)
+{
+    /// <summary>PFCOUNT caches its result in the header of a HyperLogLog, also on a replica.</summary>
+    public Element WithoutCachedCount() =>
+        Value is ['H', 'Y', 'L', 'L', ..] and { Length: >= 16 } ? this with { Value = Value.Remove(8, 8) } : this;
+}
 
 /// <summary>One bounded read.</summary>
 /// <param name="Part">What to read.</param>
