@@ -70,8 +70,11 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
         from result in batch.Zip(CompareBatch(database.Key, Array.ConvertAll(batch, key => key.Name), depth))
         select result;
 
-    private static (T Source, T Target) Both<T>(Func<T> source, Func<T> target)
+    private static (T Source, T Target) Both<T>(int reads, Func<T> source, Func<T> target)
     {
+        // A thread costs more than a few reads.
+        if (reads < 50)
+            return (source(), target());
         (T Source, T Target) results = default;
         Concurrently.Run(() => results.Source = source(), () => results.Target = target());
         return results;
@@ -92,6 +95,7 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
     {
         var scope = new Scope(database, _source.HasFieldTtls(database) || _target.HasFieldTtls(database));
         (Summary[] sources, Summary[] targets) = Both(
+            keys.Length,
             () => _source.Summarize(database, keys),
             () => _target.Summarize(database, keys)
         );
@@ -177,6 +181,7 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
                 bytes += all[end++].Piece.Part.PieceBytes;
             List<Piece> pieces = all[start..end].ConvertAll(entry => entry.Piece);
             (Content[] sources, Content[] targets) = Both(
+                pieces.Count,
                 () => _source.Read(scope.Database, pieces, scope.HasFieldTtls),
                 () => _target.Read(scope.Database, pieces, scope.HasFieldTtls)
             );
