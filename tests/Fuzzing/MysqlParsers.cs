@@ -1,13 +1,28 @@
 using System.Text;
 using VersionManager.Recipes.Mysql.Instance;
+using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Fuzzing;
 
 #pragma warning disable CA1416 // These use nothing of Linux.
 
-/// <summary>The parser of the MySQL recipe.</summary>
+/// <summary>The parsers of the MySQL recipe.</summary>
 internal static class MysqlParsers
 {
+    public static void ReadBinaryLog(byte[] input)
+    {
+        Column[] columns = [.. Enumerable.Range(0, 20).Select(at => new Column($"c{at}", at % 2 == 0 ? "int" : "binary"))];
+        var table = new Table("a", "k", columns, "PRIMARY", [.. Enumerable.Range(0, columns.Length)], 1);
+        try
+        {
+            new BinaryLog(_ => table, new()).Read(new MemoryStream(input), 4, input.Length);
+        }
+        catch (IOException)
+        {
+            // No event starts where the previous one ends.
+        }
+    }
+
     public static void ReadOptions(byte[] input)
     {
         Dictionary<string, string> options = Configuration.Parse(Encoding.UTF8.GetString(input).Split('\n'));

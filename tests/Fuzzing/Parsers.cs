@@ -48,6 +48,7 @@ public static class Parsers
             ["inventory"] = ReadInventory,
             ["journal-damage"] = Journals.ReadDamaged,
             ["journal-lines"] = Journals.ReadLines,
+            ["mysql-binlog"] = MysqlParsers.ReadBinaryLog,
             ["mysql-options"] = MysqlParsers.ReadOptions,
             ["redis-log"] = RedisParsers.ReadLog,
             ["redis-response"] = RedisParsers.ReadResponses,

@@ -15,6 +15,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
     private readonly Supervisor _supervisor = new(launcher.Start);
     private readonly StateFolder _state = options.State;
     private Session? _readyLock;
+    private Action? _stopComparing;
 
     /// <summary>Exists while the recipe itself restarts the server of a version that is not active.</summary>
     public static string MaintenanceFile => Options.Temporary("vmproxy-maintenance");
@@ -50,6 +51,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
 
     private void Handle(string command, Hook hook, CancellationToken killed)
     {
+        Interlocked.Exchange(ref _stopComparing, null)?.Invoke();
         using var servers = new ServerPair(hook, isPooled: true);
         Action action = command switch
         {
@@ -85,6 +87,17 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         _readyLock?.Dispose();
         _readyLock = options.Server.Open();
         _readyLock.Execute("DO GET_LOCK(?, -1)", servers.ReadyLock);
+        if (servers.Cutover.Members.Length == 1 || servers.Cutover.IsShadow)
+            return;
+        var stop = new CancellationTokenSource();
+        _stopComparing = stop.Cancel;
+        var silent = new Hook(servers.Hook.Variables, TextWriter.Null);
+        Task.Factory.StartNew(
+            () => FinalCopy.KeepUp(silent, stop.Token),
+            default,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
     }
 
     // The copy of an aborted cutover stays, so the next one only catches up.

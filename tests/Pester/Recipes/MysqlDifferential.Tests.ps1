@@ -5,6 +5,7 @@ BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
 Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
     BeforeAll {
         . "$PSScriptRoot/MysqlServers.ps1"
+        . "$PSScriptRoot/MysqlPlantings.ps1"
         $old = New-Server '1.0' 'require_secure_transport'
         $new = New-Server '2.0' 'require_secure_transport', 'net_read_timeout = 44', 'long_query_time = 3' -Older $old
         Start-Server $old
@@ -18,10 +19,15 @@ SELECT *, f + 0e0, e + 0, hidden FROM kinds; TABLE a ORDER BY id; TABLE audit; T
 SHOW CREATE TABLE orders; SHOW CREATE TABLE items; SHOW CREATE VIEW z; SHOW CREATE FUNCTION twice; SHOW FULL COLUMNS FROM kinds;
 SHOW EVENTS; SHOW CREATE EVENT tick; SHOW CREATE USER 'o''@x'@'10.%'; SHOW GRANTS FOR 'o''@x'@'10.%' USING reader;
 SELECT trigger_name, action_order FROM information_schema.triggers ORDER BY 1;
+SELECT DEFAULT(rate) + 0e0 FROM orders; SELECT * FROM information_schema.st_spatial_reference_systems WHERE srs_id = 70000;
 SELECT column_name FROM information_schema.column_statistics; TABLE performance_schema.persisted_variables ORDER BY 1;
 SELECT @@gtid_executed, @@long_query_time, @@max_connections, @@innodb_ft_min_token_size, @@validate_password.policy;
 SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it ``é?`; TABLE `-it ``é?`.`a';b\`;
 '@
+        }
+
+        function Get-Readiness([hashtable] $Cutover, [string] $Phase = 'follow') {
+            @(Invoke-Phase $Cutover $Phase)[-1] | ConvertFrom-Json
         }
 
         # Changes the source after the pre-copy, switches, and returns the check's last line.
@@ -29,7 +35,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
             $cutover = New-Cutover $Source $Target $With
             @(Invoke-Phase $cutover check)[-1]
             $null = Invoke-Phase $cutover precopy
-            (Invoke-Phase $cutover waiting | ConvertFrom-Json).ready | Should -BeTrue
+            (Get-Readiness $cutover waiting).ready | Should -BeTrue
             Invoke-Sql $Source "USE app; INSERT orders () VALUES (); BEGIN; INSERT orders () VALUES (), (); ROLLBACK;
                 UPDATE kinds SET hidden = hidden + 1; SET GLOBAL max_connections = @@max_connections + 1; SET NAMES latin1;
                 CREATE DEFINER = 'o''@x'@'10.%' EVENT e$(Get-Random) ON SCHEDULE AT '2037-01-01' DO SET @a = 1;"
@@ -51,6 +57,11 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         @{ Name = 'TLS files*ssl/ca.crt'; Do = "SET GLOBAL ssl_ca = 'ssl/ca.crt'"; Undo = "SET GLOBAL ssl_ca = 'ca.pem'" }
         @{ Name = 'labels*mood'; Do = "CREATE TABLE app.t (a set('?', 'b') INVISIBLE, mood enum('no', x'F09F918D'))"
             Undo = 'DROP TABLE app.t' }
+        @{ Name = 'missing: app.v'; Do = 'USE app; CREATE TABLE t (n int); CREATE VIEW v AS TABLE t; DROP TABLE t'
+            Undo = 'DROP VIEW app.v' }
+        @{ Name = 'stale version*thread_instrumentation'
+            Do = "UPDATE performance_schema.setup_consumers SET enabled = 'NO' WHERE name = 'thread_instrumentation'"
+            Undo = "UPDATE performance_schema.setup_consumers SET enabled = 'YES' WHERE name = 'thread_instrumentation'" }
         @{ Name = 'delayed'; Do = "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_DELAY = 9"; Undo = 'RESET REPLICA ALL' }
         @{ Name = 'MYSQL_CONVERT_JSON'; Do = 'CREATE TABLE app.t SELECT JSON_ARRAY(NOW()) j'; Undo = 'DROP TABLE app.t' }
     ) {
@@ -66,10 +77,17 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
             Should -BeLike "*app.items*QUALIFY*no variable binlog_tr*RESET PERSIST long_q*from '33' to '44'*io_capacity*"
     }
 
-    It 'warns of what a logical copy delays and rounds' {
-        Invoke-Sql $old 'CREATE TABLE app.rates (rate float DEFAULT 1.2345678)'
-        "$(Invoke-Phase (New-Cutover $old $new @{ MYSQL_COPY_METHOD = 'logical' }) check)" |
-            Should -BeLike '*Events*wait*FLOAT defaults*app.rates.rate*'
+    It 'warns of what a logical copy delays' {
+        "$(Invoke-Phase (New-Cutover $old $new @{ MYSQL_COPY_METHOD = 'logical' }) check)" | Should -BeLike '*Events*wait*'
+    }
+
+    It 'warns of known bugs, and of what would stop a rollback that copies everything' {
+        Invoke-Sql $old "CREATE TABLE app.t (mood enum('no', x'F09F918D'), j json); INSERT app.t VALUES (1, JSON_ARRAY(NOW()));
+            ALTER TABLE app.t ADD n int; CREATE TABLE mysql.own (n int); CREATE PROCEDURE app.p() SELECT 1 qualify"
+        try { $warnings = Invoke-Phase (New-Cutover $old $new) check }
+        finally { Invoke-Sql $old 'DROP TABLE app.t, mysql.own; DROP PROCEDURE app.p' }
+        "$warnings" | Should -BeLike '*QUALIFY*app.p.*instant*app.t.*without a key*app.audit*'
+        "$($warnings -like '*rollback*')" | Should -BeLike '*system schema: mysql.own.*labels*: app.t.mood.*JSON*app*'
     }
 
     It 'refuses to copy while a session has the binary log off' {
@@ -107,8 +125,19 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         Invoke-Sql $old 'SELECT @@gtid_executed; SELECT @@event_scheduler' | Should -Be $before, 'OFF'
     }
 
+    It 'names the table on which the stale version is blocked' {
+        $null = Invoke-Phase (New-Cutover $new $old) follow
+        $session = Start-Sql $old "LOCK TABLES app.audit READ; DO GET_LOCK('open', 0);"
+        Wait-Until { (Invoke-Sql $old "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the table is locked'
+        Invoke-Sql $new 'INSERT app.audit VALUES (-2)'
+        try { $report = Get-Readiness (New-Cutover $new $old) }
+        finally { Wait-Program $session }
+        $report.stalled | Should -BeTrue
+        $report.message | Should -BeLike '*locked app.audit*'
+    }
+
     It 'goes back by replication, and closes the sessions on the socket' {
-        (Invoke-Phase (New-Cutover $new $old) follow | ConvertFrom-Json).ready | Should -BeTrue
+        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeTrue
         $session = Start-Sql $new "BEGIN; INSERT app.audit VALUES (-1); DO GET_LOCK('open', 0);"
         Wait-Until { (Invoke-Sql $new "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the transaction is open'
         Assert-Switch $new $old | Should -BeLike '*by replication.'
@@ -141,7 +170,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     It 'goes back with a full copy when 8.0 cannot apply a statement' {
         Invoke-Sql $new 'GRANT FLUSH_PRIVILEGES ON *.* TO reader; REVOKE FLUSH_PRIVILEGES ON *.* FROM reader'
-        (Invoke-Phase (New-Cutover $new $old) follow | ConvertFrom-Json).ready | Should -BeFalse
+        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeFalse
         Assert-Switch $new $old | Should -BeLike '*will be copied*'
         "$($old.Folder)/0/.vmproxy/replaced/app/orders.ibd" | Should -Exist
     }
@@ -151,6 +180,43 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         "$(Invoke-Phase (New-Cutover $old $new) check)" | Should -BeLike '*has set sql_log_bin*'
         Start-Server $old
         Assert-Switch $old $new | Should -BeLike '*has set sql_log_bin*will be copied*'
+    }
+
+    It 'compares compressed and XA transactions without an alarm, and says what it has left out' {
+        Invoke-Sql $new "XA START 'x'; INSERT app.orders () VALUES (); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x';
+            SET binlog_transaction_compression = ON; UPDATE app.kinds SET hidden = hidden + 1"
+        $evidence, $report = Invoke-Phase (New-Cutover $new $old) follow | Select-Object -Last 2 | ConvertFrom-Json
+        $report.ready | Should -BeTrue
+        "$($evidence.verification.notCompared)" | Should -BeLike '*app.kinds: full-text*'
+    }
+
+    It 'is not ready after the stale version has skipped a transaction, and repairs it' {
+        $onTarget, $onSource = Get-PlantingSql 'UPDATE app.orders SET n = -1 WHERE id = 1;' -Skipped
+        Invoke-Sql $old $onTarget
+        Invoke-Sql $new $onSource
+        1, 2 | ForEach-Object { (Get-Readiness (New-Cutover $new $old)).message | Should -BeLike '*differ*app.orders.' }
+        Assert-Switch $new $old | Should -BeLike '*app.orders*will be copied*'
+    }
+
+    It 'does not let UUID_SHORT go back' {
+        $before = [uint64](Invoke-Sql $old 'SELECT UUID_SHORT()')
+        Assert-Switch $old $new | Should -BeLike '*by replication.'
+        [uint64](Invoke-Sql $new 'SELECT UUID_SHORT()') | Should -BeGreaterThan $before
+    }
+
+    It 'finds an index entry with a wrong value' {
+        Invoke-Sql $new "CREATE TABLE app.t (id int KEY, s varchar(9), KEY (s)); INSERT app.t VALUES (1, 'entry-a')"
+        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeTrue
+        Invoke-Sql $old 'SHUTDOWN'
+        $old.Process.WaitForExit()
+        # The index is the table's second one. InnoDB accepts a page that has this constant for its checksums.
+        $bytes = [IO.File]::ReadAllBytes("$($old.Folder)/0/app/t.ibd")
+        $at = [Text.Encoding]::Latin1.GetString($bytes).LastIndexOf('entry-a', [StringComparison]::Ordinal)
+        $bytes[$at + 6]++
+        0, 16376 | ForEach-Object { [Convert]::FromHexString('DEADBEEF').CopyTo($bytes, $at - $at % 16384 + $_) }
+        [IO.File]::WriteAllBytes("$($old.Folder)/0/app/t.ibd", $bytes)
+        Start-Server $old
+        (Get-Readiness (New-Cutover $new $old)).message | Should -BeLike '*differ*: an index of app.t.'
     }
 
     It 'does not start with the option <_>' -ForEach 'default_authentication_plugin=x', 'log_bin=/x/y', 'init_file=x' {

@@ -19,7 +19,9 @@ INSERT kinds (f, d, n, u, b, e, s, y, day, t, stamp, l, w, x, raw, j, g) VALUES
 INSERT kinds () VALUES ();
 ANALYZE TABLE kinds UPDATE HISTOGRAM ON u WITH 7 BUCKETS;
 SET sql_mode = DEFAULT;
-CREATE TABLE orders (id int AUTO_INCREMENT KEY, n int, KEY (n));
+CREATE TABLE orders (id int AUTO_INCREMENT KEY, n int, rate float NOT NULL DEFAULT 16777215, KEY (n));
+CREATE SPATIAL REFERENCE SYSTEM 70000 NAME 'it''s ours'
+    DEFINITION 'GEOGCS["a",DATUM["b",SPHEROID["c",6378,298]],PRIMEM["d",0],UNIT["e",0.017],AXIS["f",NORTH],AXIS["g",EAST]]';
 CREATE TABLE items (n int, FOREIGN KEY (n) REFERENCES orders (n));
 CREATE TABLE audit (id int);
 CREATE TABLE ticks (server text);

@@ -3,7 +3,7 @@ using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Copying;
 
-/// <summary>Lists a server's objects, and compares those of two servers.</summary>
+/// <summary>Lists a server's tables.</summary>
 internal static class Catalog
 {
     public const string OfUsers = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
@@ -17,73 +17,6 @@ internal static class Catalog
 
     private const string Tables =
         "SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'BASE TABLE'";
-    private const string Clients = $"user <> '{Server.Account}'";
-    private const string Custom = "definer <> 'mysql.sys@localhost'";
-
-    // Every other column is compared. These hold times, statistics, or a state that the final copy sets.
-    private static readonly HashSet<string> Ignored = new(StringComparer.OrdinalIgnoreCase)
-    {
-        "created",
-        "last_altered",
-        "last_executed",
-        "status",
-        "originator",
-        "timestamp",
-        "grantor",
-        "password_last_changed",
-    };
-
-    private static readonly (string Kind, string Name, string Columns, string From)[] Objects =
-    [
-        ("account", "user, host", "t.*", $"mysql.user t WHERE {Clients}"),
-        ("grant", "user, host, priv", "t.*", $"mysql.global_grants t WHERE {Clients} AND priv NOT IN ({Privileges.OfOneSeries})"),
-        (
-            "definer privilege of",
-            "user, host",
-            "1",
-            $"mysql.global_grants WHERE {Clients} AND priv IN ('SET_USER_ID', 'SET_ANY_DEFINER')"
-        ),
-        ("grant", "user, host, db", "t.*", "mysql.db t"),
-        ("grant", "user, host, db, table_name", "t.*", "mysql.tables_priv t"),
-        ("grant", "user, host, db, table_name", "t.*", "mysql.columns_priv t"),
-        ("grant", "user, host, db, routine_name", "t.*", "mysql.procs_priv t"),
-        ("proxy grant", "user, host", "t.*", "mysql.proxies_priv t"),
-        ("role of", "to_user, to_host", "t.*", "mysql.role_edges t"),
-        ("default role of", "user, host", "t.*", "mysql.default_roles t"),
-        ("installed plugin", "name", "dl", "mysql.plugin"),
-        ("component", "component_urn", "1", "mysql.component"),
-        ("loadable function", "name", "t.*", "mysql.func t"),
-        ("schema", "schema_name", "t.*", $"information_schema.schemata t WHERE schema_name {OfUsers}"),
-        (
-            "table",
-            "table_schema, table_name",
-            "table_type, engine, table_collation",
-            $"information_schema.tables WHERE table_schema {OfUsers}"
-        ),
-        (
-            "column",
-            "table_schema, table_name, column_name",
-            "ordinal_position, data_type, character_maximum_length, numeric_precision, numeric_scale, "
-                + "is_nullable, collation_name, extra",
-            $"information_schema.columns WHERE (table_schema, table_name) IN ({UserTables})"
-        ),
-        (
-            "index",
-            "table_schema, table_name, index_name",
-            "non_unique, seq_in_index, column_name, sub_part, index_type, is_visible",
-            $"information_schema.statistics WHERE table_schema {OfUsers}"
-        ),
-        (
-            "constraint",
-            "table_schema, table_name, constraint_name",
-            "t.*",
-            $"information_schema.table_constraints t WHERE table_schema {OfUsers}"
-        ),
-        ("view", "table_schema, table_name", "definer, security_type, check_option", $"information_schema.views WHERE {Custom}"),
-        ("routine", "routine_schema, routine_name", "t.*", $"information_schema.routines t WHERE {Custom}"),
-        ("trigger", "trigger_schema, trigger_name", "t.*", $"information_schema.triggers t WHERE {Custom}"),
-        ("event", "event_schema, event_name", "t.*", "information_schema.events t"),
-    ];
 
     /// <summary>An estimate in bytes.</summary>
     public static long Size(Session server) =>
@@ -93,33 +26,4 @@ internal static class Catalog
             ),
             CultureInfo.InvariantCulture
         );
-
-    /// <summary>The names of the objects that differ, or that only one server has.</summary>
-    public static List<string> Compare(Session source, Session target)
-    {
-        HashSet<(string Name, string Definition)> objects = Describe(source);
-        objects.SymmetricExceptWith(Describe(target));
-        return [.. objects.Select(item => item.Name).Distinct()];
-    }
-
-    private static HashSet<(string, string)> Describe(Session server)
-    {
-        HashSet<(string, string)> objects = [];
-        foreach ((string kind, string name, string columns, string table) in Objects)
-        {
-            string parts = string.Join(", ", name.Split(", ").Select(part => $"CAST({part} AS CHAR)"));
-            server.Read(
-                $"SELECT CONCAT_WS('.', {parts}), {columns} FROM {table}",
-                row =>
-                {
-                    IEnumerable<object> values =
-                        from index in Enumerable.Range(1, row.FieldCount - 1)
-                        where !Ignored.Contains(row.GetName(index))
-                        select Session.Text(row[index]);
-                    objects.Add(($"{kind} {row[0]}", string.Join('\0', values)));
-                }
-            );
-        }
-        return objects;
-    }
 }

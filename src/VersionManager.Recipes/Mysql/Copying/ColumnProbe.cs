@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Mysql.Copying;
 internal static class ColumnProbe
 {
     private const string Suspects = $"""
-        SELECT table_schema, table_name, column_name, data_type, column_type FROM information_schema.columns
+        SELECT table_schema, table_name, column_name, data_type, column_type, character_set_name FROM information_schema.columns
         WHERE (table_schema, table_name) IN ({Catalog.UserTables}) AND extra NOT LIKE '%GENERATED%'
             AND (INSTR(column_type, '?') OR INSTR(column_default, '?'))
         """;
@@ -25,7 +25,17 @@ internal static class ColumnProbe
             );
     }
 
-    private static List<string> Read(Session server, string[] column)
+    public static List<string> FindFourBytes(Session server) =>
+        [
+            .. from column in server.Rows(Suspects)
+            where
+                column[5] != ""
+                && Read(server, column, "CONVERT({0} USING utf8mb4)")
+                    .Any(hex => Convert.FromHexString(hex).Any(part => part >= 0xF0))
+            select string.Join('.', column[..3]),
+        ];
+
+    private static List<string> Read(Session server, string[] column, string value = "{0}")
     {
         (string probe, string name) = (Session.Identifier(column[0], "vmproxy probe"), Session.Identifier(column[2]));
         // Labels can have commas, so this may be too many.
@@ -35,7 +45,7 @@ internal static class ColumnProbe
             $"""
             CREATE TEMPORARY TABLE {probe} SELECT {name} FROM {Session.Identifier(column[..2])} LIMIT 0;
             INSERT {probe} ({name}) VALUES (DEFAULT){rows};
-            SELECT HEX({name}) FROM {probe};
+            SELECT HEX({value.Replace("{0}", name)}) FROM {probe};
             DROP TEMPORARY TABLE {probe}
             """
         );

@@ -34,6 +34,7 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
         CopyTables(Catalog.SystemTables, meter);
         Privileges.Translate(_source, _target);
         _target.Execute($"SET GLOBAL partial_revokes = {_source.Global("partial_revokes")}; FLUSH PRIVILEGES");
+        CopyReferenceSystems();
         CopyDefinitions("--skip-triggers", "--routines", "--events");
         ColumnProbe.AssertEqual(from, _target);
         foreach (string[] table in CopyTables(Catalog.UserTables, meter))
@@ -119,6 +120,18 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
         }
         request.Activity = null;
         return tables;
+    }
+
+    private void CopyReferenceSystems()
+    {
+        const string Systems = """
+            SELECT CONCAT(srs_id, ' NAME ', QUOTE(srs_name), ' DEFINITION ', QUOTE(definition),
+                IFNULL(CONCAT(' ORGANIZATION ', QUOTE(organization), ' IDENTIFIED BY ', organization_coordsys_id), ''),
+                IF(description IS NULL, '', CONCAT(' DESCRIPTION ', QUOTE(description))))
+            FROM information_schema.st_spatial_reference_systems WHERE srs_id > 0
+            """;
+        foreach (string system in _source.Column(Systems).Except(_target.Column(Systems)))
+            _target.Execute($"CREATE OR REPLACE SPATIAL REFERENCE SYSTEM {system}");
     }
 
     private void CopyDefinitions(params string[] selection)

@@ -46,7 +46,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
             return "it goes to an older release";
         string? obstacle =
             method == "logical" ? "MYSQL_COPY_METHOD asks for that"
-            : Number(servers.Target) < Number(servers.Source) ? "the target's MySQL is older"
+            : servers.Target.Version < servers.Source.Version ? "the target's MySQL is older"
             : servers.Source.Value("SHOW VARIABLES LIKE 'clone_block_ddl'") == "" ? "the source has no clone plugin"
             : servers.Source.Value(Layout) != servers.Target.Value(Layout) ? "InnoDB's page size or system tablespace differs"
             : servers.Source.Value(CannotClone) == "1" ? "of encryption, system tables outside InnoDB, or max_allowed_packet"
@@ -87,8 +87,6 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
         launcher.RunPrivate(launcher.Program, exchange.Build, [.. words, pool], RebuildSpatialIndexes, killed);
     }
 
-    private static Version Number(Session server) => Version.Parse(server.Global("version").Split('-')[0]);
-
     private static Tool SourceProgram(ServerPair servers) =>
         new Options(servers.Hook).Program("mysqld", "--no-defaults") with
         {
@@ -97,7 +95,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
 
     private static bool HasSourceProgram(ServerPair servers)
     {
-        Version running = Number(servers.Source);
+        Version running = servers.Source.Version;
         try
         {
             return Launcher.ParseVersion(SourceProgram(servers).With("--version").Run()) == running;

@@ -32,13 +32,14 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
             : _name;
 
     /// <summary>A column with values that JSON text cannot express, such as dates and decimals; or null.</summary>
-    public string? FindTypedJson() =>
+    public string? FindTypedJson(int? rows = null) =>
         _columns
             .Where(column => column.Type == "json")
             .Select(column => (column.Name, Copy: $"CAST(CAST({column.Name} AS CHAR) AS JSON)"))
             .Where(json =>
                 source.Value(
-                    $"SELECT 1 FROM {_name} WHERE {json.Name} <> {json.Copy} OR BINARY {json.Name} <> BINARY {json.Copy} LIMIT 1"
+                    $"SELECT 1 FROM {(rows is null ? _name : $"(SELECT {json.Name} FROM {_name} LIMIT {rows}) sample")} "
+                        + $"WHERE {json.Name} <> {json.Copy} OR BINARY {json.Name} <> BINARY {json.Copy} LIMIT 1"
                 ) != ""
             )
             .Select(json => $"{_name}.{json.Name}")

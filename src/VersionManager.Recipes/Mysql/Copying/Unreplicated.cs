@@ -20,20 +20,54 @@ internal static class Unreplicated
 
     public static void Copy(Session source, Session target)
     {
-        List<string> statements =
+        string[][] lower =
         [
-            .. from table in Compare(source, target, Counters)
-            where
-                UInt128.TryParse(table.Row[2], out UInt128 next)
-                && next > (UInt128.TryParse(table.Present, out UInt128 has) ? has : 1)
-            select $"ALTER TABLE {Session.Identifier(table.Row[..2])} AUTO_INCREMENT = {table.Row[2]}, ALGORITHM = INPLACE",
+            .. Compare(source, target, Counters).Where(table => IsLower(table.Present, table.Row[2])).Select(table => table.Row),
         ];
-        Execute(target, statements);
+        Execute(target, [.. lower.Select(row => RaiseCounter(target, row[..2], row[2]))]);
+        foreach (string[] row in lower)
+        {
+            if (
+                target.Rows($"{Counters} AND table_schema = ? AND table_name = ?", row[..2]) is [string[] now]
+                && IsLower(now[2], row[2])
+            )
+                throw new HookException(
+                    $"The AUTO_INCREMENT counter of {row[0]}.{row[1]} would go back from {row[2]} to {now[2]}."
+                );
+        }
         CopyEvents(source, target);
+    }
+
+    /// <summary>Restores the defaults that a full copy has rounded, also one by an earlier release's recipe.</summary>
+    public static void CopyFloatDefaults(Session source, Session target)
+    {
+        const string IsReadOnly = "SELECT options <> '' FROM information_schema.schemata_extensions WHERE schema_name = ?";
+        IEnumerable<string> statements =
+            from exact in FloatDefaults.Read(source)
+            join copied in FloatDefaults.Read(target)
+                on (exact.Schema, exact.Table, exact.Column) equals (copied.Schema, copied.Table, copied.Column)
+            group (exact, IsChanged: exact.Value != copied.Value) by (exact.Schema, exact.Table) into table
+            where table.Any(column => column.IsChanged)
+            let access = $"ALTER SCHEMA {Session.Identifier(table.Key.Schema)} READ ONLY ="
+            select $"{access} 0; ALTER TABLE {Session.Identifier(table.Key.Schema, table.Key.Table)} "
+                + $"{string.Join(", ", table.Select(column => SetDefault(column.exact.Column, column.exact.Value)))}; "
+                + $"{access} {target.Value(IsReadOnly, table.Key.Schema)}";
+        Execute(target, [.. statements]);
     }
 
     public static void CopyEvents(Session source, Session target) =>
         Execute(target, [.. Compare(source, target, Events).Select(found => AlterEvent(found.Row))]);
+
+    private static bool IsLower(string present, string wanted) =>
+        UInt128.TryParse(wanted, out UInt128 next) && next > (UInt128.TryParse(present, out UInt128 has) ? has : 1);
+
+    private static string RaiseCounter(Session target, string[] table, string next) =>
+        $"ALTER TABLE {Session.Identifier(table)} AUTO_INCREMENT = {next}, "
+        + string.Concat(FloatDefaults.Read(target, table).Select(one => $"{SetDefault(one.Column, one.Value)}, "))
+        + "ALGORITHM = INPLACE";
+
+    private static string SetDefault(string column, string value) =>
+        $"ALTER {Session.Identifier(column)} SET DEFAULT {Session.Literal(value)}";
 
     private static void Execute(Session target, List<string> statements)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using MySqlConnector;
@@ -5,6 +6,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Mysql.Verifying;
 using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Phases;
@@ -14,6 +16,14 @@ internal sealed class Check(ServerPair servers)
 {
     private const string Table = "CONCAT(table_schema, '.', table_name)";
     private const string UserTables = $"SELECT {Table} FROM information_schema.tables WHERE table_schema {Catalog.OfUsers}";
+
+    private const string Programs = """
+        SELECT name FROM (
+            SELECT CONCAT(routine_schema, '.', routine_name) name, routine_definition body FROM information_schema.routines
+            WHERE routine_schema <> 'sys'
+            UNION ALL SELECT CONCAT(trigger_schema, '.', trigger_name), action_statement FROM information_schema.triggers
+            UNION ALL SELECT CONCAT(event_schema, '.', event_name), event_definition FROM information_schema.events) programs
+        """;
 
     private static readonly (string Name, string Value)[] Required =
     [
@@ -80,52 +90,73 @@ internal sealed class Check(ServerPair servers)
             $"SELECT host FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%' AND user <> '{Server.Account}'"
         );
 
-    public static string List(IReadOnlyCollection<string> names) =>
-        string.Join(", ", names.Take(10)) + (names.Count > 10 ? $" and {names.Count - 10} more" : "");
-
     public void Run()
     {
         servers.Hook.Choice("MYSQL_CONVERT_JSON", "no", "yes", "no");
         servers.Hook.Number("MYSQL_COPY_RATE_MB", 0);
+        servers.Hook.Number("MYSQL_VERIFY_RATE_MB", 0);
         CheckServer(servers.Source);
         CheckServer(servers.Target);
         _problems.AddRange(Configuration.FindUnsupported(servers.Source.Pairs(Settings.Persisted)));
         CheckRemovedFeatures();
         CheckRole();
+        CheckKnownIssues();
         if (_problems.Count > 0)
             throw new HookException(string.Join(' ', _problems.Distinct()));
         new Settings(servers).Report();
-        if (Precopy.FindReasonToCopy(servers) is not string reason)
+        string? reason = Precopy.FindReasonToCopy(servers) ?? Verifier.Describe(Ledger.Load(servers).Differences);
+        string? obstacle = reason is null ? null : PhysicalCopy.FindObstacle(servers);
+        CheckLogicalCopy(obstacle);
+        if (reason is null)
         {
             servers.Hook.Print($"{servers.Target.Name} catches up by replication.");
             return;
         }
-        string? obstacle = PhysicalCopy.FindObstacle(servers);
         long size = obstacle is null ? PhysicalCopy.Size(servers.Source) : Catalog.Size(servers.Source);
         if (Files.FreeBytes(servers.TargetState.Data) < size + PhysicalCopy.Reserve)
             throw new HookException(
                 $"{servers.Target.Name} needs {CopyMeter.Size(size + PhysicalCopy.Reserve)} of free space for the copy."
             );
-        if (obstacle is not null)
-            WarnOfLogicalCopy(obstacle);
         servers.Hook.Print($"{reason} About {CopyMeter.Size(size)} will be copied.");
     }
 
-    private void WarnOfLogicalCopy(string obstacle)
+    // The way back is a logical copy whenever replication has broken.
+    private void CheckLogicalCopy(string? obstacle)
     {
-        const string Floats = $"""
-            SELECT CONCAT({Table}, '.', column_name) FROM information_schema.columns
-            WHERE table_schema {Catalog.OfUsers} AND data_type = 'float' AND column_default <> '0'
-            """;
-        servers.Hook.Warn($"The copy is logical, because {obstacle}. Events, schema changes and grants wait until it ends.");
-        if (servers.Source.Column(Floats) is [_, ..] columns)
-            servers.Hook.Warn($"Like ALTER TABLE, it rounds these FLOAT defaults to six digits: {List(columns)}.");
+        if (obstacle is null && !servers.Cutover.IsForward)
+            return;
+        string[] limits = [.. LogicalLimits.Find(servers.Source, servers.Hook)];
+        if (obstacle is null)
+            Array.ForEach(limits, limit => servers.Hook.Warn($"A rollback that copies everything will fail because of {limit}"));
+        else if (limits.Length > 0)
+            throw new HookException(
+                $"The copy is logical, because {obstacle}. It cannot take {string.Join(" Nor can it take ", limits)}"
+            );
+        else
+            servers.Hook.Warn($"The copy is logical, because {obstacle}. Events, schema changes and grants wait until it ends.");
+    }
+
+    private void CheckKnownIssues()
+    {
+        (Session source, Session target) = (servers.Source, servers.Target);
+        // A rollback is not the time for advice.
+        Version[] versions = servers.Cutover.IsForward ? [source.Version, target.Version] : [target.Version];
+        foreach ((bool isFatal, string message) in KnownIssues.Find(versions, query => source.Column(query)))
+        {
+            if (isFatal)
+                _problems.Add(message);
+            else if (servers.Cutover.IsForward)
+                servers.Hook.Warn(message);
+        }
+        int Id(Session server) => int.Parse(server.Value("SELECT @@server_id & 255"), CultureInfo.InvariantCulture);
+        if (Id(target) < Id(source) && ShortUuids.WouldGoBack(servers))
+            _problems.Add("Clients use UUID_SHORT(), which would go back. Give both versions the same server_id.");
     }
 
     private void Refuse(string problem, IEnumerable<string> names)
     {
         if (names.ToList() is [_, ..] found)
-            _problems.Add($"{problem}: {List(found)}.");
+            _problems.Add($"{problem}: {Names.List(found)}.");
     }
 
     private void CheckServer(Session server)
@@ -134,6 +165,7 @@ internal sealed class Check(ServerPair servers)
             $"{server.Name} needs these settings",
             Required.Where(one => server.Global(one.Name) != one.Value).Select(one => $"{one.Name} = {one.Value}")
         );
+        Refuse($"To notice writes to a stale version, {server.Name} needs these on", server.Column(Observer.BlindSpots));
         List<string[]> status = server.Rows(Privileges.Is80(server) ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS");
         Refuse("Binary log filters are not supported", status.SelectMany(row => row[2..4]).Where(schemas => schemas != ""));
         // The target's own tables and channels will be replaced.
@@ -187,7 +219,7 @@ internal sealed class Check(ServerPair servers)
             """;
         if (Privileges.Is80(source) && !Privileges.Is80(target) && source.Column(LooseKeys) is [_, ..] children)
             servers.Hook.Warn(
-                $"Schema changes need restrict_fk_on_non_standard_key = OFF for the foreign keys of {List(children)}."
+                $"Schema changes need restrict_fk_on_non_standard_key = OFF for the foreign keys of {Names.List(children)}."
             );
         foreach (string word in target.Column(Keywords).Except(source.Column(Keywords)))
         {
@@ -198,7 +230,11 @@ internal sealed class Check(ServerPair servers)
                 source.Column($"SELECT DISTINCT {Table} {Columns} AND (UPPER(table_name) = ? OR column_name = ?)", word, word)
                 is [_, ..] tables
             )
-                servers.Hook.Warn($"{word} becomes a reserved word, which queries must quote: {List(tables)}.");
+                servers.Hook.Warn($"{word} becomes a reserved word, which queries must quote: {Names.List(tables)}.");
+            if (source.Column($"{Programs} WHERE REGEXP_LIKE(body, ?, 'i')", $@"(^|[^`.'\w]){word}\b") is [_, ..] programs)
+                servers.Hook.Warn(
+                    $"{word} becomes a reserved word. Quote it where these use it as a name: {Names.List(programs)}."
+                );
         }
     }
 

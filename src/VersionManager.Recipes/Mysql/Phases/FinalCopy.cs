@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 
@@ -28,7 +29,7 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
             "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE' "
             + "AND plugin_library <> 'mysql_clone.so'";
         if (servers.Source.Column(Plugins).Except(servers.Target.Column(Plugins)).ToList() is [_, ..] missing)
-            throw new HookException($"{servers.Target.Name} could not load these plugins: {Check.List(missing)}.");
+            throw new HookException($"{servers.Target.Name} could not load these plugins: {Names.List(missing)}.");
         Settings.CarryChanges(servers);
         Unreplicated.Copy(servers.Source, servers.Target);
         Flush();
@@ -40,8 +41,7 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
     {
         AssertRole(servers);
         Settings.CarryChanges(servers);
-        Channel channel = _isReplica ? Channel.ToPrimary(servers.Target) : Channel.ToOtherVersion(servers.Target);
-        channel.Await(servers.Source.Executed, killed);
+        Channel.OfCopy(servers).Await(servers.Source.Executed, killed);
         Unreplicated.Copy(servers.Source, servers.Target);
     }
 
@@ -61,7 +61,50 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
             throw new HookException($"{servers.Target.Name} has transactions of its own: {extra}.");
         if (servers.Source.Global("super_read_only") != "1" || servers.Target.Lacks(servers.Source.Executed) != "")
             throw new HookException($"{servers.Source.Name} still accepts writes. Has another program changed super_read_only?");
+        Compare();
+        if (ShortUuids.WouldGoBack(servers))
+            throw new HookException(
+                $"UUID_SHORT() would go back in version {servers.Cutover.To}. Switch again, which restarts it."
+            );
         Flush();
+    }
+
+    /// <summary>Compares the latest writes while other members are still copying, so that they do not add to the pause.</summary>
+    public static void KeepUp(Hook hook, CancellationToken stopped)
+    {
+        while (!stopped.WaitHandle.WaitOne(TimeSpan.FromSeconds(1)))
+        {
+            try
+            {
+                using var servers = new ServerPair(hook, isPooled: true);
+                using var verifier = new Verifier(servers, Channel.OfCopy(servers), stopped);
+                verifier.KeepUp();
+            }
+            catch (Exception error) when (Hook.IsExpected(error) || error is OperationCanceledException)
+            {
+                // The pause compares the same rows, and reports a lasting failure.
+            }
+        }
+    }
+
+    private void Compare()
+    {
+        using var verifier = new Verifier(servers, Channel.OfCopy(servers), killed);
+        servers.Hook.Report(verifier.Finish());
+        if (verifier.Problem is string problem)
+            throw new HookException($"{problem} The next switch copies everything.");
+        if (!verifier.IsFinished)
+        {
+            string[] tables = [.. verifier.Ledger.Tables.Values.Where(one => !one.IsVerified).Select(one => $"{one.Table}")];
+            throw new HookException(
+                tables.Length == 0
+                    ? $"{servers.Source.Name} was still changing in the pause. Switch again."
+                    : $"After a schema change, or a write to {servers.Cutover.To} or its restart, there is more to compare than "
+                        + $"fits into the pause: {Names.List(tables)}. Switch again."
+            );
+        }
+        if (verifier.Ledger.Tables.Values.Any(table => table.Doubt != Doubt.None))
+            new UnloggedWrites(servers).AssertNone();
     }
 
     private Session OpenPrimary() => Channel.OpenPrimary(servers.Source, servers.SourceState.Data, isPooled: true);

@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 
@@ -20,17 +21,11 @@ internal sealed class Follow(ServerPair servers)
             // An earlier run may have been killed in that step.
             servers.Target.Execute("SET GLOBAL super_read_only = ON");
         }
-        Report(problem, Channel.ToOtherVersion(servers.Target));
+        Report(problem, Channel.ToOtherVersion(servers.Target), isWaiting: false);
     }
 
     /// <summary>Watches the copy of a cutover that waits. A lost connection may recover, so that only fails the hook.</summary>
-    public void Watch()
-    {
-        Channel channel = Role.Load(servers.TargetState).IsReplica
-            ? Channel.ToPrimary(servers.Target)
-            : Channel.ToOtherVersion(servers.Target);
-        Report(null, channel);
-    }
+    public void Watch() => Report(null, Channel.OfCopy(servers), isWaiting: true);
 
     /// <summary>A stale server that is down starts without replication, and the source keeps nothing for it.</summary>
     public void Stop()
@@ -48,16 +43,34 @@ internal sealed class Follow(ServerPair servers)
         Channel.ToOtherVersion(target).Remove();
     }
 
-    private void Report(string? problem, Channel channel)
+    private void Report(string? problem, Channel channel, bool isWaiting)
     {
+        Hook hook = servers.Hook;
         bool isInSync =
             problem is null && servers.Target.Value("SELECT WAIT_FOR_EXECUTED_GTID_SET(?, 1)", servers.Source.Executed) == "0";
-        if ((problem ?? channel.ApplierError) is [_, ..] reason)
+        problem ??= channel.ApplierError is [_, ..] error ? error : null;
+        if (problem is null && !isInSync && !isWaiting && channel.Blocker is [_, ..] blocker)
+            problem = $"Replication waits for a session of version {servers.Cutover.To} that has locked {blocker}.";
+        if (problem is not null)
         {
-            servers.Hook.Readiness(false, reason);
+            hook.Readiness(false, problem, isStalled: true);
             return;
         }
         channel.AssertRunning();
-        servers.Hook.Readiness(true, isInSync ? "replicating" : "replicating, more than a second behind", isInSync ? 0 : null);
+        using var verifier = new Verifier(servers, channel);
+        if (hook.ComparesEverything)
+            verifier.Complete(isFromScratch: true, hook.Number("MYSQL_VERIFY_RATE_MB", 0));
+        else
+            verifier.Continue(hook.Number("MYSQL_VERIFY_RATE_MB", 16));
+        Evidence evidence = verifier.Evidence;
+        hook.Report(evidence);
+        string state = isInSync ? "replicating" : "replicating, more than a second behind";
+        if (verifier.Problem is string difference)
+            hook.Readiness(false, difference, isStalled: true);
+        else if (verifier.Ledger.IsVerified())
+            hook.Readiness(true, state, isInSync ? 0 : null);
+        // For a copy that waits, false would abort the cutover.
+        else
+            hook.Readiness(isWaiting, $"{state}, {Math.Floor(evidence.Coverage * 100)}% compared", isInSync ? 0 : null);
     }
 }

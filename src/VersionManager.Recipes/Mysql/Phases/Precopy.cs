@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Mysql.Verifying;
 using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Phases;
@@ -14,7 +15,7 @@ internal sealed class Precopy(ServerPair servers)
 {
     private readonly Hook _hook = servers.Hook;
 
-    /// <summary>Why everything must be copied, or null if replication is enough.</summary>
+    /// <summary>Why everything must be copied, or null if replication and a comparison come first.</summary>
     public static string? FindReasonToCopy(ServerPair servers) =>
         servers.Hook.Choice("MYSQL_FULL_COPY", "no", "yes", "no") == "yes" && !File.Exists(Done(servers))
             ? "MYSQL_FULL_COPY is set."
@@ -32,14 +33,18 @@ internal sealed class Precopy(ServerPair servers)
             ManagerCommands.Assign,
             role.Values.Aggregate(_hook, (hook, pair) => hook.With(ManagerCommands.RolePrefix + pair.Key, pair.Value))
         );
-        if ((FindReasonToCopy(servers) ?? Synchronize()) is string reason)
+        List<string> repaired = [];
+        // A rollback must be quick, so it relies on what the follow hook has compared.
+        if ((FindReasonToCopy(servers) ?? Synchronize(servers.Cutover.IsForward && !isRepeated)) is string reason)
         {
             // The replicas may already follow this copy.
             if (isRepeated)
                 throw new HookException(reason);
             _hook.Print(reason);
+            repaired = Ledger.Load(servers).Differences;
             new UnloggedWrites(servers).Reset(Rebuild);
-            if ((servers.FindGap() ?? Synchronize()) is string problem)
+            Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
+            if ((servers.FindGap() ?? Synchronize(comparesEverything: true)) is string problem)
                 throw new HookException(problem);
         }
         File.WriteAllText(Done(servers), "");
@@ -49,8 +54,8 @@ internal sealed class Precopy(ServerPair servers)
             Channel.ToPrimary(servers.Target).Remove();
         Channel.ToOtherVersion(servers.Target).Rotate();
         new Options(_hook).State.Send(ManagerCommands.Prepare, _hook);
-        CatchUp(role.IsReplica ? Channel.ToPrimary(servers.Target) : Channel.ToOtherVersion(servers.Target));
         new UnloggedWrites(servers).AssertNone();
+        CompareLatest(repaired);
         _hook.Progress(1, "The copy is in sync", 0);
     }
 
@@ -75,32 +80,47 @@ internal sealed class Precopy(ServerPair servers)
     }
 
     // Returns what keeps the target from becoming equal to the source, or null.
-    private string? Synchronize()
+    private string? Synchronize(bool comparesEverything)
     {
         _hook.Begin(0.8, "Catching up");
-        if (new Settings(servers).Carry().Count > 0)
+        if (new Settings(servers).Carry().Count > 0 || ShortUuids.WouldGoBack(servers))
         {
-            servers.Dispose();
-            servers.TargetState.Send(ManagerCommands.Restart, _hook);
+            Verifier.Across(servers, Restart);
             new Settings(servers).Carry();
         }
         var channel = Channel.FollowSource(servers);
-        List<string>? different = null;
         try
         {
-            // An object that a client is changing differs for a moment.
-            for (int round = 0; round < 5 && different is not []; round++)
-            {
-                CatchUp(channel);
-                List<string> found = Catalog.Compare(servers.Source, servers.Target);
-                different = [.. found.Intersect(different ?? found)];
-            }
+            CatchUp(channel);
+            _hook.Begin(0.8, "Comparing");
+            using var verifier = new Verifier(servers, channel);
+            verifier.Complete(comparesEverything, _hook.Number("MYSQL_COPY_RATE_MB", 0));
+            if (verifier.Problem is not null)
+                _hook.Report(verifier.Evidence);
+            return verifier.Problem;
         }
         catch (HookException error)
         {
             return channel.ApplierError == "" ? throw new HookException(error.Message) : error.Message;
         }
-        return different is [_, ..] ? $"These differ between the versions: {Check.List(different)}." : null;
+    }
+
+    private void Restart()
+    {
+        servers.Dispose();
+        servers.TargetState.Send(ManagerCommands.Restart, _hook);
+    }
+
+    // The rows that are written after this are compared in the pause.
+    private void CompareLatest(List<string> repaired)
+    {
+        Channel channel = Channel.OfCopy(servers);
+        CatchUp(channel);
+        using var verifier = new Verifier(servers, channel);
+        verifier.CatchUp();
+        _hook.Report(verifier.Evidence with { Repaired = [.. repaired.Except(verifier.Ledger.Differences)] });
+        if (verifier.Problem is string problem)
+            throw new HookException(problem);
     }
 
     // Ends when a round is short, or no longer gets shorter and would fit into the pause.

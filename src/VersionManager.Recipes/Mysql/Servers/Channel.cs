@@ -27,6 +27,21 @@ internal sealed class Channel(Session server, string name)
             ? $"{status["Source_Host"]}:{status["Source_Port"]}"
             : "";
 
+    public bool IsToPrimary => name == "";
+
+    /// <summary>What replication waits for because another session has locked it, or nothing.</summary>
+    public string Blocker =>
+        server.Value(
+            """
+            SELECT object FROM performance_schema.threads JOIN (
+                SELECT owner_thread_id id, IFNULL(CONCAT(object_schema, '.', object_name), 'the whole server') object
+                FROM performance_schema.metadata_locks WHERE lock_status = 'PENDING' AND object_type <> 'LOCKING SERVICE'
+                UNION SELECT thread_id, CONCAT(object_schema, '.', object_name)
+                FROM performance_schema.data_locks WHERE lock_status = 'WAITING') waits ON id = thread_id
+            WHERE name RLIKE '/replica_(sql|worker)$'
+            """
+        );
+
     public bool Exists =>
         server.Value("SELECT 1 FROM performance_schema.replication_connection_configuration WHERE channel_name = ?", name) != "";
 
@@ -57,6 +72,10 @@ internal sealed class Channel(Session server, string name)
 
     /// <summary>The recipe's channel, to the other version on this node.</summary>
     public static Channel ToOtherVersion(Session server) => new(server, Server.Account);
+
+    /// <summary>The one that keeps the target in sync after a pre-copy.</summary>
+    public static Channel OfCopy(ServerPair servers) =>
+        Role.Load(servers.TargetState).IsReplica ? ToPrimary(servers.Target) : ToOtherVersion(servers.Target);
 
     /// <summary>Makes the target a replica of the source, and of nothing else.</summary>
     public static Channel FollowSource(ServerPair servers)

@@ -27,6 +27,8 @@ internal sealed class Session : IDisposable
     /// <summary>The GTIDs of the transactions that the server has.</summary>
     public string Executed => Global("gtid_executed");
 
+    public Version Version => Version.Parse(Global("version").Split('-')[0]);
+
     public static string Identifier(params string[] parts) =>
         string.Join('.', parts.Select(part => $"`{part.Replace("`", "``")}`"));
 
@@ -75,6 +77,19 @@ internal sealed class Session : IDisposable
                     onRow(reader);
             } while (reader.NextResult());
         });
+
+    /// <summary>Returns nothing if a schema, table, column or index of the query is gone.</summary>
+    public string ValueUnlessAltered(string sql)
+    {
+        try
+        {
+            return Value(sql);
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { Number: 1049 or 1054 or 1146 or 1176 or 1412 })
+        {
+            return "";
+        }
+    }
 
     /// <summary>Returns false if the statement fails with that error.</summary>
     public bool TryExecute(MySqlErrorCode expected, string sql)

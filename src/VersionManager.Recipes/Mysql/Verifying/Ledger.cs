@@ -1,0 +1,163 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Verifying;
+
+/// <summary>Changes when a version that should only replicate restarts, or when a client writes to it.</summary>
+internal sealed record Seal(long Started, string Writes);
+
+/// <summary>What the hooks of the newer version know about the equality of the two servers. Losing it only costs time.</summary>
+internal sealed class Ledger
+{
+    public string From { get; set; } = "";
+
+    public string To { get; set; } = "";
+
+    /// <summary>The rows that the source has changed before this position are compared.</summary>
+    public LogPosition? Position { get; set; }
+
+    /// <summary>The target's.</summary>
+    public Seal? Seal { get; set; }
+
+    /// <summary>The target's position in the pause of an upgrade. A rollback continues from there.</summary>
+    public LogPosition? ReversePosition { get; set; }
+
+    /// <summary>The source's seal in that pause.</summary>
+    public Seal? ReverseSeal { get; set; }
+
+    public bool IsCatalogCompared { get; set; }
+
+    /// <summary>By quoted name.</summary>
+    public Dictionary<string, TableState> Tables { get; set; } = [];
+
+    /// <summary>They stay until the target restarts, as it does for a full copy.</summary>
+    public List<string> Differences { get; set; } = [];
+
+    public static string Folder(ServerPair servers) => new Options(servers.Hook).State["verified"];
+
+    public static Ledger Load(ServerPair servers)
+    {
+        Ledger? stored;
+        try
+        {
+            stored = Files.ReadOrEmpty(FileOf(servers)) is [_, ..] text
+                ? JsonSerializer.Deserialize(text, LedgerJson.Default.Ledger)
+                : null;
+        }
+        catch (JsonException)
+        {
+            stored = null;
+        }
+        return (stored ?? new()).For(servers.Cutover.From, servers.Cutover.To);
+    }
+
+    // After a power failure the target restarts, which makes the file void.
+    public void Save(ServerPair servers) =>
+        Files.Replace(FileOf(servers), JsonSerializer.Serialize(this, LedgerJson.Default.Ledger), isDurable: false);
+
+    /// <summary>What of this ledger applies to a direction.</summary>
+    public Ledger For(string from, string to)
+    {
+        if ((From, To) == (from, to))
+            return this;
+        if ((From, To) != (to, from) || ReversePosition is null)
+            return new() { From = from, To = to };
+        (From, To, Position, Seal) = (from, to, ReversePosition, ReverseSeal);
+        (ReversePosition, ReverseSeal) = (null, null);
+        foreach (TableState table in Tables.Values)
+            table.Writes = null;
+        return this;
+    }
+
+    public void InvalidateAll()
+    {
+        (Position, IsCatalogCompared) = (null, false);
+        Tables.Clear();
+    }
+
+    /// <summary>Forgets what the target's new seal makes void.</summary>
+    public void Reseal(Seal seal)
+    {
+        if (seal.Started != Seal?.Started)
+            Differences.Clear();
+        if (seal != Seal)
+            InvalidateAll();
+        Seal = seal;
+    }
+
+    /// <summary>Takes the source's present tables.</summary>
+    public void Update(List<(Table Table, long Size)> tables)
+    {
+        Dictionary<string, TableState> known = Tables;
+        Tables = [];
+        foreach ((Table table, long size) in tables)
+        {
+            TableState? state = known.GetValueOrDefault(table.Id());
+            state = state is not null && state.Table.IsLike(table) ? state : new() { Table = table };
+            (state.Table, state.Size) = (table, state.IsVerified ? state.Size : Math.Max(size, state.Size));
+            Tables[table.Id()] = state;
+        }
+    }
+
+    public bool IsDifferent(TableState state) => Differences.Contains($"{state.Table}");
+
+    /// <summary>Whether all data was compared and found equal.</summary>
+    public bool IsVerified() => Position is not null && Differences.Count == 0 && Tables.Values.All(table => table.IsVerified);
+
+    /// <summary>The verified tables with these doubts that fit into a number of bytes together, smallest first.</summary>
+    public List<TableState> Doubtful(long budget, params Doubt[] doubts) =>
+        [
+            .. Tables
+                .Values.Where(table => table.IsVerified && doubts.Contains(table.Doubt))
+                .OrderBy(table => table.Size)
+                .TakeWhile(table => (budget -= table.Size) >= 0),
+        ];
+
+    public Evidence ToEvidence(string method, Func<Table, string?> whyUnchecked)
+    {
+        TableState[] equal = [.. Tables.Values.Where(table => table.IsVerified && !IsDifferent(table))];
+        long partial = Tables.Values.Where(table => !table.IsVerified && table.Cursor is not null).Sum(table => table.PassBytes);
+        long bytes = equal.Sum(table => table.Size) + partial;
+        double share = bytes / Math.Max(1d, Tables.Values.Sum(table => table.Size));
+        return new(method, equal.Length, equal.Sum(table => table.Rows), bytes, IsVerified() ? 1 : Math.Min(share, 0.999))
+        {
+            Differences = [.. Differences],
+            NotCompared =
+            [
+                .. from table in Tables.Values
+                where !IsDifferent(table)
+                from gap in Gaps(table, whyUnchecked).OfType<string>()
+                select $"{table.Table}: {gap}",
+            ],
+        };
+    }
+
+    private static string FileOf(ServerPair servers) => Path.Join(Folder(servers), "ledger.json");
+
+    private string?[] Gaps(TableState state, Func<Table, string?> whyUnchecked) =>
+        !state.IsVerified
+            ? ["not completely compared yet"]
+            :
+            [
+                state.Doubt switch
+                {
+                    Doubt.Cascade => "what foreign keys have changed since the table was compared",
+                    Doubt.Hidden => "writes since the table was compared, if they were compressed, encrypted or XA transactions",
+                    Doubt.Keyless => "writes since the table was compared, because it has no usable key",
+                    _ => null,
+                },
+                state.Pending.Count > 0 ? $"{state.Pending.Count} busy rows, which will be compared again" : null,
+                state.Table.ConvertsJson ? "the values in JSON documents, because of MYSQL_CONVERT_JSON" : null,
+                state.Table.IndexTypes.Contains("FULLTEXT") ? "full-text indexes, for which MySQL has no check" : null,
+                state.Table.IndexTypes.Length > 0 && state.IndexesCheckedIn != To
+                    ? $"indexes, {whyUnchecked(state.Table) ?? $"which were not checked in version {To} yet"}"
+                    : null,
+            ];
+}
+
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(Ledger))]
+internal sealed partial class LedgerJson : JsonSerializerContext;

@@ -1,0 +1,156 @@
+using MySqlConnector;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Servers;
+
+namespace VersionManager.Recipes.Mysql.Verifying;
+
+internal enum Verdict
+{
+    Equal,
+    Different,
+
+    /// <summary>Changes of the table may explain the result.</summary>
+    Unknown,
+}
+
+/// <summary>
+/// A snapshot of each server. Both contain the source's binary log up to one position, and may differ in any row that it changed
+/// after that. Those rows are left out, and belong to the next round. No client and no replication waits for this.
+/// </summary>
+internal sealed class Snapshots : IDisposable
+{
+    // The table, a column or an index is missing, corrupt or newer than the snapshot, or a literal no longer fits its column.
+    private static readonly int[] OfStructure = [1034, 1049, 1054, 1146, 1176, 1267, 1300, 1412, 1525, 1712, 1812, 1814, 1877];
+    private const int MostPending = 5000;
+
+    private readonly ServerPair _servers;
+    private readonly Func<bool, Changes> _readLog;
+    private readonly Changes _busy;
+
+    /// <summary>The function reads the log from that position to its present end, with rows or only with statements.</summary>
+    public Snapshots(ServerPair servers, Func<bool, Changes> readLog)
+    {
+        (_servers, _readLog) = (servers, readLog);
+        try
+        {
+            const string Begin = "SET range_optimizer_max_mem_size = 0; START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s";
+            servers.Source.Execute(Begin);
+            servers.Target.Execute(Begin);
+            _busy = readLog(true);
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Whether nothing was left out.</summary>
+    public bool IsQuiet => _busy is { Counts.Count: 0, HidesRows: false, MayChangeCatalog: false };
+
+    /// <summary>Compares the rows that meet a condition. Those that may be changing are added to the pending ones.</summary>
+    public Verdict Compare(TableState state, string rows, out Digest digest)
+    {
+        Digest found = default;
+        Verdict verdict = Guard(state.Table, () => Judge(state, rows, out found));
+        digest = found;
+        return verdict;
+    }
+
+    /// <summary>Compares about that many rows after the cursor, and moves it if they are equal.</summary>
+    public Verdict Advance(TableState state, long rows, out Digest digest)
+    {
+        (Table table, Digest found) = (state.Table, default);
+        Verdict verdict = Guard(
+            table,
+            () =>
+            {
+                string[]? bound =
+                    table.Ordered == 0 ? null : Query(_servers.Source, table.BoundAfter(state.Cursor, rows)).FirstOrDefault();
+                Verdict result = Judge(state, table.Between(state.Cursor, bound), out found);
+                if (result == Verdict.Equal)
+                    state.Advance(found, bound, DateTimeOffset.UtcNow);
+                return result;
+            }
+        );
+        digest = found;
+        return verdict;
+    }
+
+    public void Dispose()
+    {
+        foreach (Func<Session> server in new Func<Session>[] { () => _servers.Source, () => _servers.Target })
+        {
+            try
+            {
+                server().Execute("COMMIT");
+            }
+            catch (Exception error) when (error is HookException or InvalidOperationException)
+            {
+                // The snapshot has ended with its connection.
+            }
+        }
+    }
+
+    private Verdict Guard(Table table, Func<Verdict> compare)
+    {
+        Verdict verdict;
+        try
+        {
+            verdict = compare();
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { ErrorCode: MySqlErrorCode.LockWaitTimeout })
+        {
+            return Verdict.Unknown;
+        }
+        catch (HookException error) when (error.InnerException is MySqlException cause && OfStructure.Contains(cause.Number))
+        {
+            verdict = Verdict.Different;
+        }
+        // A snapshot does not protect against later statements such as TRUNCATE.
+        return verdict == Verdict.Different && _readLog(false).MayAlter(table) ? Verdict.Unknown : verdict;
+    }
+
+    private Verdict Judge(TableState state, string rows, out Digest digest)
+    {
+        Table table = state.Table;
+        (Digest source, Digest target) = Both(server => Digest.Parse(Query(server, table.DigestOf(rows))[0]));
+        digest = source;
+        if (source.Matches(target))
+            return Verdict.Equal;
+        if (_busy.Names(table))
+            return Verdict.Unknown;
+        if (_busy.Rows.TryGetValue(table.Id(), out HashSet<string>? busy))
+        {
+            string query = table.DigestOf($"({rows}) AND ({string.Join(" OR ", busy)})");
+            (Digest ofSource, Digest ofTarget) = Both(server => Digest.Parse(Query(server, query)[0]));
+            if (source.Without(ofSource).Matches(target.Without(ofTarget)))
+                return Verdict.Equal;
+        }
+        return _busy.IsComplete(table) ? Verdict.Different
+            : table.Index != "" && Math.Max(source.Rows, target.Rows) <= 10 * MostPending && Postpone(state, rows) ? Verdict.Equal
+            : Verdict.Unknown;
+    }
+
+    // A table whose changes the log does not show would otherwise have to be idle while a whole range is compared.
+    private bool Postpone(TableState state, string rows)
+    {
+        (List<string[]> source, List<string[]> target) = Both(server => Query(server, state.Table.RowsOf(rows)));
+        HashSet<string> different = [.. source.Select(row => string.Join(' ', row))];
+        different.SymmetricExceptWith(target.Select(row => string.Join(' ', row)));
+        if (state.Pending.Count + different.Count > MostPending)
+            return false;
+        state.Pending.AddRange(different.Select(row => state.Table.Locate(row.Split(' ')[1..])).Distinct());
+        return true;
+    }
+
+    // The rollback releases the table's metadata lock, for which a client's ALTER TABLE would wait.
+    private static List<string[]> Query(Session server, string sql) => server.Rows($"{sql}; ROLLBACK TO s");
+
+    private (T Source, T Target) Both<T>(Func<Session, T> query)
+    {
+        (T source, T target) = (default!, default!);
+        Concurrently.Run(() => source = query(_servers.Source), () => target = query(_servers.Target));
+        return (source, target);
+    }
+}

@@ -1,0 +1,129 @@
+# A difference between the versions is repaired or stops the switch, and writes alone raise no alarm. The tests continue each
+# other. VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to 25 share a switch, each with a table of its own.
+
+BeforeDiscovery {
+    $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
+    $first, $count = [int]($env:VM_SEED ?? 1), [int]($env:VM_SEED_COUNT ?? 5)
+    # The first batch runs last, because its Undo-AppUpgrade stops 2.0.
+    $batches = $first..($first + $count - 1) | Group-Object { [math]::Floor(($_ - 1) / 25) } |
+        Sort-Object { [int]$_.Name } -Descending | ForEach-Object {
+            $number = [int]$_.Name
+            @{
+                Seeds = [int[]]$_.Group; To = $number % 2 ? '2.0' : '1.0'; IsUndo = $number -eq 0
+                Moment = $number -band 2 ? 'after the pre-copy' : 'before the switch'
+                Fault = $number -band 4 ? 'a skipped transaction' : 'a write to the target'
+            }
+        }
+}
+
+Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
+    BeforeAll {
+        . "$PSScriptRoot/../Recipes/MysqlFleet.ps1"
+        . "$PSScriptRoot/../Recipes/MysqlPlantings.ps1"
+        $demo = New-MysqlDemo
+        $on = Start-MysqlFleet
+        Invoke-Sql $busySchema
+        Invoke-Sql 'CREATE SCHEMA app; USE app; CREATE TABLE gone (n int); CREATE VIEW broken AS TABLE gone; DROP TABLE gone;
+            CREATE TABLE places (rate float NOT NULL DEFAULT 1.2345678, p point NOT NULL SRID 0, SPATIAL KEY (p))'
+        $defaults = 'BEGIN; INSERT app.places (p) VALUES (POINT(1, 1)); INSERT busy.parents () VALUES ();
+            SELECT rate + 0e0 FROM app.places; SELECT rate + 0e0 FROM busy.parents WHERE name IS NULL; ROLLBACK'
+
+        function Invoke-WithWriter([scriptblock] $Action) {
+            $start = [Diagnostics.ProcessStartInfo]::new('sh', [string[]](
+                    '-c', 'while :; do "$0" --no-defaults -uroot -h "$1" -e "CALL busy.run()" 2>/dev/null; sleep 0.2; done',
+                    $demo.Driver.Client, $demo.Hosts[0].Address))
+            $start.Environment['MYSQL_PWD'] = $demo.Driver.Password
+            $writer = [Diagnostics.Process]::Start($start)
+            try { & $Action }
+            finally {
+                $writer.Kill($true)
+                $calls = Invoke-Sql "SELECT id FROM information_schema.processlist WHERE db = 'busy' AND user = 'root'"
+                $calls | ForEach-Object { Invoke-Sql "KILL $_" }
+            }
+        }
+    }
+
+    AfterAll { Close-Demo -Demo $demo }
+
+    It 'warns before the upgrade of a view that would stop a full rollback' {
+        "$(Switch-AppVersion @on -Version 2.0 -WhatIf 3>&1 6>$null)" | Should -BeLike '*rollback*app.broken*Drop or repair*'
+    }
+
+    It 'upgrades under load, keeps FLOAT defaults, and says what it has compared' {
+        $result = Invoke-WithWriter { Switch-Mysql 2.0 }
+        $result.Verification.Phase | Should -Be precopy, verify
+        $result.Verification.Coverage | Should -Be 1, 1
+        $result.Verification[0].Objects | Should -Be 7
+        $result.Verification.Differences + $result.Verification.Repaired | Should -BeNullOrEmpty
+        Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
+        Invoke-Sql 'DROP VIEW app.broken'
+    }
+
+    It 'raises no alarm in <Count> comparisons under load' -ForEach @{ Count = $count } {
+        $writes = 'SELECT SUM(n) FROM busy.hot'
+        $before = [int](Invoke-Sql $writes)
+        $records = Invoke-WithWriter { 1..$Count | ForEach-Object { Compare-AppVersion @on -Data } }
+        $records | Should -HaveCount $Count
+        $records.Differences | Should -BeNullOrEmpty
+        $records.Coverage | Select-Object -Unique | Should -Be 1
+        [int](Invoke-Sql $writes) | Should -BeGreaterThan ($before + $Count)
+    }
+
+    Context 'to <To>, with <Fault> <Moment>' -ForEach $batches {
+        BeforeAll {
+            $from = $To -eq '1.0' ? '2.0' : '1.0'
+            if ((Get-AppTraffic @on).Active -ne $from) { $null = Switch-Mysql $from }
+            $plantings = $Seeds | ForEach-Object { New-Planting $_ }
+            $statements = "$($plantings.Plant)"
+            Invoke-Sql "DROP SCHEMA IF EXISTS plant; CREATE SCHEMA plant; $($plantings.Create)"
+            if ($IsUndo) {
+                Invoke-Sql 'SET cte_max_recursion_depth = 99999; CREATE TABLE plant.large (i int KEY, b blob);
+                    INSERT plant.large WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 2800)
+                    SELECT i, REPEAT(RANDOM_BYTES(1000), 10) FROM n'
+                $statements += "UPDATE plant.large SET b = REVERSE(b) WHERE i = 1234;"
+            }
+            # The stale version has the tables, and they are known to be equal.
+            if ($To -eq '2.0') { $null = Switch-AppVersion @on -Version 2.0 -CopyOnly -WarningAction Ignore }
+            (Compare-AppVersion @on -Data).Coverage | Should -Be 1
+
+            $onTarget, $onSource = Get-PlantingSql $statements -Skipped:($Fault -like '*skipped*')
+            $read = "$($plantings.Read)" + ($IsUndo ? 'CHECKSUM TABLE plant.large' : '')
+            $stop = '*differ between the versions: *plant.s*'
+            if ($Moment -eq 'before the switch') {
+                Invoke-GuestSql $To $onTarget
+                if ($onSource) { Invoke-Sql $onSource }
+            }
+            else {
+                $null = Set-AppSetting @on -Name TEST_TARGET_SQL -Value $onTarget
+                if ($onSource) { $null = Set-AppSetting @on -Name TEST_SOURCE_SQL -Value $onSource }
+                { Switch-Mysql $To } | Should -Throw $stop
+                (Get-AppTraffic @on).Active | Should -Be $from
+                $null = Remove-AppSetting @on -Name TEST_TARGET_SQL -Force
+                if ($onSource) { $null = Remove-AppSetting @on -Name TEST_SOURCE_SQL -Force }
+            }
+            $expected = Invoke-Sql $read
+            $result = if ($IsUndo) { Undo-AppUpgrade @on -Version 2.0 -Force -MaxPause 0:01:00 -WarningAction Ignore }
+            else {
+                # A copy that waits is not replaced. The difference stops its switch, unless the follow hook has aborted it.
+                try { Switch-Mysql $To }
+                catch {
+                    "$To $Moment $_" | Should -BeLike "2.0 before $stop"
+                    Switch-Mysql $To
+                }
+            }
+            $actual = Invoke-Sql $read
+        }
+
+        It 'repairs the planting of seed <_>' -ForEach $Seeds {
+            $result.Verification.Repaired | Should -Contain "plant.s$_"
+            $actual -like "$_`t*" | Should -BeExactly ($expected -like "$_`t*")
+        }
+
+        It 'serves the data of the source' {
+            (Get-AppTraffic @on).Active | Should -Be $To
+            $result.Verification.Repaired | Should -HaveCount ($Seeds.Count + $IsUndo)
+            $actual | Should -BeExactly $expected
+            Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
+        }
+    }
+}

@@ -1,0 +1,50 @@
+# One node with MySQL 8.0 as release 1.0, and 8.4 as 2.0. The functions use the caller's $demo.
+
+$root = Convert-Path (Join-Path $PSScriptRoot '../../..')
+Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+Import-TestedModule
+Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psm1')
+Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
+
+function New-MysqlDemo {
+    New-Demo -Application mysql -Isolation namespace -TimeoutSeconds 300 -Artifacts "$root/out" -Testbed "mysql-$PID"
+}
+
+# The pause hook runs the settings TEST_TARGET_SQL and TEST_SOURCE_SQL after the pre-copy.
+function Start-MysqlFleet {
+    $null = Start-CutoverFleet -Demo $demo
+    $releases = foreach ($version in '1.0', '2.0') {
+        $parameters = Initialize-CutoverRelease -Demo $demo -Version $version
+        Set-Content "$($parameters.Path)/inject.sh" @'
+#!/bin/bash -e
+run() { [[ -z $2 ]] || MYSQL_PWD=$MYSQL_ROOT_PASSWORD "$MYSQL_BIN/mysql" --no-defaults -uroot -h "$1" -e "$2"; }
+hosts=(127.0.0.1 "$VM_PREDECESSOR_ADDRESS")
+[[ $VM_DIRECTION == forward ]] || hosts=("${hosts[1]}" 127.0.0.1)
+run "${hosts[0]}" "${TEST_TARGET_SQL:-}"
+run "${hosts[1]}" "${TEST_SOURCE_SQL:-}"
+'@
+        chmod +x "$($parameters.Path)/inject.sh"
+        New-AppRelease @parameters -PauseHook inject.sh
+    }
+    $null = Publish-DemoRelease -Demo $demo -Release $releases[0]
+    $null = Publish-StandbyRelease -Demo $demo -Release $releases[1]
+    @{ Application = 'mysql'; Node = $demo.VmNodes; ErrorAction = 'Stop' }
+}
+
+function Invoke-Sql([string] $Query) { Invoke-MysqlQuery -Demo $demo -Query $Query }
+
+# Also reaches a version that is not active.
+function Invoke-GuestSql([version] $Version, [string] $Query) {
+    $client = 'MYSQL_PWD=$MYSQL_ROOT_PASSWORD "$MYSQL_BIN/mysql" --no-defaults -NB -uroot -S /tmp/mysql.sock 2>&1 || echo FAILED'
+    $output = @(Invoke-VmGuest mysql $Version -Node $demo.VmNodes -Command sh, -c, $client -InputLine $Query -ErrorAction Stop)
+    if ($output -contains 'FAILED') { throw "$output" }
+    $output
+}
+
+function Switch-Mysql([version] $Version) {
+    Switch-AppVersion mysql $Version -Node $demo.VmNodes -MaxPause 0:01:00 -ErrorAction Stop -WarningAction Ignore
+}
+
+function Wait-RollbackReady {
+    Wait-Condition -Demo $demo -What 'a rollback is ready' -Condition { (Get-AppTraffic mysql -Node $demo.VmNodes).RollbackReady }
+}

@@ -1,0 +1,79 @@
+# The mysql recipe on data that we did not write: the schemas of Debian's MediaWiki and Zabbix, and Sakila. No package has Sakila,
+# so VM_SAKILA names a folder with its *schema.sql and *data.sql. The tests continue each other.
+
+BeforeDiscovery {
+    $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
+    if (-not $env:VM_SAKILA) { Write-Warning 'Sakila is left out, because VM_SAKILA is not set.' }
+}
+
+Describe 'The mysql recipe with other people''s schemas' -Tag Recipes -Skip:$noMysql {
+    BeforeAll {
+        . "$PSScriptRoot/MysqlFleet.ps1"
+        & env -C $TestDrive apt-get download -qq -o APT::Sandbox::User=root mediawiki zabbix-server-mysql
+        $files = './usr/share/mediawiki/maintenance/tables-generated.sql', './usr/share/zabbix-server-mysql'
+        $packages = Get-Item "$TestDrive/mediawiki_*.deb", "$TestDrive/zabbix-server-mysql_*.deb"
+        0, 1 | ForEach-Object { sh -c 'dpkg-deb --fsys-tarfile "$0" | tar -x -C "$1" "$2"' $packages[$_] $TestDrive $files[$_] }
+        $demo = New-MysqlDemo
+        $on = Start-MysqlFleet
+
+        Invoke-Sql "CREATE SCHEMA wiki CHARSET binary; USE wiki;`n$(Get-Content "$TestDrive/$($files[0])" -Raw)"
+        $zabbix = 'schema', 'images', 'data' | ForEach-Object { gzip -dc "$TestDrive/$($files[1])/$_.sql.gz" | Out-String }
+        Invoke-Sql "CREATE SCHEMA zabbix COLLATE utf8mb4_bin; USE zabbix;`n$zabbix"
+        $schemas = 'wiki', 'zabbix'
+        $queries = "SELECT * FROM wiki.searchindex WHERE MATCH (si_text) AGAINST ('upgrade') ORDER BY si_page;
+            SELECT host, COUNT(*) FROM zabbix.hosts JOIN zabbix.items USING (hostid) GROUP BY hostid ORDER BY hostid;"
+        $writes = "INSERT wiki.searchindex SELECT COUNT(*), 'title', 'an upgrade' FROM wiki.searchindex;
+            INSERT wiki.text (old_text, old_flags) VALUES (RANDOM_BYTES(999), 'gzip');
+            INSERT zabbix.history VALUES (1, UNIX_TIMESTAMP(), RAND(), FLOOR(RAND() * 1e9));
+            DELETE FROM zabbix.graphs ORDER BY graphid DESC LIMIT 3;"
+        if ($env:VM_SAKILA) {
+            Get-Item "$env:VM_SAKILA/*schema.sql", "$env:VM_SAKILA/*data.sql" |
+                ForEach-Object { Invoke-Sql (Get-Content $_ -Raw) }
+            $schemas += 'sakila'
+            $queries += "USE sakila; TABLE sales_by_film_category ORDER BY 1; TABLE customer_list ORDER BY 1;
+                SELECT inventory_in_stock(9); CALL film_in_stock(1, 1, @count);
+                SELECT film_id FROM film_text WHERE MATCH (title, description) AGAINST ('crocodile') ORDER BY 1;"
+            $writes += 'USE sakila; UPDATE film SET film_id = film_id + 2000 ORDER BY film_id LIMIT 2; DELETE FROM rental LIMIT 5'
+        }
+
+        # One client for both versions. A copy spells out a column's character set where its collation was explicit.
+        function Get-Reading {
+            $previous, $env:MYSQL_PWD = $env:MYSQL_PWD, $demo.Driver.Password
+            $options = '--no-defaults', '-uroot', "-h$($demo.Hosts[0].Address)", '--skip-comments', '--set-gtid-purged=OFF',
+                '--hex-blob', '--single-transaction', '--routines', '--events', "--result-file=$TestDrive/dump", '--databases'
+            try { & "$(Get-ProgramFolder mysql 1.0)/mysqldump" @options @schemas }
+            finally { $env:MYSQL_PWD = $previous }
+            $LASTEXITCODE | Should -Be 0
+            [IO.File]::ReadAllLines("$TestDrive/dump") -creplace '^(  `.*) CHARACTER SET \w+( COLLATE)', '$1$2'
+            Invoke-Sql $queries
+        }
+
+        function Assert-Switch([version] $Version) {
+            Invoke-Sql $writes
+            $before = Get-Reading
+            $before.Count | Should -BeGreaterThan 5000
+            $result = Switch-Mysql $Version
+            Compare-Object $before (Get-Reading) -CaseSensitive -SyncWindow 0 | Select-Object -First 10 |
+                ForEach-Object { $_.InputObject -replace '(?<=^.{200}).*' } | Should -BeNullOrEmpty
+            $result.Verification.Coverage | Should -Be 1, 1
+            $result.Verification.Repaired | Should -BeNullOrEmpty
+            $result.Verification[0].Objects | Should -BeGreaterThan 200
+        }
+    }
+
+    AfterAll { Close-Demo -Demo $demo }
+
+    It 'reads the same after a physical upgrade' { Assert-Switch 2.0 }
+
+    It 'reads the same after a rollback by replication' {
+        Wait-RollbackReady
+        Assert-Switch 1.0
+        Invoke-VmGuest mysql 1.0 -Node $demo.VmNodes -Command ls, /var/lib/mysql/.vmproxy | Should -Not -Contain replaced
+    }
+
+    It 'reads the same after a rollback that copies everything' {
+        $null = Switch-Mysql 2.0
+        $null = Set-AppSetting @on -Name MYSQL_FULL_COPY -Value yes
+        Assert-Switch 1.0
+    }
+}
