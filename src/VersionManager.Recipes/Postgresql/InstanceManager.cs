@@ -24,6 +24,7 @@ internal sealed class InstanceManager(Options options)
         {
             ControlSocket.Serve((command, hook, killed) => Handle(supervisor, command, new(new Options(hook)), killed));
             new Thread(Maintain) { IsBackground = true }.Start();
+            new Thread(new DatabaseGuard(options).Run) { IsBackground = true }.Start();
         });
     }
 

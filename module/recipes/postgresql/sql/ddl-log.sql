@@ -1,5 +1,12 @@
 -- DDL is not replicated. Unless it is blocked, it succeeds on the source and is logged here, and the cutover aborts.
+-- After the switch, migrations.sql carries some of it instead.
 CREATE TABLE vmproxy_cutover.ddl_log (command text, object text, logged timestamptz DEFAULT clock_timestamp());
+
+-- Has a row while the event trigger runs DDL of its own. The row is never committed. Unlike a setting, no client can fake it.
+CREATE UNLOGGED TABLE vmproxy_cutover.nested ();
+
+-- The tables and sequences that migrations have added.
+CREATE TABLE vmproxy_cutover.created (id oid PRIMARY KEY, owner oid);
 
 CREATE FUNCTION vmproxy_cutover.log_ddl() RETURNS event_trigger LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -7,10 +14,16 @@ DECLARE
     altered regclass;
     is_change boolean;
     callers text;
+    obstacle text;
+    carries boolean;
 BEGIN
-    IF tg_tag = 'REINDEX' OR (session_user = current_user AND current_setting('application_name') ~ '^vmproxy_cutover ') THEN
+    IF tg_tag = 'REINDEX' OR (session_user = current_user AND current_setting('application_name') ~ '^vmproxy_cutover ')
+        OR (session_user = 'vmproxy_cutover_apply' AND current_setting('session_replication_role') = 'replica')
+        OR EXISTS (TABLE vmproxy_cutover.nested)
+    THEN
         RETURN;
     END IF;
+    carries := (SELECT carries_ddl FROM vmproxy_cutover.baseline);
     IF tg_event = 'ddl_command_start' THEN
         -- These commands commit several times, so an error at their end would not undo them.
         is_change := current_query() ~* '[[:<:]]concurrently[[:>:]]'
@@ -23,15 +36,48 @@ BEGIN
             WHERE prolang = (SELECT oid FROM pg_language WHERE lanname = 'sql') AND strpos(callers, proname) > 0)
         ) ~* '[[:<:]]set[[:space:]]+unlogged[[:>:]]' THEN
             INSERT INTO vmproxy_cutover.ddl_log VALUES (tg_tag, 'SET UNLOGGED');
+            CALL vmproxy_cutover.reveal(NULL);
             ALTER PUBLICATION vmproxy_cutover SET TABLE vmproxy_cutover.markers;
         END IF;
+    ELSIF tg_event = 'table_rewrite' THEN
+        -- The older server would compute other values.
+        INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, oid::regclass || ' (it rewrites the rows)' FROM pg_class
+        WHERE oid = pg_event_trigger_table_rewrite_oid() AND relpersistence <> 't' AND pg_relation_size(oid) > 0;
     ELSIF tg_event = 'sql_drop' THEN
         INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, object_identity FROM pg_event_trigger_dropped_objects()
-        WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.';
+        WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.' AND NOT (carries AND (
+            object_type = 'default value' OR (object_type = 'table constraint' AND address_names[3] ~ '_not_null\d*$')));
         is_change := FOUND;
+        IF carries AND is_change THEN
+            CALL vmproxy_cutover.forget_dropped();
+        END IF;
     ELSE
-        INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, object_identity FROM pg_event_trigger_ddl_commands()
-        WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.';
+        -- A table that has just lost its key must leave the publication to stay writable.
+        FOR altered IN
+            SELECT relation FROM vmproxy_cutover.published WHERE tg_tag <> 'ALTER PUBLICATION' AND relation IN (
+                SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND mode ~ '^(Access|ShareUpdate)Excl')
+        LOOP
+            -- An identity that a user has stated must outlast the teardown.
+            DELETE FROM vmproxy_cutover.identities
+            WHERE relation = altered AND current_query() ~* 'replica[[:space:]]+identity';
+            obstacle := coalesce(vmproxy_cutover.replication_obstacle(altered),
+                CASE WHEN vmproxy_cutover.lacks_identity(altered) THEN 'no replica identity' END);
+            CONTINUE WHEN obstacle IS NULL;
+            CALL vmproxy_cutover.unpublish(altered);
+            -- The pause of a rollback can copy a small table.
+            INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, format('%s (%s)', altered, obstacle)
+            WHERE carries AND pg_table_size(altered) > 1 << 20;
+        END LOOP;
+
+        IF carries THEN
+            obstacle := vmproxy_cutover.carry(tg_tag);
+            IF obstacle IS NULL THEN
+                RETURN;
+            END IF;
+        END IF;
+        INSERT INTO vmproxy_cutover.ddl_log
+        SELECT tg_tag, concat_ws(' ', object_identity, CASE WHEN carries THEN '(' || nullif(obstacle, '') || ')' END)
+        FROM pg_event_trigger_ddl_commands() WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.';
         is_change := FOUND AND tg_tag <> 'REFRESH MATERIALIZED VIEW';
     END IF;
     IF is_change AND (SELECT blocks_ddl FROM vmproxy_cutover.baseline) THEN
@@ -39,19 +85,6 @@ BEGIN
             MESSAGE = format('%s is blocked while VersionManager copies database %s', tg_tag, current_database()),
             HINT = 'Run it after the switch, or cancel the switch. POSTGRES_BLOCK_DDL turns this on.';
     END IF;
-
-    -- A table that has just lost its key must leave the publication to stay writable.
-    FOR altered IN
-        SELECT relation FROM vmproxy_cutover.published
-        WHERE tg_event = 'ddl_command_end' AND tg_tag <> 'ALTER PUBLICATION'
-            AND relation IN (SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND mode ~ '^(Access|ShareUpdate)Excl')
-    LOOP
-        -- An identity that a user has stated must outlast the teardown.
-        DELETE FROM vmproxy_cutover.identities WHERE relation = altered AND current_query() ~* 'replica[[:space:]]+identity';
-        IF vmproxy_cutover.lacks_identity(altered) OR vmproxy_cutover.replication_obstacle(altered) IS NOT NULL THEN
-            EXECUTE format('ALTER PUBLICATION vmproxy_cutover DROP TABLE ONLY %s', altered);
-        END IF;
-    END LOOP;
 END $$;
 
 CREATE EVENT TRIGGER vmproxy_cutover_start ON ddl_command_start WHEN TAG IN ('CREATE INDEX', 'DROP INDEX', 'ALTER TABLE')
@@ -63,19 +96,20 @@ ALTER EVENT TRIGGER vmproxy_cutover_ddl ENABLE ALWAYS;
 ALTER EVENT TRIGGER vmproxy_cutover_drop ENABLE ALWAYS;
 
 -- REASSIGN OWNED and commands on event triggers fire no event trigger. Nor does an index build that is already running.
-CREATE FUNCTION vmproxy_cutover.catalog_checksum() RETURNS text LANGUAGE sql AS $$
+CREATE FUNCTION vmproxy_cutover.catalog_checksum(carries_ddl boolean) RETURNS text LANGUAGE sql AS $$
     SELECT concat(
         (SELECT sum(hashtextextended(e::text, 0)) FROM pg_event_trigger e), '/',
-        (SELECT sum(indexrelid::bigint) FROM pg_index WHERE NOT indisvalid), '/',
+        (SELECT sum(indexrelid::bigint) FROM pg_index WHERE NOT indisvalid AND NOT carries_ddl), '/',
+        (SELECT sum(id::bigint) FROM vmproxy_cutover.created JOIN pg_class ON oid = id WHERE relowner <> owner), '/',
         (SELECT sum(hashtextextended((classid, objid, refobjid)::text, 0)) FROM pg_shdepend
         WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
-            AND classid <> 'pg_largeobject'::regclass
+            AND classid <> 'pg_largeobject'::regclass AND objid NOT IN (SELECT id FROM vmproxy_cutover.created)
             AND (pg_identify_object(classid, objid, 0)).identity !~ '\m(pg_temp(_\d+)?|vmproxy_cutover)\M'))
 $$;
 
 CREATE TABLE vmproxy_cutover.baseline AS
-SELECT vmproxy_cutover.catalog_checksum(), :'blocks_ddl'::boolean AS blocks_ddl, current_database() AS database,
-    oldest AS oldest_transaction
+SELECT vmproxy_cutover.catalog_checksum(false), :'blocks_ddl'::boolean AS blocks_ddl, false AS carries_ddl,
+    current_database() AS database, oldest AS oldest_transaction
 FROM CAST((txid_snapshot_xmin(txid_current_snapshot()) % 4294967296)::text AS xid) oldest;
 
 -- A user's publication of all tables would otherwise make updates of these tables fail.
@@ -87,8 +121,8 @@ CREATE PROCEDURE vmproxy_cutover.restart_baseline(cutover text) LANGUAGE plpgsql
 BEGIN
     EXECUTE format('COMMENT ON SCHEMA vmproxy_cutover IS %L', 'Reverse replication of VersionManager, after cutover ' || cutover);
     DELETE FROM vmproxy_cutover.ddl_log;
-    UPDATE vmproxy_cutover.baseline SET catalog_checksum = vmproxy_cutover.catalog_checksum(), blocks_ddl = false,
-        oldest_transaction = (txid_snapshot_xmin(txid_current_snapshot()) % 4294967296)::text::xid;
+    UPDATE vmproxy_cutover.baseline SET catalog_checksum = vmproxy_cutover.catalog_checksum(true), blocks_ddl = false,
+        carries_ddl = true, oldest_transaction = (txid_snapshot_xmin(txid_current_snapshot()) % 4294967296)::text::xid;
 END $$;
 
 -- Names a change that replication has not carried; null if there is none.
@@ -97,7 +131,8 @@ BEGIN
     RETURN coalesce(
         (SELECT concat_ws(' ', command, object) FROM vmproxy_cutover.ddl_log WHERE command !~ '^REFRESH' LIMIT 1),
         (SELECT CASE
-            WHEN vmproxy_cutover.catalog_checksum() <> catalog_checksum THEN 'object owners, event triggers or unfinished indexes'
+            WHEN vmproxy_cutover.catalog_checksum(carries_ddl) <> catalog_checksum
+                THEN 'object owners, event triggers or unfinished indexes'
             -- The final copy finds changed large objects by their age.
             WHEN age(oldest_transaction) NOT BETWEEN 0 AND 1500000000 THEN 'more than 1.5 billion transactions'
         END FROM vmproxy_cutover.baseline));

@@ -37,6 +37,22 @@ BEGIN
     EXECUTE format('ALTER PUBLICATION vmproxy_cutover ADD TABLE ONLY %s', relation);
 END $$;
 
+-- Undoes what hide.sql has done to a table's entry in the publication, or with null, to all. A hidden one cannot be removed.
+CREATE PROCEDURE vmproxy_cutover.reveal(relation regclass) LANGUAGE sql AS $$
+    UPDATE pg_depend SET refclassid = 'pg_class'::regclass, refobjid = prrelid, deptype = 'a'
+    FROM pg_publication_rel r JOIN pg_publication p ON p.oid = prpubid
+    WHERE (classid, objid, deptype) = (r.tableoid, r.oid, 'e') AND pubname = 'vmproxy_cutover'
+        AND prrelid = coalesce(relation, prrelid)
+$$;
+
+CREATE PROCEDURE vmproxy_cutover.unpublish(relation regclass) LANGUAGE plpgsql AS $$
+BEGIN
+    INSERT INTO vmproxy_cutover.nested DEFAULT VALUES;
+    CALL vmproxy_cutover.reveal(relation);
+    EXECUTE format('ALTER PUBLICATION vmproxy_cutover DROP TABLE ONLY %s', relation);
+    DELETE FROM vmproxy_cutover.nested;
+END $$;
+
 -- Clients queue behind a waiting lock request, so each wait is short. Autovacuum yields after deadlock_timeout.
 CREATE PROCEDURE vmproxy_cutover.retry_while_locked(relation regclass, command text) LANGUAGE plpgsql
 SET lock_timeout = '100ms' SET deadlock_timeout = '20ms' AS $$

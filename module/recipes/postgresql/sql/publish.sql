@@ -7,6 +7,7 @@ CREATE SCHEMA vmproxy_cutover;
 \ir identities.sql
 \ir ddl-log.sql
 \ir unstreamed.sql
+\ir replay.sql
 -- Otherwise pg_dump would fail for every role but a superuser.
 GRANT USAGE ON SCHEMA vmproxy_cutover TO PUBLIC;
 GRANT SELECT ON ALL TABLES IN SCHEMA vmproxy_cutover TO PUBLIC;

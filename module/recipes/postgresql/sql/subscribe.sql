@@ -23,8 +23,15 @@ SELECT format('ALTER ROLE vmproxy_cutover_apply IN DATABASE %I SET %I = %L', cur
     substr(entry, strpos(entry, '=') + 1))
 FROM unnest(string_to_array(:'settings', E'\n')) entry \gexec
 
-CREATE SUBSCRIPTION vmproxy_cutover CONNECTION :'connection' PUBLICATION vmproxy_cutover
+-- After a switch, a migration may already have published a table that this server lacks, which would fail this command.
+SELECT CASE WHEN :'stops_on_error' THEN 'vmproxy_cutover' ELSE 'vmproxy_cutover_none' END AS publication \gset
+CREATE SUBSCRIPTION vmproxy_cutover CONNECTION :'connection' PUBLICATION :publication
 WITH (slot_name = :'slot', create_slot = false, copy_data = false, enabled = false :version_options);
+\if :stops_on_error
+\else
+    ALTER SUBSCRIPTION vmproxy_cutover SET PUBLICATION vmproxy_cutover WITH (refresh = false);
+    \ir apply-migrations.sql
+\endif
 ALTER SUBSCRIPTION vmproxy_cutover OWNER TO vmproxy_cutover_apply;
 SELECT pg_replication_origin_advance('pg_' || oid, :'position') FROM pg_subscription WHERE subslotname = :'slot';
 ALTER SUBSCRIPTION vmproxy_cutover ENABLE;

@@ -78,7 +78,8 @@ BEGIN
         RETURN NULL;
     END IF;
     -- Without a key, it changes the first row that is equal to the old one.
-    EXECUTE format('SELECT DISTINCT 1, * FROM ONLY %s LIMIT 0', relation);
+    -- Planning a query of the table itself would run the functions of its indexes as the superuser.
+    EXECUTE format('SELECT DISTINCT 1, (NULL::%s).* LIMIT 0', relation);
     IF NOT EXISTS (
         SELECT FROM pg_constraint WHERE conrelid = relation AND contype = 'u' AND NOT condeferrable
             AND (SELECT bool_and(attnotnull) FROM pg_attribute WHERE attrelid = relation AND attnum = ANY (conkey))

@@ -7,6 +7,8 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 /// <summary>Logical replication from the source to the target, with a slot and a subscription for each database.</summary>
 internal sealed class Replication(ServerPair servers)
 {
+    private const string RaisedException = "P0001";
+
     private long _lastConnected = Stopwatch.GetTimestamp();
     private (string Position, long Senders) _last;
     private int _reconnections;
@@ -129,12 +131,25 @@ internal sealed class Replication(ServerPair servers)
     {
         while (true)
         {
-            WatchSlots(source);
+            WatchSlots(source, target);
             long marker = SendMarker(source);
-            if (HasArrived(target, marker, "50 ms"))
+            if (HasArrived(source, target, marker, "50 ms"))
                 return;
-            HasArrived(target, marker, "1 s");
+            HasArrived(source, target, marker, "1 s");
         }
+    }
+
+    /// <summary>A sentence about the first database whose copy makes no progress.</summary>
+    public string Explain(CopyPlan plan)
+    {
+        foreach (Database database in plan.Streamed)
+        {
+            using Session source = servers.Source.Open(database.Name);
+            using Session target = servers.Target.Open(plan.CopyOf(database));
+            if (ApplyFailure.Find(source, target) is { Kind: not StallKind.Busy } failure)
+                return Explain(failure);
+        }
+        return Explain(failure: null);
     }
 
     /// <summary>Starts the time that replication has to connect.</summary>
@@ -148,24 +163,43 @@ internal sealed class Replication(ServerPair servers)
         return marker;
     }
 
-    private static bool HasArrived(Session target, long marker, string timeout) =>
-        target.Value<bool>("SELECT vmproxy_cutover.await_marker($1, $2::interval)", marker, timeout);
+    private bool HasArrived(Session source, Session target, long marker, string timeout)
+    {
+        try
+        {
+            return target.Value<bool>("SELECT vmproxy_cutover.await_marker($1, $2::interval)", marker, timeout);
+        }
+        catch (SqlException error) when (error.State == RaisedException)
+        {
+            // An error has disabled the subscription.
+            throw new HookException($"Replication has stopped. {Explain(ApplyFailure.Find(source, target))}");
+        }
+    }
+
+    private string Explain(ApplyFailure? failure) =>
+        failure is null ? "The target's log has the cause." : $"Version {servers.Cutover.To} {failure.Reason}.";
 
     // Slots retain WAL, so this fails if replication stays disconnected, fails repeatedly or falls too far behind.
-    private void WatchSlots(Session source)
+    private void WatchSlots(Session source, Session target)
     {
         (long lag, bool isConnected, string position, long senders) = Measure(source);
         // A subscription that cannot apply a change may keep trying.
         if (position != _last.Position)
             _reconnections = 0;
-        else if (senders != _last.Senders && ++_reconnections == 20)
-            throw new HookException("Replication keeps failing at the same change. The target's log has the cause.");
+        else if ((senders != _last.Senders || !isConnected) && ++_reconnections % 2 == 0)
+        {
+            ApplyFailure? failure = ApplyFailure.Find(source, target);
+            if (failure is { Kind: >= StallKind.Rejected } || (_reconnections >= 20 && senders != _last.Senders))
+                throw new HookException($"Replication keeps failing at the same change. {Explain(failure)}");
+        }
         _last = (position, senders);
         servers.Hook.Progress(0.9, "Catching up", lag);
         if (isConnected)
             StartWatching();
         if (Stopwatch.GetElapsedTime(_lastConnected) > TimeSpan.FromMinutes(1))
-            throw new HookException("Replication has been disconnected for a minute. The target's log has the cause.");
+            throw new HookException(
+                $"Replication has been disconnected for a minute. {Explain(ApplyFailure.Find(source, target))}"
+            );
         if (lag >= servers.FreeBytes(servers.Source))
             throw new HookException($"The lag of {lag} bytes exceeds the free disk space. Switch when there are fewer writes.");
     }

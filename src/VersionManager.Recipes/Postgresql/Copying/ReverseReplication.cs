@@ -24,13 +24,18 @@ internal sealed class ReverseReplication(ServerPair servers)
 
     private Server Older => servers.Cutover.RunsInTarget ? servers.Source : servers.Target;
 
+    /// <summary>Whether this guest's server has slots of reverse replication. It needs no connection.</summary>
+    public static bool HasSlots(Options options) =>
+        Path.Join(options.Data, "pg_replslot") is string slots
+        && Directory.Exists(slots)
+        && Directory.GetDirectories(slots, "vmproxy_cutover_*_back_*").Length > 0;
+
     /// <summary>Drops the slots if they retain too much WAL, or more than the disk has left.</summary>
     public static void LimitWal(Options options)
     {
         // The slots exist before the state file does, and may outlast it.
         const string AnyCutover = "^vmproxy_cutover_[0-9a-f]+_back_";
-        string slots = Path.Join(options.Data, "pg_replslot");
-        if (!Directory.Exists(slots) || Directory.GetDirectories(slots, "vmproxy_cutover_*_back_*").Length == 0)
+        if (!HasSlots(options))
             return;
         Server newer = ServerPair.ConnectToOwn(options);
         // A demoted primary keeps its slots, and nothing advances them.
@@ -72,8 +77,8 @@ internal sealed class ReverseReplication(ServerPair servers)
         Teardown.DropSlots(Newer, state.SlotPrefix());
         foreach (Database database in plan.Streamed)
         {
+            Newer.Loader(plan.CopyOf(database)).Set("cutover", state.Cutover).Scripts("prepare-reverse").Run();
             using Session session = Newer.Open(plan.CopyOf(database));
-            session.Execute("CALL vmproxy_cutover.restart_baseline($1)", state.Cutover);
             long oid = session.Value<long>("SELECT oid::bigint FROM pg_database WHERE datname = current_database()");
             session.Execute("SELECT pg_create_logical_replication_slot($1::name, 'pgoutput')", state.SlotPrefix() + oid);
             state.Streamed.Add(database with { Oid = oid });
@@ -157,12 +162,47 @@ internal sealed class ReverseReplication(ServerPair servers)
         }
     }
 
-    /// <summary>Whether a rollback can rely on what the older server has. The reason is null if it never followed.</summary>
-    public FollowState? Usable(out string? reason)
+    /// <summary>Why the older server makes no progress, or null if it does. It must be reachable.</summary>
+    public ApplyFailure? FindFailure(FollowState state)
     {
+        using Session server = Newer.Open();
+        string position = server.Value<string>("SELECT pg_current_wal_flush_lsn()::text");
+        ApplyFailure? busy = null;
+        foreach (Database database in state.Streamed)
+        {
+            if (ApplyFailure.HasReached(server, state.SlotPrefix() + database.Oid, position))
+                continue;
+            using Session publisher = Newer.Open(database.Name);
+            using Session subscriber = Older.Open(database.Name);
+            ApplyFailure? failure = ApplyFailure.Find(publisher, subscriber);
+            if (failure is { Kind: not StallKind.Busy })
+                return failure;
+            busy ??= failure;
+        }
+        return busy;
+    }
+
+    /// <summary>
+    /// Whether a rollback can rely on what the older server has. The warning says why not, or what the rollback will wait for. It
+    /// is also null if the older server never followed.
+    /// </summary>
+    public FollowState? Usable(out string? warning)
+    {
+        const string FullCopy = "The rollback copies everything";
         FollowState? state = State is { } saved ? InspectOlder(Inspect(saved)) : null;
-        reason = state is { Ended: null, IsSubscribed: false } ? "it has not started" : state?.Ended;
-        return reason is null ? state : null;
+        if (state is not { Ended: null, IsSubscribed: true })
+        {
+            string reason = state?.Ended ?? "it has not started";
+            warning = state is null ? null : $"{FullCopy}. Reverse replication has ended, because {reason}.";
+            return null;
+        }
+        ApplyFailure? failure = FindFailure(state);
+        bool isUsable = failure is not { Kind: >= StallKind.Rejected };
+        warning =
+            failure is null ? null
+            : isUsable ? $"The rollback waits for version {Older.Version}, which {failure.Reason}."
+            : $"{FullCopy}, because version {Older.Version} {failure.Reason}.";
+        return isUsable ? state : null;
     }
 
     /// <summary>Ends the older server's subscriptions, and moves its sequences beyond the rows that have arrived.</summary>
@@ -186,7 +226,8 @@ internal sealed class ReverseReplication(ServerPair servers)
     /// <summary>Removes the newer server's objects of a cutover's reverse replication, or with an empty id, of any.</summary>
     public void RemoveSchemas(string cutover)
     {
-        foreach (Database database in Newer.IsStandby ? [] : Newer.Databases().Where(database => !database.IsTemplate))
+        // A client may have copied a database to a new template.
+        foreach (Database database in Newer.IsStandby ? [] : Newer.Databases().Where(d => !d.IsTemplate || cutover is not ""))
         {
             const string Label = "SELECT concat(obj_description(to_regnamespace('vmproxy_cutover'), 'pg_namespace'))";
             using Session session = Newer.Open(database.Name);

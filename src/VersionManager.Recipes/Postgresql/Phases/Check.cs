@@ -141,11 +141,10 @@ internal sealed partial class Check(ServerPair servers)
         var reverse = new ReverseReplication(servers);
         if (!_cutover.IsForward)
         {
-            if (reverse.Usable(out string? reason) is not null)
-                return CopyMethod.Followed;
-            if (reason is not null)
-                _findings.Add($"warning|The rollback copies everything. Reverse replication has ended, because {reason}.");
-            return CopyMethod.Logical;
+            FollowState? usable = reverse.Usable(out string? warning);
+            if (warning is not null)
+                _findings.Add($"warning|{warning.ReplaceLineEndings(" ")}");
+            return usable is null ? CopyMethod.Logical : CopyMethod.Followed;
         }
         if (_finished is not null)
             return _finished.Method;
@@ -160,8 +159,7 @@ internal sealed partial class Check(ServerPair servers)
         new ReverseReplication(servers).Obstacle() is string obstacle
             ? $"note|a rollback will copy everything, because {obstacle}"
         : decision.ReverseObstacle() is string bug ? $"warning|A rollback will copy everything, because {bug}."
-        : $"note|version {_cutover.From} will follow by reverse replication, during which "
-            + "no database can be dropped, renamed or copied";
+        : $"note|version {_cutover.From} will follow by reverse replication";
 
     private string ReplicationCheck() =>
         _cutover.IsShadow

@@ -39,8 +39,8 @@ internal sealed class Follow(ServerPair servers)
             ReportWithoutState();
         else if (state.Ended is null && (Patroni.MayPromote(servers.Source) || (IsOlderUp() && Patroni.MayPromote(Older))))
             _hook.Readiness(false, "Patroni is restarting a leader.");
-        else if (Maintain(state) is var now && now.Ended is string reason)
-            _hook.Readiness(false, $"Reverse replication has ended, because {reason}.");
+        else if (Maintain(state) is var now && now.Ended is not null)
+            ReportEnd(now);
         else if (!now.IsSubscribed)
             _hook.Readiness(false, $"Version {servers.Cutover.To} has not subscribed yet.");
         else
@@ -138,39 +138,59 @@ internal sealed class Follow(ServerPair servers)
                 state.SlotPrefix()
             )[0];
         }
-        string older = $"Version {servers.Cutover.To}";
+        string older = servers.Cutover.To;
         bool isOlderUp = IsOlderUp();
         DateTimeOffset now = TimeProvider.System.GetUtcNow();
         // A worker that fails and restarts is briefly streaming too.
-        isStreaming &= lag == 0 || state.Stall?.Position != position;
+        ApplyFailure? failure = isOlderUp ? _reverse.FindFailure(state) : null;
+        bool isFailing = failure is { Kind: not StallKind.Busy };
         Stall? stall =
-            isStreaming || !isOlderUp ? null
+            !isFailing ? null
             : state.Stall?.Position == position ? state.Stall
             : new Stall(position, now);
-        if (now - stall?.Since > StallLimit)
-            Maintain(state with { Ended = $"{older} kept failing at the same change. Its log has the cause" });
-        else
-            Remember(state with { Stall = stall });
+        if (failure?.Kind == StallKind.Permanent || now - stall?.Since > StallLimit)
+        {
+            ReportEnd(Maintain(state with { Stall = stall, Ended = $"version {older} {failure!.Reason}" }));
+            return;
+        }
+        // A worker needs a moment to start, so a suspicion counts from its second time.
+        bool isStalled = failure?.Kind == StallKind.Rejected || (isFailing && stall == state.Stall);
+        Remember(state with { Stall = stall });
 
-        // They are not replicated, and a rollback with -AcceptDataLoss has no final copy.
-        foreach (Database database in isOlderUp && isStreaming ? state.Streamed : [])
+        if (!isOlderUp || !isStreaming || failure is not null)
+        {
+            string status = !isOlderUp ? "is not reachable" : failure?.Reason ?? "is catching up";
+            _hook.Readiness(false, $"Version {older} {status}.", lag, isStalled);
+            return;
+        }
+        CopySequences(state);
+        Counters.Advance(servers.Source, Older, new(Counters.Quick, Counters.Quick));
+        // The check of a rollback must not wait for the verifier.
+        staging.Dispose();
+        Verify(state, lag);
+    }
+
+    private void ReportEnd(FollowState state) =>
+        _hook.Readiness(false, $"Reverse replication has ended, because {state.Ended}.", isStalled: state.Stall is not null);
+
+    // They are not replicated, and a rollback with -AcceptDataLoss has no final copy.
+    private void CopySequences(FollowState state)
+    {
+        const string UndefinedTable = "42P01";
+        foreach (Database database in state.Streamed)
         {
             using Session source = servers.Source.Open(database.Name);
             using Session target = Older.Open(database.Name);
-            Replication.CopySequences(source, target);
+            try
+            {
+                Replication.CopySequences(source, target);
+            }
+            catch (SqlException error) when (error.State == UndefinedTable)
+            {
+                // The migration that adds the sequence is on its way.
+                _hook.Print(error.Message);
+            }
         }
-        if (isOlderUp && isStreaming)
-            Counters.Advance(servers.Source, Older, new(Counters.Quick, Counters.Quick));
-        // The check of a rollback must not wait for the verifier.
-        staging.Dispose();
-        if (isOlderUp && isStreaming)
-            Verify(state, lag);
-        else
-            _hook.Readiness(
-                false,
-                $"{older} {(isOlderUp ? "is catching up, or failing; see its log" : "is not reachable")}.",
-                lag
-            );
     }
 
     private void Verify(FollowState state, long lag)

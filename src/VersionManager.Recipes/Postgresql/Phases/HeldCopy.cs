@@ -44,13 +44,13 @@ internal sealed class HeldCopy(ServerPair servers)
         }
         (long lag, bool isConnected, _, _) = Replication.Measure(source);
         if (Teardown.Subscribers(servers.Target, onlyEnabled: true).Count < plan.Streamed.Count)
-            servers.Hook.Readiness(false, "Replication has stopped. The target's log has the cause.");
+            servers.Hook.Readiness(false, $"Replication has stopped. {new Replication(servers).Explain(plan)}");
         else if (lag >= servers.FreeBytes(servers.Source))
             servers.Hook.Readiness(false, $"The lag of {CopyMeter.Size(lag)} exceeds the free disk space.");
         else if (isConnected)
             Verify(plan, lag);
         else
-            throw new HookException("Replication is disconnected. The target's log has the cause.");
+            throw new HookException($"Replication is disconnected. {new Replication(servers).Explain(plan)}");
     }
 
     // The switch waits for this hook, and checks the indexes itself.
