@@ -10,7 +10,7 @@
 
     Needs root. A failed run leaves the nodes' logs and state files in out/compat/failed.
 .EXAMPLE
-    ./build.sh compat -From 5edadbf
+    ./build.sh compat -From 2638c51
 .EXAMPLE
     ./build.sh compat -FromBuild ../earlier-checkout/out
 #>

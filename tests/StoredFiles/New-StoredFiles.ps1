@@ -4,6 +4,7 @@
 .DESCRIPTION
     The application 'store' ends with 1.0 obsolete, 2.0 and 3.0 running, one completed write and one divergence. From 0.2.0 on,
     it also has settings and a repaired write, and 'journal' is a cluster with a rolled-out cutover, a crash and a shadow.
+    From 0.3.0 on, 'journal' has a follow hook, 'cache' is an imported Redis with folders, and there is a deployment file.
     Run it as root in a new pwsh. The private key in fleet.json belongs to the testbed, which is removed.
 .EXAMPLE
     pwsh tests/StoredFiles/New-StoredFiles.ps1 -Build ./out -Name (git rev-parse --short=7 HEAD)
@@ -24,6 +25,7 @@ Import-Module "$PSScriptRoot/../../scripts/testbed/VersionManager.Testbed.psd1"
 $target = (New-Item -ItemType Directory "$PSScriptRoot/$Name" -Force).FullName
 $hosts = & "$PSScriptRoot/../../scripts/New-Testbed.ps1" -Name "stored-$Name" -Nodes 2
 $hasCutovers = [bool](Get-Command Switch-AppVersion -ErrorAction Ignore)
+$hasImports = [bool](Get-Command Import-AppVersion -ErrorAction Ignore)
 
 function Send-Write([string] $Query, [string[]] $Options = @()) {
     & curl -sS --noproxy '*' -m 30 -X POST @Options "http://$($hosts[0].Address):8080/cgi-bin/write?$Query"
@@ -43,6 +45,7 @@ function New-JournalRelease([string] $Version) {
     & install -m 755 "$PSScriptRoot/../Pester/Recipes/journal.sh" "$folder/run.sh"
     $hooks = @{}
     foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Activate') { $hooks["${hook}Hook"] = 'run.sh', 'hook' }
+    if ($hasImports) { $hooks.FollowHook = '/bin/echo', '{"ready":true,"lagBytes":4096,"message":"streaming"}' }
     New-AppRelease $folder journal $Version -Start run.sh, start -Port tcp/7410 -State /data -Environment @{ PORT = 7410 } `
         -Strategy Cutover -Clustered -Label "build $Version" @hooks @signing
 }
@@ -56,6 +59,23 @@ function Add-Cutover {
         Get-VmGuest journal 2.0 -Node $nodes[0] | Where-Object { $_.Pid -ne $crashed -and $_.State -eq 'Running' }
     }
     New-JournalRelease 3.0 | Publish-AppVersion -Node $nodes -Shadow
+}
+
+function Add-Import {
+    $null = Invoke-VmTestbedCommand $hosts[0] 'mkdir /var/lib/disk /var/lib/uploads
+        install -d -o redis -g redis /var/log/redis /run/redis
+        echo unixsocket /run/redis/server.sock >>/etc/redis/redis.conf
+        setpriv --reuid redis --regid redis --init-groups redis-server /etc/redis/redis.conf
+        timeout 60 sh -c "until redis-cli PING; do sleep 0.1; done"'
+    Import-AppVersion cache 1.0 -Recipe redis -Port 6379 -Node $nodes[0] -Path "$scratch/cache" -Force @signing
+    Set-AppFolder cache Disk /var/lib/disk -Node $nodes[0]
+    Set-AppFolder cache Shared /var/lib/uploads -GuestPath /uploads -ReadOnly -Node $nodes[0]
+    Wait-Until { (Get-AppTraffic journal -Node $nodes[0]).RollbackReady } -Because 'the follow hook reports' -TimeoutSeconds 90
+    $null = New-Item "$scratch/shop" -ItemType Directory
+    # The file then names its keys by relative paths.
+    Push-Location "$scratch/shop"
+    New-AppDeployment . n1, n2 -Start run, --verbose -Port 3000 -KeyFolder keys | Copy-Item -Destination $target
+    Pop-Location
 }
 
 try {
@@ -98,6 +118,7 @@ printf 'HTTP/1.0 %s\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nstor
         Repair-AppWrite store 1.0 -Node $nodes[0] -Command /bin/true -Confirm:$false
         Add-Cutover
     }
+    if ($hasImports) { Add-Import }
     Get-AppVersion -Node $nodes
     $data = "$root/var/lib/vmproxy"
     $files = Get-Item "$data/state/*.json", "$data/gateway/*/*.json*", "$data/releases/*/*/*" -Exclude *.new, tree

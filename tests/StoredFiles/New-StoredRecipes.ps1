@@ -3,7 +3,8 @@
     Runs each recipe of a build on a testbed, and archives its release and its data folder as fixtures for later builds.
 .DESCRIPTION
     Version 1.0 is filled, switched to 2.0 and back, and stopped. NAME-recipes/RECIPE.tar.xz then has its folders 'release' and
-    'state', and RECIPE.txt has what a client read from it. Run it as root in a new pwsh, with Debian's servers.
+    'state', and RECIPE.txt has what a client read from it. The recipes' program is left out. Run it as root in a new pwsh, with
+    Debian's servers and micromamba.
 .EXAMPLE
     pwsh tests/StoredFiles/New-StoredRecipes.ps1 -Build ./out -Name (git rev-parse --short=7 HEAD)
 #>
@@ -28,6 +29,7 @@ try {
     $null = $node | Install-VmNode -DaemonPath "$Build/vmproxy/vmproxy"
     foreach ($recipe in $servers.Keys) {
         $server = $servers[$recipe]
+        if ($server['Prepare']) { $null = Invoke-VmTestbedCommand $machine $server.Prepare }
         Set-StoredSetting $recipe $node
         $null = New-StoredRelease $recipe 1.0 "$scratch/$recipe/release" | Publish-AppVersion -Node $node | Wait-AppUpgrade
         & $server.Send $machine.Address $server.Fill
@@ -37,8 +39,8 @@ try {
         foreach ($version in '2.0', '1.0') { $null = $node | Stop-AppVersion $recipe $version -DrainSec 0 -Force }
 
         $null = Invoke-VmTestbedCommand $machine "cp -a /var/lib/vmproxy/guests/$recipe/1.0/state /tmp/state"
-        Invoke-Tool tar --create --sparse --sort=name --use-compress-program 'xz -9e' --file "$target/$recipe.tar.xz" `
-            --directory "$scratch/$recipe" release --directory "$($machine.Folder)/tmp" state
+        Invoke-Tool tar --create --sparse --sort=name --use-compress-program 'xz -9' --file "$target/$recipe.tar.xz" `
+            --exclude vmrecipe --directory "$scratch/$recipe" release --directory "$($machine.Folder)/tmp" state
         $null = Invoke-VmTestbedCommand $machine 'rm -r /tmp/state'
     }
 }

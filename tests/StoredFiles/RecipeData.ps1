@@ -1,6 +1,7 @@
-# One server of each recipe: its configuration, its data, and a client on this machine. New-StoredRecipes.ps1 and the test of the
-# stored recipes dot-source it. Send runs commands, Fill and Read are its input, and Mark and Marks write and list later writes.
+# One server of each recipe: its configuration, its data, and a client on this machine. The scripts beside it and the tests of
+# their archives dot-source it. Send runs commands, Fill and Read are its input, and Mark and Marks write and list later writes.
 
+Import-Module "$PSScriptRoot/../../scripts/cutover/VersionManager.Cutover.psm1"
 $password = 'stored-example'
 
 # Runs a client with lines of input, and returns its output.
@@ -67,6 +68,30 @@ $servers.etcd = @{
     Mark  = 'put marks/{0} {0}'
     Marks = 'get marks/ --prefix --sort-by CREATE --order ASCEND --print-value-only'
 }
+$servers.mysql = @{
+    Secret  = 'MYSQL_ROOT_PASSWORD'
+    Files   = @{ 'my.cnf' = "[mysqld]`ninnodb-redo-log-capacity = 8M`ninnodb-doublewrite = OFF`nsort-buffer-size = 512K`n" }
+    Prepare = 'id mysql 2>&1 || useradd --system mysql'
+    Send    = {
+        param($Address, $Line)
+        $client = "$(Get-ProgramFolder mysql 1.0)/mysql", '--no-defaults', '-NB', '--user=root', "--host=$Address"
+        Invoke-StoredClient (@('env', "MYSQL_PWD=$password") + $client) $Line
+    }
+    Fill    = @(
+        'CREATE DATABASE shop;', 'USE shop;', 'CREATE TABLE marks (id serial PRIMARY KEY, name text);'
+        'CREATE TABLE orders (id serial PRIMARY KEY, total decimal(9, 2), extra json, data blob);'
+        "INSERT INTO orders VALUES (NULL, 0.25, '[1, null]', x'00ff'), (7, NULL, NULL, '');"
+        "CREATE TABLE keyless AS SELECT 'twice' AS word UNION ALL SELECT 'twice';"
+        'CREATE VIEW totals AS SELECT sum(total) AS total FROM orders;', 'CREATE USER reader;'
+        'GRANT SELECT ON orders TO reader;', 'SET PERSIST lock_wait_timeout = 77;'
+    )
+    Read    = @(
+        'USE shop;', 'TABLE keyless;', 'TABLE totals;', 'SELECT id, total, extra, hex(data) FROM orders ORDER BY id;'
+        'SHOW GRANTS FOR reader;', 'SELECT @@lock_wait_timeout, @@sort_buffer_size, @@innodb_flush_log_at_trx_commit;'
+    )
+    Mark    = "INSERT INTO shop.marks (name) VALUES ('{0}');"
+    Marks   = 'SELECT name FROM shop.marks ORDER BY id;'
+}
 
 # Gives a node what its operator would: the secret or the members.
 function Set-StoredSetting([string] $Recipe, [object] $Node) {
@@ -80,5 +105,18 @@ function New-StoredRelease([string] $Recipe, [string] $Version, [string] $Folder
     $null = New-Item $Folder -ItemType Directory
     $files = $servers[$Recipe].Files
     foreach ($name in $files.Keys) { Set-Content "$Folder/$name" $files[$name] -NoNewline }
-    New-AppRelease $Folder $Recipe $Version -Recipe $Recipe -MigrationStart Manual
+    $environment = $Recipe -eq 'mysql' ? @{ MYSQL_BIN = Get-ProgramFolder mysql 1.0 } : @{}
+    New-AppRelease $Folder $Recipe $Version -Recipe $Recipe -MigrationStart Manual -Environment $environment
+}
+
+# Archives leave out the recipes' program, which has many megabytes. This takes it from a build of their release, which is made
+# once in out/compat, and lists it in the manifest: the same source need not give the same bytes.
+function Restore-StoredProgram([string] $Release, [string] $Manifest, [string] $Tree) {
+    Import-Module "$PSScriptRoot/../../scripts/compat/VersionManager.Compat.psm1"
+    $program = Get-Item "$(Build-Commit -Commit $Release -Cache "$PSScriptRoot/../../out/compat")/vmproxy/vmrecipe"
+    $content = Get-Content $Manifest -Raw | ConvertFrom-Json
+    $entry = $content.files | Where-Object path -Like '*/vmrecipe'
+    $null = Invoke-Tool install -D $program.FullName "$Tree/$($entry.path)"
+    $entry.size, $entry.sha256 = $program.Length, (Get-FileHash $program).Hash.ToLowerInvariant()
+    ConvertTo-Json $content -Depth 9 | Set-Content $Manifest
 }

@@ -21,6 +21,8 @@ public sealed class StoredFileTests
 
     public static TheoryData<string> Releases => StoredFiles.Releases;
 
+    public static TheoryData<string> CutoverReleases => StoredFiles.CutoverReleases;
+
     [Theory, MemberData(nameof(Releases))]
     public async Task Files_Opened_HaveEveryValue(string release)
     {
@@ -89,10 +91,10 @@ public sealed class StoredFileTests
         }
     }
 
-    [Fact]
-    public void Journal_Of5edadbf_KeepsEveryValueAndIsContinued()
+    [Theory, MemberData(nameof(CutoverReleases))]
+    public void Journal_Opened_KeepsEveryValueAndIsContinued(string release)
     {
-        using var files = new StoredFiles("5edadbf");
+        using var files = new StoredFiles(release);
         var journal = new JournalFile(files["gateway/store"], TimeProvider.System);
         int stored = File.ReadAllLines(journal.Files.PathOf(1)).Length;
 

@@ -1,10 +1,12 @@
 # The recipe releases and data folders of earlier builds (tests/StoredFiles), as source and as rollback target of this build's
-# recipes. The tests of each block build on each other.
+# recipes. The tests of each block build on each other. Releases since 0.3.0 need their own recipe program, whose build takes
+# too long for CI.
 
 BeforeDiscovery {
     $archives = Get-Item "$PSScriptRoot/../../StoredFiles/*-recipes/*.tar.xz" | ForEach-Object {
         @{ Release = $_.Directory.Name -replace '-recipes'; Recipe = $_.Name -replace '\..*'; Archive = $_.FullName }
     }
+    $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
 }
 
 BeforeAll {
@@ -34,13 +36,14 @@ BeforeAll {
     }
 }
 
-Describe 'The <Recipe> release and data of <Release>' -Tag DataSafety -ForEach $archives {
+$tests = {
     BeforeAll {
         $server = $servers[$Recipe]
         $marks = [Collections.Generic.List[string]]::new()
         $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Temporary
         $node = $machine | Connect-VmNode
         $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+        if ($server['Prepare']) { $null = Invoke-VmTestbedCommand $machine $server.Prepare }
         Set-StoredSetting $Recipe $node
     }
 
@@ -54,6 +57,7 @@ Describe 'The <Recipe> release and data of <Release>' -Tag DataSafety -ForEach $
         $folder = "/var/lib/vmproxy/guests/$Recipe/1.0"
         $null = Invoke-VmTestbedCommand $machine "mkdir -p $folder && tar -xf /tmp/stored.tar.xz -C $folder state"
         tar -xf $Archive -C $TestDrive release
+        if ($Release -ne '5edadbf') { Restore-StoredProgram $Release "$TestDrive/release/release.json" "$TestDrive/release" }
 
         ($node | Publish-AppVersion "$TestDrive/release" | Wait-AppUpgrade -TimeoutSec 180).State | Should -Be Succeeded
         if ($Recipe -eq 'etcd') {
@@ -81,4 +85,10 @@ Describe 'The <Recipe> release and data of <Release>' -Tag DataSafety -ForEach $
         Restart-Guest 1.0
         Assert-Served 1.0 restarted
     }
+}
+
+foreach ($each in $archives) {
+    $title = 'The <Recipe> release and data of <Release>'
+    if ($each.Release -eq '5edadbf') { Describe $title -Tag DataSafety -ForEach @($each) -Fixture $tests }
+    else { Describe $title -Tag Recipes -ForEach @($each) -Skip:($each.Recipe -eq 'mysql' -and $noMysql) -Fixture $tests }
 }

@@ -13,7 +13,10 @@ using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Events;
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Migrations;
@@ -37,6 +40,8 @@ public sealed class StoredFileTests
     internal static readonly NodeNetwork Network = new(IPAddress.Parse("10.0.0.1"), 24, null, "eth0", 1500);
 
     public static TheoryData<string> Releases => StoredFiles.Releases;
+
+    public static TheoryData<string> CutoverReleases => StoredFiles.CutoverReleases;
 
     [Theory, MemberData(nameof(Releases))]
     public void StateFiles_ReadAndWritten_KeepEveryValue(string release)
@@ -67,6 +72,12 @@ public sealed class StoredFileTests
             RoundTrip("crashes", CrashesJson.Default.CrashesState);
             RoundTrip("settings", SettingsJson.Default.SettingsState);
             RoundTrip("settings-backup", SettingsJson.Default.SettingsState);
+        }
+        if (release is not ("904ad65" or "139efe0" or "5edadbf"))
+        {
+            RoundTrip("folders", GrantsJson.Default.GrantsState);
+            RoundTrip("follow", FollowJson.Default.FollowState);
+            RoundTrip("handovers", HandoversJson.Default.HandoversState);
         }
         Assert.Empty(Directory.GetFiles(files["state"]).Except(tested));
 
@@ -131,17 +142,17 @@ public sealed class StoredFileTests
         );
     }
 
-    [Fact]
-    public async Task Cutover_Of5edadbf_KeepsItsTrafficRolloutAndManifests()
+    [Theory, MemberData(nameof(CutoverReleases))]
+    public async Task Cutover_Loaded_KeepsItsTrafficRolloutAndManifests(string release)
     {
-        using var files = new StoredFiles("5edadbf");
+        using var files = new StoredFiles(release);
         TrafficRecord record = new VersionsFile(new DataFolder(files.DataFolder), TimeProvider.System)
             .Load()
             .TrafficOf("journal");
         Assert.Equal([new Version(2, 0)], record.InSync);
         Assert.Equal([new Version(1, 0)], record.Stale);
         Assert.All(
-            Directory.GetFiles(files["releases/journal"], WellKnown.ManifestName, SearchOption.AllDirectories),
+            Directory.GetFiles(files["releases"], WellKnown.ManifestName, SearchOption.AllDirectories),
             path =>
                 StoredFiles.AssertPreserved(
                     File.ReadAllText(path),
@@ -160,10 +171,10 @@ public sealed class StoredFileTests
         Assert.Empty(node.Data.Health.SetAside);
     }
 
-    [Fact]
-    public async Task Journals_Of5edadbf_HaveEveryEventWriteAndRepair()
+    [Theory, MemberData(nameof(CutoverReleases))]
+    public async Task Journals_Loaded_HaveEveryEventWriteAndRepair(string release)
     {
-        using var files = new StoredFiles("5edadbf");
+        using var files = new StoredFiles(release);
         string[] lines = [.. Directory.GetFiles(files["events"]).SelectMany(File.ReadAllLines)];
         await using NodeHarness node = await NodeHarness.StartAsync(files.Root, new FakeGuestHost());
 
@@ -219,6 +230,7 @@ public sealed class StoredFileTests
     [InlineData("139efe0", "utf-16BE")]
     [InlineData("139efe0", "utf-32")]
     [InlineData("5edadbf", "utf-8")]
+    [InlineData("2638c51", "utf-8")]
     public void EditedFiles_WithByteOrderMarkAndCrLf_AreRead(string release, string encoding)
     {
         using var files = new StoredFiles(release);
