@@ -1,6 +1,9 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Instance;
+using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Tests;
@@ -34,6 +37,19 @@ public sealed class EtcdStartTests : IDisposable
         Hook hook = Hook.With("ETCD_MEMBERS", "localhost").With("ETCD_PEER_CERT_FILE", certificate);
 
         Assert.Equal(url, Launcher.FindMembers(Options.OfStart(hook, Help, [])).OwnUrl);
+    }
+
+    [Fact]
+    public void RequireOpen_PortThatDropsConnections_FailsAfterItsTimeout()
+    {
+        // Linux drops the requests beyond a full backlog.
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start(0);
+        Hook hook = Hook.With("ETCD_CLIENT_PORT", $"{((IPEndPoint)listener.LocalEndpoint).Port}");
+        using var port = new Port(Options.OfStart(hook, Help, []), "127.0.0.1", isPeer: false);
+        port.RequireOpen(TimeSpan.FromSeconds(30));
+
+        AssertRefused("did not respond in time", () => port.RequireOpen(TimeSpan.FromMilliseconds(100)));
     }
 
     [Fact]

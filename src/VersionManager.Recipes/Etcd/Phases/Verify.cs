@@ -41,10 +41,10 @@ internal sealed class Verify(VersionPair pair)
             _target.AllowWrites();
     }
 
-    // The first request has a short timeout, in case this member cannot be reached on its client port.
+    // A firewall may drop packets to the client port, and clients wait meanwhile.
     private static KeyDigest ReadNeighbour(Server next)
     {
-        next.ReadStatus();
+        next.Clients.RequireOpen(TimeSpan.FromMilliseconds(500));
         return KeyDigest.Read(next);
     }
 

@@ -45,6 +45,20 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
         }
     }
 
+    /// <exception cref="HookException">No connection is accepted in this time.</exception>
+    public void RequireOpen(TimeSpan timeout)
+    {
+        using var late = new CancellationTokenSource(timeout);
+        try
+        {
+            ConnectAsync(IPAddress.Any, new DnsEndPoint(host, new Uri(Url).Port), late.Token).AsTask().GetAwaiter().GetResult().Dispose();
+        }
+        catch (Exception error) when (error is OperationCanceledException or SocketException)
+        {
+            throw Explain(error);
+        }
+    }
+
     public string Get(string path)
     {
         using HttpResponseMessage response = Send(path);
