@@ -52,8 +52,19 @@ BEGIN
     RETURN nullif(result, '');
 EXCEPTION
     WHEN undefined_function OR undefined_table OR undefined_object THEN RETURN sqlerrm;
-    WHEN OTHERS THEN RETURN NULL;
+    WHEN OTHERS OR assert_failure THEN RETURN NULL;
 END $$;
+
+-- Users' functions must not run as the superuser. Unlike SET ROLE, a function of the table's owner cannot be left.
+SELECT format('CREATE FUNCTION pg_temp.try_as_%s(query text) RETURNS text LANGUAGE sql SECURITY DEFINER AS %L', relowner,
+        'SELECT pg_temp.try(query)'),
+    format('ALTER FUNCTION pg_temp.try_as_%s OWNER TO %s', relowner, relowner::regrole)
+FROM (SELECT DISTINCT relowner FROM pg_class JOIN expressions ON relation = oid) owners \gexec
+GRANT EXECUTE ON FUNCTION pg_temp.try TO PUBLIC;
+
+CREATE FUNCTION pg_temp.try_on(relation oid, query text) RETURNS text LANGUAGE sql STRICT SET lock_timeout = '1s' AS $$
+    SELECT pg_temp.try(format('SELECT pg_temp.try_as_%s(%L)', relowner, query)) FROM pg_class WHERE oid = relation
+$$;
 
 BEGIN READ ONLY;
 WITH RECURSIVE functions AS MATERIALIZED (
@@ -86,9 +97,10 @@ WITH RECURSIVE functions AS MATERIALIZED (
 ), tried AS MATERIALIZED (
     SELECT object, culprits, reads_table, must_hold, coalesce(
             error,
-            pg_temp.try(format('SELECT left(max(ROW(%s)::text), 0) FROM %s', expression, sample)),
-            pg_temp.try(format('SELECT left(max(ROW(%s)::text), 0) FROM %s', expression, made_up))) AS error,
-        must_hold AND pg_temp.try(format('SELECT bool_or(NOT (%s)) FROM %s', expression, sample)) = 'true' AS is_violated
+            pg_temp.try_on(relation, format('SELECT left(max(ROW(%s)::text), 0) FROM %s', expression, sample)),
+            pg_temp.try_on(relation, format('SELECT left(max(ROW(%s)::text), 0) FROM %s', expression, made_up))) AS error,
+        must_hold AND pg_temp.try_on(relation, format('SELECT bool_or(NOT (%s)) FROM %s', expression, sample)) = 'true'
+            AS is_violated
     FROM expressions, LATERAL (
         SELECT min(error) AS error, bool_or(reads_table) AS reads_table,
             coalesce(array_agg(DISTINCT oid) FILTER (WHERE error IS NOT NULL),

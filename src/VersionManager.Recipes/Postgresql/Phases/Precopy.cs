@@ -230,7 +230,11 @@ internal sealed class Precopy(ServerPair servers)
                 _hook.Warn($"A rollback will copy everything, because reverse replication cannot start: {error.Message}");
             }
         }
-        (plan with { Consumers = new ConsumerSlots(servers).Prepare(plan) }).Save(servers);
+        plan = plan with { Consumers = new ConsumerSlots(servers).Prepare(plan) };
+        // Standbys and consumers may have taken long, and the pause would have to make up for that time.
+        if (_cutover.Members.Length > 1 || plan.Consumers.Count > 0)
+            _replication.AdvanceCounters(plan.Method);
+        plan.Save(servers);
         _hook.Activity = null;
     }
 }

@@ -23,3 +23,16 @@ CREATE INDEX by_rare ON words.indexed (words.rare(name));
 CREATE TABLE words.checked (name text PRIMARY KEY CONSTRAINT short CHECK (length(words.literal(name)) < 99), slug words.slug);
 CREATE TABLE words.harmless (name text PRIMARY KEY, plain text GENERATED ALWAYS AS (words.qualified(name)) STORED);
 INSERT INTO words.harmless VALUES ('a');
+
+-- The check's made-up row fails this assertion. If it ran the function as the superuser, it would report a missing name.
+CREATE FUNCTION words.guarded(value text) RETURNS boolean LANGUAGE plpgsql IMMUTABLE AS $$
+BEGIN
+    IF current_user = 'postgres' THEN
+        RAISE undefined_function;
+    END IF;
+    ASSERT length(value) > 3;
+    RETURN true;
+END $$;
+CREATE TABLE words.owned (name text PRIMARY KEY CHECK (words.guarded(name)));
+GRANT USAGE ON SCHEMA words TO pg_monitor;
+ALTER TABLE words.owned OWNER TO pg_monitor;
