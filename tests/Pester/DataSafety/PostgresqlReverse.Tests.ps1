@@ -104,6 +104,9 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
             'ALTER TABLE own ADD m int', 'ROLLBACK' -Database site
         { Invoke-Sql 'BEGIN', 'GRANT pg_write_all_data TO shop', 'SET ROLE shop',
             "INSERT INTO vmproxy_cutover.migrations VALUES ('', 'SELECT')" -Database site } | Should -Throw '*check constraint*'
+        Invoke-Sql 'BEGIN', 'ALTER TABLE lists DROP value CASCADE',
+            "SELECT object FROM vmproxy_cutover.migrations WHERE statement ~ 'RAISE'", 'ROLLBACK' -Database site |
+            Should -Be public.lists.value
     }
 
     It 'lets a database be renamed, and goes on if that is undone' -Tag DataSafety {
@@ -112,6 +115,7 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
             Invoke-Sql "SELECT 1 $guard AND backend_xid IS NULL AND backend_xmin IS NULL AND query ~ 'lock_timeout'"
         }
         Invoke-Sql 'BEGIN', 'ALTER DATABASE site RENAME TO renamed', 'ALTER DATABASE postgres RENAME TO other', 'ROLLBACK'
+        Invoke-Sql "SET lock_timeout = '8s'", 'VACUUM FULL pg_database'
     }
 
     It 'names a rejected row in the plan of a rollback' -Tag DataSafety {

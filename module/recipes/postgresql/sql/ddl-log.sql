@@ -51,6 +51,11 @@ BEGIN
         IF carries AND is_change THEN
             CALL vmproxy_cutover.forget_dropped();
         END IF;
+        -- The older server would fill the column of later rows, by running its default as a superuser. So it stops here.
+        IF carries THEN
+            INSERT INTO vmproxy_cutover.migrations SELECT object_identity, $stop$DO 'BEGIN RAISE ''it was dropped''; END'$stop$
+            FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table column' AND NOT is_temporary;
+        END IF;
     ELSE
         -- A table that has just lost its key must leave the publication to stay writable.
         FOR altered IN

@@ -2,11 +2,7 @@
 -- can run the recipe has plpgsql. A cascade that reaches a member drops its extension, so no member depends on a user's object.
 -- teardown-database.sql undoes this.
 
--- Default privileges may have given other roles more than they need.
-SELECT DISTINCT format('REVOKE ALL ON %s FROM %s', oid::regclass,
-    CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
-FROM pg_class, aclexplode(relacl) WHERE relnamespace = 'vmproxy_cutover'::regnamespace AND grantee <> relowner \gexec
-GRANT SELECT ON ALL TABLES IN SCHEMA vmproxy_cutover TO PUBLIC;
+\ir privileges.sql
 
 -- No command makes a table's entry in a publication a member. That replaces its dependency on the table. Null means all tables.
 CREATE PROCEDURE vmproxy_cutover.hide(relation regclass) LANGUAGE sql AS $$

@@ -10,7 +10,7 @@ CREATE SCHEMA vmproxy_cutover;
 \ir replay.sql
 -- Otherwise pg_dump would fail for every role but a superuser.
 GRANT USAGE ON SCHEMA vmproxy_cutover TO PUBLIC;
-GRANT SELECT ON ALL TABLES IN SCHEMA vmproxy_cutover TO PUBLIC;
+\ir privileges.sql
 -- FOR ALL TABLES would make UPDATE and DELETE fail on a new table without a key.
 CREATE PUBLICATION vmproxy_cutover FOR TABLE vmproxy_cutover.markers;
 COMMIT;

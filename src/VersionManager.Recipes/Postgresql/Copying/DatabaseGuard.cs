@@ -52,6 +52,13 @@ internal sealed class DatabaseGuard(Options options)
 
     private void Watch()
     {
+        // The transaction has also locked catalogs. All logins would queue behind a VACUUM FULL that waits for those.
+        const string BlocksTable = """
+            SELECT EXISTS (SELECT FROM pg_locks
+                WHERE CASE WHEN locktype = 'relation' AND NOT granted THEN pg_backend_pid() = ANY (pg_blocking_pids(pid)) END)
+            """;
+        if (_session?.Value<bool>(BlocksTable) == true)
+            Replace(null);
         if (_session is null)
             Open([]);
         List<long> wanted = Wanted(_session!);
