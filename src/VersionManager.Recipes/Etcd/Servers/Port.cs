@@ -51,7 +51,11 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
         using var late = new CancellationTokenSource(timeout);
         try
         {
-            ConnectAsync(IPAddress.Any, new DnsEndPoint(host, new Uri(Url).Port), late.Token).AsTask().GetAwaiter().GetResult().Dispose();
+            ConnectAsync(IPAddress.Any, new DnsEndPoint(host, new Uri(Url).Port), late.Token)
+                .AsTask()
+                .GetAwaiter()
+                .GetResult()
+                .Dispose();
         }
         catch (Exception error) when (error is OperationCanceledException or SocketException)
         {
