@@ -154,6 +154,20 @@ Describe 'A deployment file' -Tag Unit {
         "$($node.Name) $($node.Tags)" | Should -Be 'df2 given'
     }
 
+    It 'deploys as <_> has generated it' -ForEach '2638c51' {
+        $null = New-AppDeployment $folder df1 -Application shop -Start run -KeyFolder "$folder/keys" 6>$null
+        (Get-Content "$PSScriptRoot/../../StoredFiles/$_/deploy.psd1") -replace "'n(\d)'", "'df`$1'" |
+            Set-Content -LiteralPath "$folder/deploy.psd1"
+        $connected = Connect-VmNode $folder -ConfigPath $nodes[0].configPath
+
+        $result = Invoke-Deployment @{ Version = '2.0'; Node = $connected; ObserveSec = 0; Retire = $true }
+
+        $result.Errors | Should -BeNullOrEmpty
+        $result.Output.Nodes.Node | Should -Be df1, df2
+        $manifest = Get-Manifest
+        "$($manifest.application) $($manifest.start) $($manifest.gateway.upstream)" | Should -Be 'shop run --verbose 3000'
+    }
+
     It 'is generated with keys, which are never replaced' {
         $arguments = @{ Application = 'web'; Start = 'run', "it's `$HOME"; KeyFolder = "$folder/keys" }
         $null = New-AppDeployment $folder df1 @arguments 6>$null
