@@ -58,6 +58,8 @@ public sealed class RedisComparisonTests
     [InlineData(1000, 1001, 0, true)]
     [InlineData(1000, 1001, 60_000, false)]
     [InlineData(1000, -1, 60_000, true)]
+    [InlineData(1000, 201_000, 260_000, false)]
+    [InlineData(201_000, 1000, 260_000, true)]
     public void FindDifference_ExpiryTimes_AllowsOnlyTheTolerance(long source, long target, long tolerance, bool differs)
     {
         Outcome? found = KeyComparer.FindDifference(
@@ -119,6 +121,55 @@ public sealed class RedisComparisonTests
             areEqual,
             new Element("0", "HYLL1...11111111r").WithoutCachedCount() == new Element("0", other).WithoutCachedCount()
         );
+
+    [Fact]
+    public void Note_Mismatch_IsClearedOnlyByACompleteRead()
+    {
+        (var findings, var key) = (new Findings(10), new Key(0, "a"));
+        Assert.True(findings.MayReadAll(key, 10));
+        findings.Note(key, new(Verdict.Unequal, "element b"));
+
+        Assert.True(findings.MayReadAll(key, 10));
+        Assert.False(findings.MayReadAll(new(0, "other"), 10));
+        findings.Note(key, new(Verdict.Sampled));
+        Assert.Equal("element b", findings.Mismatches[key].Detail);
+        findings.Note(key, new(Verdict.Equal));
+        Assert.Empty(findings.Mismatches);
+    }
+
+    [Theory]
+    [InlineData("allkeys-lru", 9, false, 2)]
+    [InlineData("allkeys-lru", 1, false, 1)]
+    [InlineData("volatile-lru", 9, true, 2)]
+    [InlineData("volatile-lru", 9, false, 0)]
+    public void Excuse_MissingKeys_TakesOnlyEvictableOnesAndLeavesThemUnproven(
+        string policy,
+        long count,
+        bool hasExpiry,
+        int excused
+    )
+    {
+        var findings = new Findings(0);
+        var missing = new Outcome(Verdict.Unequal, "missing") { IsInSource = true, HasExpiry = hasExpiry };
+        findings.Note(new(0, "a"), missing);
+        findings.Note(new(0, "b"), missing);
+        findings.Note(new(0, "extra"), missing with { IsInSource = false, IsInTarget = true });
+
+        findings.Excuse(new(0, policy), new(count, policy));
+
+        Assert.Equal((excused, 3 - excused, 3), (findings.Evicted.Count, findings.Mismatches.Count, findings.Unproven.Count));
+    }
+
+    [Fact]
+    public void RefuseScan_MoreThanThePauseCanRead_NamesTheWaysOut()
+    {
+        Assert.Null(Keyspace.RefuseScan(5_000_000, 20_000));
+        Assert.EndsWith(
+            "above 20000 ms, or set REDIS_VERIFY to off.",
+            Keyspace.RefuseScan(5_000_000, 10_000),
+            StringComparison.Ordinal
+        );
+    }
 
     private static string Bulk(string text) => $"${text.Length}\r\n{text}\r\n";
 

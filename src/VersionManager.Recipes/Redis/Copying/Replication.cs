@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Copying;
@@ -11,6 +13,9 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
     private readonly Server _target = servers.Target;
 
     private long Lag => _source.Info.Number("master_repl_offset") - _target.Info.Number("slave_repl_offset");
+
+    /// <summary>The target gets the writes during a full sync only at its end, so this bounds their lag.</summary>
+    public static long LongestSyncSeconds(Options options) => Words.Number(Files.ReadOrEmpty(SyncFile(options)));
 
     public void Precopy()
     {
@@ -40,11 +45,14 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
         _target.RestoreSettings();
     }
 
+    private static string SyncFile(Options options) => options.Work($"sync-{options.Cutover.Id}");
+
     private bool IsReplicating() =>
         _target.Refresh().IsLinked && _target.IsAttached && _target.Info["master_replid"] == _source.Info["master_replid"];
 
     private void CatchUp(int interval)
     {
+        var clock = Stopwatch.StartNew();
         for (_source.Refresh(); ; Thread.Sleep(interval))
         {
             if (!IsReplicating())
@@ -53,6 +61,8 @@ internal sealed class Replication(ServerPair servers) : ICopyMethod
             if (Lag <= 0)
                 break;
         }
+        if (clock.ElapsedMilliseconds / 1000 is var seconds && seconds > LongestSyncSeconds(servers.Options))
+            RawText.WriteFile(SyncFile(servers.Options), $"{seconds}");
         _target.AwaitRewrite();
     }
 

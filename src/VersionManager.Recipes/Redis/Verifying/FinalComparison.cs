@@ -12,12 +12,14 @@ namespace VersionManager.Recipes.Redis.Verifying;
 internal sealed class FinalComparison(ServerPair servers, Topology topology) : IDisposable
 {
     private readonly Keyspace _keyspace = new(servers);
-    private readonly Dictionary<Key, Outcome> _sampled = [];
-    private readonly Dictionary<Key, Outcome> _mismatches = [];
+    private readonly Findings _findings = new(Keyspace.AllowanceOf(servers));
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly (long Source, long Target) _evictedBefore = (Evicted(servers.Source), Evicted(servers.Target));
     private Ledger? _ledger;
     private string? _obstacle;
-    private long _spent;
+    private bool _areCountsExcused;
+
+    private bool IsOverdue => _clock.ElapsedMilliseconds > 0.8 * servers.MaxPause;
 
     /// <summary>Call it when the source takes no more writes, and before its clients are disconnected.</summary>
     public void TakeSourceChanges()
@@ -35,20 +37,23 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
         _keyspace.Refresh();
         CompareOpen(mayScan: true);
         // A key can expire between the two reads.
-        for (int round = 0; round < 2 && _mismatches.Count > 0; round++)
+        for (int round = 0; round < 2 && _findings.Mismatches.Count > 0; round++)
             CompareAgain();
         List<string> libraries = _obstacle is null ? _keyspace.CompareFunctions() : [];
         List<string> found = Describe(libraries);
         List<string> failure = [];
-        if (found.Count > 0 && KeyRepair.IsFeasible([.. _mismatches.Values.Select(outcome => outcome.Cost)], _keyspace.Allowance))
+        if (
+            found.Count > 0
+            && KeyRepair.IsFeasible([.. _findings.Mismatches.Values.Select(outcome => outcome.Cost)], _keyspace.Allowance)
+        )
         {
             try
             {
                 new KeyRepair(servers, topology.Followers).Run(
-                    _mismatches.Keys.Select(key => (key.Database, key.Name)),
+                    _findings.Mismatches.Keys.Select(key => (key.Database, key.Name)),
                     libraries.Count > 0
                 );
-                for (int round = 0; round < 3 && _mismatches.Count > 0; round++)
+                for (int round = 0; round < 3 && _findings.Mismatches.Count > 0; round++)
                     CompareAgain();
                 libraries = libraries.Count > 0 ? _keyspace.CompareFunctions() : [];
             }
@@ -70,12 +75,14 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
         _keyspace.Refresh();
         // Without valid results, the primary may be copying everything again.
         CompareOpen(mayScan: false);
-        for (var clock = Stopwatch.StartNew(); ; Thread.Sleep(1))
+        for (; ; Thread.Sleep(1))
         {
-            List<string> left = Describe(_mismatches.Count == 0 && _obstacle is null ? _keyspace.CompareFunctions() : []);
+            List<string> left = Describe(
+                _findings.Mismatches.Count == 0 && _obstacle is null ? _keyspace.CompareFunctions() : []
+            );
             if (left.Count == 0 && CompareCounts() is string counts)
                 left.Add(counts);
-            if (left.Count == 0 || clock.ElapsedMilliseconds > 0.8 * servers.MaxPause)
+            if (left.Count == 0 || IsOverdue)
             {
                 Conclude(left, []);
                 return;
@@ -89,7 +96,7 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
     private static long Evicted(Server server) => server.Info.Number("evicted_keys");
 
     // A full cache evicts keys even without clients. A replica does not count what its primary evicts.
-    private long Evictions(Server server) =>
+    private long CountEvictions(Server server) =>
         !topology.IsReplica ? Evicted(server) - (server == servers.Source ? _evictedBefore.Source : _evictedBefore.Target)
         : server.Info["maxmemory_policy"] != "noeviction"
         && server.Info.Number("maxmemory") is > 0 and long limit
@@ -97,10 +104,17 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             ? int.MaxValue
         : 0;
 
-    private string? CompareCounts() =>
-        _keyspace.CompareCounts(0) is null
-            ? null
-            : _keyspace.CompareCounts(Evictions(servers.Source) + Evictions(servers.Target));
+    private Evictions EvictionsOf(Server server) => new(CountEvictions(server), server.Info["maxmemory_policy"]);
+
+    private string? CompareCounts()
+    {
+        _areCountsExcused = false;
+        if (_keyspace.CompareCounts(0) is null)
+            return null;
+        string? difference = _keyspace.CompareCounts(EvictionsOf(servers.Source).Lasting + EvictionsOf(servers.Target).Lasting);
+        _areCountsExcused = difference is null && _keyspace.CompareCounts(0) is not null;
+        return difference;
+    }
 
     private void Take(Changes changes, bool isSource)
     {
@@ -130,6 +144,8 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             [
                 .. ledger.Postponed.Keys.Union(now.GroupCounters == ledger.GroupCounters ? [] : ledger.Streams).Except(elements),
             ];
+            if (topology.IsReplica)
+                AwaitLargeKeys([.. elements, .. summaries]);
             Compare(elements, Depth.Elements);
             Compare(summaries, Depth.Summary);
             return;
@@ -139,40 +155,33 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             Keyspace.FindObstacle(servers)
             ?? (
                 !mayScan ? "a flush or a new copy has made the replica's comparison void"
-                : IsAffordable() ? null
+                : _keyspace.MustScanInPause() ? null
                 : "their changes since the pre-copy cannot be tracked without the recipe's start script and CLIENT TRACKING"
             );
         foreach (List<Key> batch in _obstacle is null ? _keyspace.Scan() : [])
             Compare(batch, Depth.Elements, isScan: true);
     }
 
-    // Where tracking works, its loss is rare, and the next attempt has a short pause again.
-    private bool IsAffordable()
+    // A replica lags until its primary has finished the copy. As a mismatch, that would have a large key read completely.
+    private void AwaitLargeKeys(List<Key> keys)
     {
-        if (5 * _keyspace.KeyCount + servers.Source.Info.Number("used_memory_dataset") / 200 <= _keyspace.Allowance)
-            return true;
-        try
+        var comparer = new KeyComparer(servers, isPostponed: false) { MayReadAll = (_, _) => false };
+        keys = Select(Depth.Summary, outcome => outcome.IsLarge);
+        while (keys.Count > 0 && !IsOverdue)
         {
-            _keyspace.SourceChanges.Start();
-            _keyspace.TargetChanges.Start();
-            return servers.Options.Own.IsSupervised;
+            keys = Select(Depth.Elements, outcome => outcome is { IsMismatch: true, IsInSource: true, IsInTarget: true });
+            Thread.Sleep(1);
         }
-        catch (HookException)
-        {
-            return false;
-        }
+
+        List<Key> Select(Depth depth, Func<Outcome, bool> condition) =>
+            [.. comparer.Compare(keys, depth).Where(entry => condition(entry.Outcome)).Select(entry => entry.Key)];
     }
 
     private void CompareAgain()
     {
         _keyspace.Refresh();
-        (long inSource, long inTarget) = (Evictions(servers.Source), Evictions(servers.Target));
-        foreach ((Key key, Outcome outcome) in _mismatches.Where(entry => entry.Value.IsInSource != entry.Value.IsInTarget))
-        {
-            if ((outcome.IsInSource ? inTarget-- : inSource--) > 0)
-                _mismatches.Remove(key);
-        }
-        Compare([.. _mismatches.Keys], Depth.Elements);
+        _findings.Excuse(EvictionsOf(servers.Source), EvictionsOf(servers.Target));
+        Compare([.. _findings.Mismatches.Keys], Depth.Elements);
     }
 
     private void Compare(List<Key> keys, Depth depth, bool isScan = false)
@@ -183,30 +192,17 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             if (isScan)
                 _ledger!.Count(outcome);
             _ledger!.Note(key, outcome, isScan);
-            _mismatches.Remove(key);
-            if (outcome.IsMismatch)
-                _mismatches[key] = outcome;
-            else if (outcome.Verdict == Verdict.Sampled)
-                _sampled[key] = outcome;
+            _findings.Note(key, outcome);
         }
     }
 
     // A key that only the target has changed is suspect, and is read whatever its size.
-    private bool MayReadAll(Key key, long cost)
-    {
-        if (_ledger!.Open.TryGetValue(key, out bool isWritten) && !isWritten)
-            return true;
-        if (_mismatches.ContainsKey(key) && !topology.IsReplica)
-            return true;
-        if (_spent + cost > _keyspace.Allowance)
-            return false;
-        _spent += cost;
-        return true;
-    }
+    private bool MayReadAll(Key key, long cost) =>
+        (_ledger!.Open.TryGetValue(key, out bool isWritten) && !isWritten) || _findings.MayReadAll(key, cost);
 
     private List<string> Describe(List<string> libraries) =>
         [
-            .. _mismatches.Select(entry => $"{entry.Key}: {entry.Value.Detail}"),
+            .. _findings.Mismatches.Select(entry => $"{entry.Key}: {entry.Value.Detail}"),
             .. libraries.Select(name => $"function library {name}"),
         ];
 
@@ -216,9 +212,22 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
             ? Keyspace.NothingCompared(_obstacle)
             : _ledger!.Summarize(
                 _keyspace.Databases.Count,
-                _sampled.ExceptBy(_mismatches.Keys, entry => entry.Key).Concat(_mismatches).ToDictionary(),
+                _findings.Unproven,
                 "busy, and too large to read again within -MaxPause; its length and expiry time agree"
             );
-        _keyspace.Conclude(evidence with { Differences = differences, Repaired = repaired });
+        List<string> excused =
+        [
+            .. _areCountsExcused ? ["key counts: they differ, and a full cache evicts keys"] : Array.Empty<string>(),
+            .. _findings.Evicted.Select(entry => $"{entry.Key}: {entry.Value.Detail}, and a full cache may have evicted it"),
+        ];
+        _keyspace.Conclude(
+            evidence with
+            {
+                Coverage = Math.Min(evidence.Coverage, excused.Count > 0 ? 0.999 : 1),
+                Differences = differences,
+                Repaired = repaired,
+                NotCompared = [.. evidence.NotCompared, .. excused],
+            }
+        );
     }
 }

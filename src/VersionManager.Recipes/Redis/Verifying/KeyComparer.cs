@@ -9,8 +9,7 @@ namespace VersionManager.Recipes.Redis.Verifying;
 /// <param name="isPostponed">Whether a logical copy has yet to restore the target's expiry times.</param>
 internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
 {
-    /// <summary>Redis 6.2 replicates TTLs instead of times, so the copy's lag is added to them.</summary>
-    public const int RelativeToleranceSeconds = 60;
+    private const int UsualLagSeconds = 60;
     private const int KeysPerBatch = 500;
     private const int BytesPerBatch = 1 << 20;
 
@@ -19,7 +18,7 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
 
     private readonly KeyReader _source = new(servers.Source, isPostponed, !servers.Source.Info.IsPrimary);
     private readonly KeyReader _target = new(servers.Target, isPostponed, !servers.Source.Info.IsPrimary);
-    private readonly long _tolerance = HasRelativeTimes(servers) ? 1000 * RelativeToleranceSeconds : 0;
+    private readonly long _tolerance = 1000 * ToleranceSeconds(servers);
 
     /// <summary>Whether the source still has clients.</summary>
     public bool IsLive { get; init; }
@@ -36,10 +35,14 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
     public static bool HasRelativeTimes(ServerPair servers) =>
         Math.Min(servers.Source.Info.Series, servers.Target.Info.Series) < 700;
 
+    /// <summary>Redis 6.2 replicates TTLs instead of times, so the copy's lag is added to them.</summary>
+    public static long ToleranceSeconds(ServerPair servers) =>
+        HasRelativeTimes(servers) ? UsualLagSeconds + Replication.LongestSyncSeconds(servers.Options) : 0;
+
     /// <summary>Returns null if the summaries agree.</summary>
     /// <param name="source">The source's.</param>
     /// <param name="target">The target's.</param>
-    /// <param name="tolerance">For expiry times, in milliseconds.</param>
+    /// <param name="tolerance">For expiry times, in milliseconds. A long lag explains only later ones.</param>
     /// <param name="hasFieldTtls">If so, HLEN and TYPE still count fields that have expired.</param>
     public static Outcome? FindDifference(Summary source, Summary target, long tolerance, bool hasFieldTtls)
     {
@@ -53,7 +56,8 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
                         : target.Type == Summary.Absent ? "missing"
                         : $"type {target.Type} instead of {source.Type}"
                 );
-        if (source.Expiry < 0 != target.Expiry < 0 || Math.Abs(source.Expiry - target.Expiry) > tolerance)
+        long delay = target.Expiry - source.Expiry;
+        if (source.Expiry < 0 != target.Expiry < 0 || delay > tolerance || -delay > Math.Min(tolerance, 1000 * UsualLagSeconds))
             return new(Verdict.Unequal, $"expiry time {target.Expiry} instead of {source.Expiry}");
         if (!isFading && source.Value?.Length != target.Value?.Length)
             return new(Verdict.Unequal, $"length {target.Value?.Length} instead of {source.Value?.Length}");
@@ -162,6 +166,7 @@ internal sealed class KeyComparer(ServerPair servers, bool isPostponed)
             IsLarge = source.Value?.IsLarge == true || source.Pending.Exists(part => part.IsLarge),
             IsInSource = source.Type != Summary.Absent,
             IsInTarget = target.Type != Summary.Absent,
+            HasExpiry = source.Expiry >= 0 || target.Expiry >= 0,
             Bytes = key.Length + (source.Value?.Bytes ?? 0),
             Cost = (source.Value?.Cost ?? 1) + source.Pending.Sum(part => part.Cost),
             Postponed = _target.Postponed.TryGetValue(key, out Depth later) ? later : null,

@@ -8,6 +8,8 @@ namespace VersionManager.Recipes.Redis.Verifying;
 /// <summary>What the verifier asks both servers beyond single keys.</summary>
 internal sealed class Keyspace(ServerPair servers) : IDisposable
 {
+    private const long AllowancePerMillisecond = 25;
+
     private readonly Server _source = servers.Source;
     private readonly Server _target = servers.Target;
     private readonly HashSet<string> _notes = [];
@@ -19,7 +21,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     public string LedgerFile => servers.Options.Work($"ledger-{servers.Options.Cutover.Id}");
 
     /// <summary>How many small elements of large keys the pause may read. That takes about a twentieth of its limit.</summary>
-    public long Allowance => 25L * servers.MaxPause;
+    public long Allowance => AllowanceOf(servers);
 
     public long KeyCount => _source.Info.Databases.Sum(db => db.Parts.Number("keys"));
 
@@ -34,6 +36,15 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
             ? $"{refusing.Label} refuses SCAN"
         : null;
 
+    public static long AllowanceOf(ServerPair servers) => AllowancePerMillisecond * servers.MaxPause;
+
+    /// <summary>Null if reading that many small elements takes at most about half of the pause.</summary>
+    public static string? RefuseScan(long cost, long maxPause) =>
+        cost / (10 * AllowancePerMillisecond) is var needed && needed > maxPause
+            ? "The pause would have to compare all keys, because of a flush, SWAPDB, a restart, too many writes, or writes that "
+                + $"cannot be replayed. Switch at a quiet time, use a -MaxPause above {needed} ms, or set REDIS_VERIFY to off."
+            : null;
+
     public static long BytesPerSecond(Hook hook) => (long)hook.Number("REDIS_VERIFY_RATE_MB", 0) << 20;
 
     public static Evidence NothingCompared(string reason, string method = "key counts") =>
@@ -43,6 +54,18 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     {
         _source.Refresh();
         _target.Refresh();
+    }
+
+    /// <summary>For a pause without results. False if the data is large, and no attempt could track its changes.</summary>
+    /// <exception cref="HookException">It must, but the pause is too short.</exception>
+    public bool MustScanInPause()
+    {
+        long cost = 5 * KeyCount + _source.Info.Number("used_memory_dataset") / 200;
+        if (cost <= Allowance)
+            return true;
+        if (!CanTrack())
+            return false;
+        return RefuseScan(cost, servers.MaxPause) is string refusal ? throw new HookException(refusal) : true;
     }
 
     /// <summary>An empty ledger for the present moment.</summary>
@@ -111,7 +134,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     public void Conclude(Evidence evidence)
     {
         if (KeyComparer.HasRelativeTimes(servers))
-            _notes.Add($"expiry times within {KeyComparer.RelativeToleranceSeconds} s: Redis 6.2 replicates relative TTLs");
+            _notes.Add($"expiry times within {KeyComparer.ToleranceSeconds(servers)} s: Redis 6.2 replicates relative TTLs");
         GuestEvidence.Report(servers.Options, evidence with { NotCompared = [.. _notes, .. evidence.NotCompared] });
         if (evidence.Differences.Count > 0)
             throw new HookException(
@@ -125,5 +148,19 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     {
         SourceChanges.Dispose();
         TargetChanges.Dispose();
+    }
+
+    private bool CanTrack()
+    {
+        try
+        {
+            SourceChanges.Start();
+            TargetChanges.Start();
+            return servers.Options.Own.IsSupervised;
+        }
+        catch (HookException)
+        {
+            return false;
+        }
     }
 }

@@ -43,6 +43,9 @@ internal readonly record struct Outcome(Verdict Verdict, string Detail = "")
 
     public bool IsInTarget { get; init; }
 
+    /// <summary>In either server.</summary>
+    public bool HasExpiry { get; init; }
+
     public long Bytes { get; init; }
 
     /// <summary>See <see cref="Part.Cost"/>.</summary>

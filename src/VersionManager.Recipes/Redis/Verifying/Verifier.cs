@@ -16,7 +16,7 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
 
     private bool IsLogical => method is LogicalCopy;
 
-    /// <summary>The pre-copy. If it leaves no results, the pause compares all keys.</summary>
+    /// <summary>The pre-copy. If it leaves no results, the pause compares all keys, so they must fit into it.</summary>
     public void CopyAndCompare()
     {
         if (Keyspace.FindObstacle(servers) is not null)
@@ -32,7 +32,10 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
             if (topology.IsReplica)
                 AwaitPrimary();
             else if (!Copy(clock.Elapsed))
+            {
+                AssertPauseSuffices();
                 return;
+            }
             using var loaded = new Shards(servers, Loaded, topology.IsReplica ? [] : topology.Peers);
             using var comparison = new LiveComparison(servers, topology.IsReplica ? null : method, IsLogical);
             if (!comparison.TryCompareAll(members.AreOthersBusy))
@@ -42,6 +45,7 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
             servers.Report(0.99, "compared the keys", 0);
             return;
         }
+        AssertPauseSuffices();
         if (!topology.IsReplica)
             Copy(clock.Elapsed);
         method.SavePosition();
@@ -68,6 +72,15 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
                 "nothing"
             )
         );
+    }
+
+    private void AssertPauseSuffices()
+    {
+        if (topology.IsReplica || servers.IsShadow)
+            return;
+        using var keyspace = new Keyspace(servers);
+        keyspace.Refresh();
+        _ = keyspace.MustScanInPause();
     }
 
     // Returns false if the copy cannot follow the source, so that the pause copies everything again.
