@@ -78,10 +78,18 @@ public sealed class MysqlVerifierTests
     [InlineData("ANALYZE TABLE orders", "orders", false)]
     [InlineData("GRANT ALL ON orders TO u", "orders", false)]
     [InlineData("BEGIN", "\u8868", false)]
-    public void Names_AStatement_IsTrueIfItMayChangeTheTable(string statement, string table, bool expected)
+    [InlineData("DROP TABLE t", "\u8868", false)]
+    [InlineData("DROP TABLE \u00e8\u00a1\u00a8", "\u8868", true)]
+    [InlineData("CREATE USER 'u'@'%'", "user", false)]
+    [InlineData("drop role r", "role", false)]
+    [InlineData("DROP /* USER */ TABLE user", "user", true)]
+    [InlineData("TRUNCATE orders", "orders", false, "b")]
+    [InlineData("TRUNCATE `a`.orders", "orders", true, "b")]
+    [InlineData("TRUNCATE a.orders", "orders", true, "")]
+    public void Names_AStatement_IsTrueIfItMayChangeTheTable(string statement, string table, bool expected, string schema = "a")
     {
         var changes = new Changes();
-        changes.AddStatement(statement);
+        changes.AddStatement(statement, schema);
         Assert.Equal(expected, changes.Names(TableOf(table, 0)));
     }
 
@@ -155,6 +163,64 @@ public sealed class MysqlVerifierTests
         Assert.Equal((tables, differences), (ledger.Tables.Count, ledger.Differences.Count));
         Assert.False(ledger.IsVerified());
         Assert.InRange(ledger.ToEvidence("", _ => null).Coverage, 0, 0.999);
+    }
+
+    [Fact]
+    public void Tries_OfAPassOverSeveralRounds_CountOnlyItsRestarts()
+    {
+        (var tries, var state) = (new Tries(), new TableState { Table = TableOf("t", 0) });
+        int Turn()
+        {
+            tries.BeginTurn(state);
+            state.Advance(new(1, 0, 10), ["31"], default);
+            tries.EndTurn(state, Verdict.Equal);
+            return tries.At(state);
+        }
+
+        Assert.Equal((0, 0), (Turn(), Turn()));
+        state.Invalidate();
+        Assert.Equal((1, 1), (Turn(), Turn()));
+        state = new() { Table = state.Table };
+        Assert.Equal(2, Turn());
+    }
+
+    [Fact]
+    public void ToEvidence_WithAnyDoubt_IsIncompleteAndNamesTheTable() =>
+        Assert.All(
+            Enum.GetValues<Doubt>(),
+            doubt =>
+            {
+                Ledger ledger = Verified();
+                ledger.Tables["t"].Suspect(doubt);
+                var evidence = ledger.ToEvidence("", _ => null);
+                Assert.Equal(doubt == Doubt.None ? (1, 0) : (0.999, 1), (evidence.Coverage, evidence.NotCompared.Count));
+                Assert.True(ledger.IsVerified());
+            }
+        );
+
+    [Fact]
+    public void Exceeding_ABudget_NamesOnlyTablesThatAreNotVerified()
+    {
+        Ledger ledger = Verified();
+        Assert.Empty(ledger.Exceeding(9));
+
+        ledger.Tables["t"].Invalidate();
+
+        Assert.Empty(ledger.Exceeding(10));
+        Assert.Equal("a.t", Assert.Single(ledger.Exceeding(9)));
+    }
+
+    [Theory]
+    [InlineData(0, TableState.LargestStep - 1, true)]
+    [InlineData(0, TableState.LargestStep, false)]
+    [InlineData(1, TableState.LargestStep, true)]
+    public void FitsBackground_ALargeTable_NeedsRanges(int ordered, long size, bool expected)
+    {
+        Ledger ledger = Verified();
+        ledger.Tables["t"] = new() { Table = TableOf("t", 0) with { Ordered = ordered }, Size = size };
+
+        Assert.Equal(expected, ledger.Tables["t"].FitsBackground());
+        Assert.StartsWith(expected ? "a.t: not completely" : "a.t: too large", ledger.ToEvidence("", _ => null).NotCompared[0]);
     }
 
     [Fact]

@@ -52,7 +52,9 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
     It 'upgrades under load, keeps FLOAT defaults, and says what it has compared' {
         $result = Invoke-WithWriter { Switch-Mysql 2.0 }
         $result.Verification.Phase | Should -Be precopy, verify
-        $result.Verification.Coverage | Should -Be 1, 1
+        # Before the pause, the latest writes to tables without a key are in doubt.
+        $result.Verification[0].Coverage | Should -BeGreaterOrEqual 0.999
+        $result.Verification[1].Coverage | Should -Be 1
         $result.Verification[0].Objects | Should -Be 7
         $result.Verification.Differences + $result.Verification.Repaired | Should -BeNullOrEmpty
         Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
@@ -65,7 +67,8 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
         $records = Invoke-WithWriter { 1..$Count | ForEach-Object { Compare-AppVersion @on -Data } }
         $records | Should -HaveCount $Count
         $records.Differences | Should -BeNullOrEmpty
-        $records.Coverage | Select-Object -Unique | Should -Be 1
+        $records.Coverage | Should -BeGreaterOrEqual 0.999
+        $records.Objects | Select-Object -Unique | Should -Be 7
         [int](Invoke-Sql $writes) | Should -BeGreaterThan ($before + $Count)
     }
 

@@ -65,6 +65,14 @@ internal sealed class Follow(ServerPair servers)
         Evidence evidence = verifier.Evidence;
         hook.Report(evidence);
         string state = isInSync ? "replicating" : "replicating, more than a second behind";
+        string[] tooLarge =
+        [
+            .. from table in verifier.Ledger.Tables.Values
+            where !table.IsVerified && !table.FitsBackground()
+            select $"{table.Table}",
+        ];
+        if (tooLarge.Length > 0)
+            state += $", needs Compare-AppVersion -Data for {Names.List(tooLarge)}";
         if (verifier.Problem is string difference)
             hook.Readiness(false, difference, isStalled: true);
         else if (verifier.Ledger.IsVerified())

@@ -97,6 +97,7 @@ internal sealed class Precopy(ServerPair servers)
             verifier.Complete(comparesEverything, _hook.Number("MYSQL_COPY_RATE_MB", 0));
             if (verifier.Problem is not null)
                 _hook.Report(verifier.Evidence);
+            verifier.AssertRestFits();
             return verifier.Problem;
         }
         catch (HookException error)
@@ -118,6 +119,7 @@ internal sealed class Precopy(ServerPair servers)
         CatchUp(channel);
         using var verifier = new Verifier(servers, channel);
         verifier.CatchUp();
+        verifier.AssertRestFits();
         _hook.Report(verifier.Evidence with { Repaired = [.. repaired.Except(verifier.Ledger.Differences)] });
         if (verifier.Problem is string problem)
             throw new HookException(problem);

@@ -29,16 +29,21 @@ internal sealed class Channel(Session server, string name)
 
     public bool IsToPrimary => name == "";
 
-    /// <summary>What replication waits for because another session has locked it, or nothing.</summary>
+    /// <summary>What replication waits for because a client has locked it, or nothing. Other appliers do not count.</summary>
     public string Blocker =>
         server.Value(
             """
-            SELECT object FROM performance_schema.threads JOIN (
-                SELECT owner_thread_id id, IFNULL(CONCAT(object_schema, '.', object_name), 'the whole server') object
-                FROM performance_schema.metadata_locks WHERE lock_status = 'PENDING' AND object_type <> 'LOCKING SERVICE'
-                UNION SELECT thread_id, CONCAT(object_schema, '.', object_name)
-                FROM performance_schema.data_locks WHERE lock_status = 'WAITING') waits ON id = thread_id
-            WHERE name RLIKE '/replica_(sql|worker)$'
+            WITH appliers AS (SELECT thread_id FROM performance_schema.threads WHERE name RLIKE '/replica_(sql|worker)$')
+            SELECT object FROM (
+                SELECT w.owner_thread_id waiter, h.owner_thread_id holder,
+                    IFNULL(CONCAT(w.object_schema, '.', w.object_name), 'the whole server') object
+                FROM performance_schema.metadata_locks w JOIN performance_schema.metadata_locks h
+                    ON (w.object_type, w.object_schema, w.object_name) <=> (h.object_type, h.object_schema, h.object_name)
+                WHERE w.lock_status = 'PENDING' AND h.lock_status = 'GRANTED' AND w.object_type <> 'LOCKING SERVICE'
+                UNION SELECT requesting_thread_id, blocking_thread_id, CONCAT(object_schema, '.', object_name)
+                FROM performance_schema.data_lock_waits
+                JOIN performance_schema.data_locks ON engine_lock_id = requesting_engine_lock_id) waits
+            WHERE waiter IN (SELECT * FROM appliers) AND holder NOT IN (SELECT * FROM appliers)
             """
         );
 

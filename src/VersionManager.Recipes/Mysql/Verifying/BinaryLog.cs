@@ -92,11 +92,13 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
         {
             case 2:
                 reader.Skip(8);
-                int schema = reader.ReadByte();
+                int length = reader.ReadByte();
                 reader.Skip(2);
-                reader.Skip(reader.ReadUInt16() + schema + 1);
+                reader.Skip(reader.ReadUInt16());
+                string schema = Encoding.UTF8.GetString(reader.Take(length + 1).AsSpan(..^1));
                 changes.AddStatement(
-                    Encoding.Latin1.GetString(reader.Take(Math.Min(end - reader.BaseStream.Position, LongestStatement)))
+                    Encoding.Latin1.GetString(reader.Take(Math.Min(end - reader.BaseStream.Position, LongestStatement))),
+                    schema
                 );
                 break;
             case 19:

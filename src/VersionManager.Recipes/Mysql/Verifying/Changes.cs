@@ -9,7 +9,22 @@ internal sealed class Changes(Action<Changes>? onFull = null)
 
     private static readonly string[] Harmless = ["BEGIN", "COMMIT", "ROLLBACK", "SAVEPOINT", "FLUSH", "ANALYZE", "XA"];
 
-    private readonly HashSet<string> _words = new(StringComparer.OrdinalIgnoreCase);
+    private static readonly string[] OnAccounts =
+    [
+        "GRANT",
+        "REVOKE",
+        "CREATE USER",
+        "ALTER USER",
+        "RENAME USER",
+        "DROP USER",
+        "CREATE ROLE",
+        "DROP ROLE",
+        "SET PASSWORD",
+        "SET DEFAULT ROLE",
+    ];
+
+    // By the statements' default schema.
+    private readonly Dictionary<string, HashSet<string>> _words = [];
     private bool _isUnreadable;
     private int _characters;
 
@@ -32,7 +47,7 @@ internal sealed class Changes(Action<Changes>? onFull = null)
 
     public void AddUnreadable() => _isUnreadable = HidesRows = MayChangeCatalog = true;
 
-    public void AddStatement(string text)
+    public void AddStatement(string text, string defaultSchema)
     {
         // The rows of an XA transaction are logged when it is prepared.
         HidesRows |= text.StartsWith("XA COMMIT", StringComparison.OrdinalIgnoreCase);
@@ -40,8 +55,10 @@ internal sealed class Changes(Action<Changes>? onFull = null)
         if (char.IsAsciiLetter(text.FirstOrDefault()) && Harmless.Contains(first))
             return;
         MayChangeCatalog = true;
-        if (!char.IsAsciiLetter(text.FirstOrDefault()) || first is not ("GRANT" or "REVOKE"))
-            _words.UnionWith(Words(text));
+        if (OnAccounts.Any(start => text.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
+            return;
+        _words.TryAdd(defaultSchema, new(StringComparer.OrdinalIgnoreCase));
+        _words[defaultSchema].UnionWith(Words(text));
     }
 
     /// <summary>A condition is null if the row did not exist, and empty if the log has nothing to find it by.</summary>
@@ -71,7 +88,11 @@ internal sealed class Changes(Action<Changes>? onFull = null)
     }
 
     /// <summary>Whether a statement may have changed the table. That needs no parser, because it must contain the name.</summary>
-    public bool Names(Table table) => _words.Count > 0 && Words(table.Name).All(_words.Contains);
+    public bool Names(Table table) =>
+        _words.Any(said =>
+            Words(table.Name).All(said.Value.Contains)
+            && (said.Key.Equals(table.Schema, StringComparison.OrdinalIgnoreCase) || Words(table.Schema).All(said.Value.Contains))
+        );
 
     /// <summary>Whether the table's structure may have changed.</summary>
     public bool MayAlter(Table table) => _isUnreadable || Names(table);
@@ -80,7 +101,7 @@ internal sealed class Changes(Action<Changes>? onFull = null)
     public bool IsComplete(Table table) =>
         !HidesRows && !Names(table) && !Unlocated.Contains(table.Id()) && !Cascaded.Contains(table.Id());
 
-    // Statements have the client's character set, so only ASCII counts.
+    // Statements have the client's character set, so all characters outside ASCII count as the same word.
     private static IEnumerable<string> Words(string text)
     {
         for (int start = 0, end = 0; end <= text.Length; end++)
@@ -89,6 +110,8 @@ internal sealed class Changes(Action<Changes>? onFull = null)
                 continue;
             if (end > start)
                 yield return text[start..end];
+            if (end < text.Length && !char.IsAscii(text[end]))
+                yield return "?";
             start = end + 1;
         }
     }

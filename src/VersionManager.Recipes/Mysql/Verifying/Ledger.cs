@@ -104,8 +104,15 @@ internal sealed class Ledger
 
     public bool IsDifferent(TableState state) => Differences.Contains($"{state.Table}");
 
-    /// <summary>Whether all data was compared and found equal.</summary>
+    /// <summary>Whether every table was found equal. Doubts about later writes may remain.</summary>
     public bool IsVerified() => Position is not null && Differences.Count == 0 && Tables.Values.All(table => table.IsVerified);
+
+    /// <summary>Names the tables that are not verified, largest first, if they exceed a number of bytes together.</summary>
+    public string[] Exceeding(long budget)
+    {
+        TableState[] open = [.. Tables.Values.Where(table => !table.IsVerified).OrderByDescending(table => table.Size)];
+        return open.Sum(table => table.Size) <= budget ? [] : [.. open.Select(table => $"{table.Table}")];
+    }
 
     /// <summary>The verified tables with these doubts that fit into a number of bytes together, smallest first.</summary>
     public List<TableState> Doubtful(long budget, params Doubt[] doubts) =>
@@ -122,7 +129,8 @@ internal sealed class Ledger
         long partial = Tables.Values.Where(table => !table.IsVerified && table.Cursor is not null).Sum(table => table.PassBytes);
         long bytes = equal.Sum(table => table.Size) + partial;
         double share = bytes / Math.Max(1d, Tables.Values.Sum(table => table.Size));
-        return new(method, equal.Length, equal.Sum(table => table.Rows), bytes, IsVerified() ? 1 : Math.Min(share, 0.999))
+        bool isComplete = IsVerified() && equal.All(table => table is { Doubt: Doubt.None, Pending: [] });
+        return new(method, equal.Length, equal.Sum(table => table.Rows), bytes, isComplete ? 1 : Math.Min(share, 0.999))
         {
             Differences = [.. Differences],
             NotCompared =
@@ -139,11 +147,12 @@ internal sealed class Ledger
 
     private string?[] Gaps(TableState state, Func<Table, string?> whyUnchecked) =>
         !state.IsVerified
-            ? ["not completely compared yet"]
+            ? [state.FitsBackground() ? "not completely compared yet" : "too large for the background without an ordered key"]
             :
             [
                 state.Doubt switch
                 {
+                    Doubt.Unlogged => "writes that the binary log lacks, unless they were rolled back or have failed",
                     Doubt.Cascade => "what foreign keys have changed since the table was compared",
                     Doubt.Hidden => "writes since the table was compared, if they were compressed, encrypted or XA transactions",
                     Doubt.Keyless => "writes since the table was compared, because it has no usable key",

@@ -15,6 +15,9 @@ internal enum Doubt
 /// <summary>How far one table is compared.</summary>
 internal sealed class TableState
 {
+    /// <summary>A scan or CHECK TABLE cannot be divided, so the background leaves out larger ones.</summary>
+    public const long LargestStep = 1L << 30;
+
     public required Table Table { get; set; }
 
     /// <summary>Whether a complete pass has found it equal.</summary>
@@ -48,6 +51,8 @@ internal sealed class TableState
 
     /// <summary>The version in which the secondary indexes were last found intact.</summary>
     public string? IndexesCheckedIn { get; set; }
+
+    public bool FitsBackground() => Table.Ordered > 0 || Size < LargestStep;
 
     public void Suspect(Doubt doubt) =>
         (Doubt, DoubtInPass) = (doubt > Doubt ? doubt : Doubt, doubt > DoubtInPass ? doubt : DoubtInPass);

@@ -13,9 +13,6 @@ internal sealed class Verifier : IDisposable
     private const long RangeBytes = 4 * Megabyte;
     private const int Attempts = 10;
 
-    // A scan or CHECK TABLE cannot be divided, so the background leaves out larger ones.
-    private const long LargestStep = 1024 * Megabyte;
-
     private static readonly Doubt[] Unlikely = [Doubt.Unlogged, Doubt.Cascade, Doubt.Hidden];
     private static readonly TimeSpan RoundTime = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan BackgroundTime = TimeSpan.FromSeconds(5);
@@ -50,6 +47,9 @@ internal sealed class Verifier : IDisposable
                     : null
         );
 
+    // A quarter of the pause, at 50 MB/s.
+    private long PauseBudget => _servers.Hook.Number("VM_MAX_PAUSE_MS", 5000) * 50L * Megabyte / 4000;
+
     public static string? Describe(List<string> differences) =>
         differences.Count == 0 ? null : $"These differ between the versions: {Names.List(differences)}.";
 
@@ -70,10 +70,25 @@ internal sealed class Verifier : IDisposable
         Ledger.IsCatalogCompared = false;
         if (isFromScratch)
             Ledger.InvalidateAll();
+        // A rollback that was reported as ready must not scan a huge table for one write.
+        long keyless = _servers.Cutover.IsForward ? long.MaxValue : PauseBudget;
         Run(
-            () => [.. Ledger.Doubtful(long.MaxValue, Doubt.Keyless), .. Ledger.Doubtful(64 * Megabyte, Unlikely)],
+            () => [.. Ledger.Doubtful(keyless, Doubt.Keyless), .. Ledger.Doubtful(64 * Megabyte, Unlikely)],
             Pace.Foreground,
             rate
+        );
+    }
+
+    /// <summary>Fails before clients are paused, if the tables that could not be compared are too large for the pause.</summary>
+    public void AssertRestFits()
+    {
+        if (Problem is not null || _servers.Cutover.IsShadow || Ledger.Exceeding(PauseBudget) is not [_, ..] tables)
+            return;
+        _servers.Hook.Report(Evidence);
+        throw new HookException(
+            $"These tables kept changing while they were compared, and are too large for the pause: {Names.List(tables)}. "
+                + "Stop schema changes and TRUNCATE on them, or raise -MaxPause. With cascades, XA, or a compressed or encrypted "
+                + "binary log, a busy table needs a primary key that divides it into ranges, such as an integer."
         );
     }
 
@@ -102,22 +117,18 @@ internal sealed class Verifier : IDisposable
     public void Continue(int rate)
     {
         bool IsDue(TableState state) =>
-            (state.Table.Ordered > 0 || state.Size < LargestStep)
-            && (
-                state.Cursor is not null
-                || (state.Doubt != Doubt.None && state.Size < RangeBytes)
-                || DateTimeOffset.UtcNow - state.ComparedAt > TimeSpan.FromMinutes(state.Doubt == Doubt.None ? 60 : 1)
-                || (CanCheck(state, Pace.Background) && state.IndexesCheckedIn != Ledger.To)
-            );
+            state.Cursor is not null
+            || (state.Doubt != Doubt.None && state.Size < RangeBytes)
+            || DateTimeOffset.UtcNow - state.ComparedAt > TimeSpan.FromMinutes(state.Doubt == Doubt.None ? 60 : 1)
+            || (CanCheck(state, Pace.Background) && state.IndexesCheckedIn != Ledger.To);
         Run(() => [.. Ledger.Tables.Values.Where(IsDue)], Pace.Background, rate);
     }
 
     /// <summary>Compares what has changed, when neither version has clients. Returns the evidence of this run alone.</summary>
     public Evidence Finish()
     {
-        // A quarter of the pause, at 50 MB/s.
-        long budget = _servers.Hook.Number("VM_MAX_PAUSE_MS", 5000) * 50L * Megabyte / 4000;
-        bool Fits() => Ledger.Tables.Values.Where(state => !state.IsVerified).Sum(state => state.Size) <= budget;
+        long budget = PauseBudget;
+        bool Fits() => Ledger.Exceeding(budget).Length == 0;
         // Only a replica's source can still be applying transactions.
         for (int round = 0; round < Attempts && !_wasQuiet && Fits(); round++)
             Run(
@@ -158,13 +169,14 @@ internal sealed class Verifier : IDisposable
     private void Run(Func<List<TableState>?> choose, Pace pace, int rate)
     {
         long start = Stopwatch.GetTimestamp();
-        Dictionary<string, int> failures = [];
+        var tries = new Tries();
         HashSet<TableState>? chosen = null;
         List<TableState> Due() =>
             [
                 .. from state in Ledger.Tables.Values
                 where (!state.IsVerified || chosen!.Contains(state)) && !Ledger.IsDifferent(state)
-                where failures.GetValueOrDefault(state.Table.Id()) < (pace == Pace.Foreground ? Attempts : 2)
+                where pace != Pace.Background || state.FitsBackground()
+                where tries.At(state) < (pace == Pace.Foreground ? Attempts : 2)
                 orderby state.IsVerified, state.Cursor is null, state.ComparedAt
                 select state,
             ];
@@ -184,6 +196,7 @@ internal sealed class Verifier : IDisposable
                     pace == Pace.Pause || (Stopwatch.GetElapsedTime(began) < deadline && (rate == 0 || bytes < rate * Megabyte));
                 foreach (TableState state in Due().TakeWhile(_ => HasTime()))
                 {
+                    tries.BeginTurn(state);
                     Verdict verdict;
                     do
                     {
@@ -191,8 +204,7 @@ internal sealed class Verifier : IDisposable
                         _rounds.Record(state, verdict, digest);
                         bytes += digest.Bytes;
                     } while (verdict == Verdict.Equal && state.Cursor is not null && HasTime());
-                    if (verdict == Verdict.Unknown || state.Cursor is null)
-                        failures[state.Table.Id()] = failures.GetValueOrDefault(state.Table.Id()) + 1;
+                    tries.EndTurn(state, verdict);
                     if (verdict == Verdict.Equal && state.Cursor is null)
                         completed.Add(state);
                 }
@@ -237,7 +249,7 @@ internal sealed class Verifier : IDisposable
 
     private bool CanCheck(TableState state, Pace pace) =>
         state.Table.IndexTypes.Length > 0
-        && (pace != Pace.Background || state.Size < LargestStep)
+        && (pace != Pace.Background || state.Size < TableState.LargestStep)
         && !(state.Table.IndexTypes.Contains("SPATIAL") && KnownIssues.MisjudgesSpatialIndexes(_rounds.Target.Version));
 
     // It would end a snapshot. Any other result means that the table was dropped or locked meanwhile.
