@@ -37,8 +37,8 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         # A full copy makes new databases.
         function Get-OlderOid { Invoke-GuestSql 1.0 "SELECT oid FROM pg_database WHERE datname = 'shop'" }
 
-        function Undo-Postgresql([switch] $WhatIf) {
-            $undo = @{ Node = $demo.VmNodes; Force = $true; WhatIf = $WhatIf; ErrorAction = 'Stop'; WarningVariable = 'warnings' }
+        function Get-RollbackWarning {
+            $undo = @{ Node = $demo.VmNodes; Force = $true; WhatIf = $true; ErrorAction = 'Stop'; WarningVariable = 'warnings' }
             $null = Undo-AppUpgrade postgresql 2.0 @undo -MaxPause 0:03:00 -WarningAction SilentlyContinue
             "$warnings"
         }
@@ -121,7 +121,7 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
     It 'names a rejected row in the plan of a rollback' -Tag DataSafety {
         Edit-Inactive 'INSERT INTO veto VALUES (1)'
         Invoke-Sql 'BEGIN', 'UPDATE captured SET id = id', 'INSERT INTO picky DEFAULT VALUES', 'COMMIT'
-        try { Undo-Postgresql -WhatIf | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*" }
+        try { Get-RollbackWarning | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*" }
         finally { Edit-Inactive 'DELETE FROM veto' }
     }
 
@@ -210,7 +210,8 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         Invoke-Sql 'INSERT INTO picky DEFAULT VALUES'
         Wait-Rollback $false "*1.0 $vetoed*"
         (Get-AppTraffic postgresql -Node $demo.VmNodes -WarningAction Ignore).RollbackWarning | Should -BeLike "*1.0 $vetoed*"
-        Undo-Postgresql | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*"
+        Get-RollbackWarning | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*"
+        Switch-Postgresql 1.0
         Invoke-Sql 'SELECT count(*) FROM picky' | Should -Be ($rows + 1)
     }
 
