@@ -47,7 +47,8 @@ REFRESH MATERIALIZED VIEW rental_by_category
         Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0)
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0)
         foreach ($name in $applications.Keys) {
-            $includes = $applications[$name].Files -replace '^.*$', '\include ''$0'''
+            # MediaWiki's files leave a transaction open.
+            $includes = @($applications[$name].Files -replace '^.*$', '\include ''$0''') + 'COMMIT'
             $null = Invoke-Sql (@("CREATE DATABASE $name", "\connect $name", 'SET synchronous_commit = off') + $includes) postgres
         }
 

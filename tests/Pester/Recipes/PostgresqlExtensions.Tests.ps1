@@ -58,6 +58,14 @@ Describe "The postgresql recipe with Debian's extensions" -Tag Recipes {
 
     AfterAll { Close-Demo -Demo $demo }
 
+    It 'stops at values whose text loses digits' {
+        $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD logical -Node $demo.VmNodes
+        { Switch-Postgresql 2.0 } | Should -Throw '*differs from the source in public.unit_units*'
+        Wait-Cleanup
+        Invoke-Sql 'SET extra_float_digits = 3',
+            'DELETE FROM unit_units WHERE unit <> unit::text::unit OR unit::text <> unit::text::unit::text'
+    }
+
     It 'keeps their rows and sequences, with reverse replication set to <_>' -ForEach 'yes', 'no' {
         Assert-RoundTrip logical $_
     }

@@ -127,11 +127,18 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
         const string Systems = """
             SELECT CONCAT(srs_id, ' NAME ', QUOTE(srs_name), ' DEFINITION ', QUOTE(definition),
                 IFNULL(CONCAT(' ORGANIZATION ', QUOTE(organization), ' IDENTIFIED BY ', organization_coordsys_id), ''),
-                IF(description IS NULL, '', CONCAT(' DESCRIPTION ', QUOTE(description))))
+                IF(description IS NULL, '', CONCAT(' DESCRIPTION ', QUOTE(description)))),
+                organization <=> 'EPSG', srs_id, srs_name
             FROM information_schema.st_spatial_reference_systems WHERE srs_id > 0
             """;
-        foreach (string system in _source.Column(Systems).Except(_target.Column(Systems)))
-            _target.Execute($"CREATE OR REPLACE SPATIAL REFERENCE SYSTEM {system}");
+        List<string[]> present = _target.Rows(Systems);
+        HashSet<string> known = [.. present.SelectMany(row => (string[])[row[0], $"id {row[2]}", $"name {row[3]}"])];
+        foreach (string[] row in _source.Rows(Systems).Where(row => !known.Contains(row[0])))
+        {
+            // Each server brings its own edition of the EPSG dataset, in which names have moved to other ids.
+            if (row[1] != "1" || !(known.Contains($"id {row[2]}") || known.Contains($"name {row[3]}")))
+                _target.Execute($"CREATE OR REPLACE SPATIAL REFERENCE SYSTEM {row[0]}");
+        }
     }
 
     private void CopyDefinitions(params string[] selection)

@@ -210,8 +210,16 @@ internal sealed class Verifier : IDisposable
         if (different.Sum(table => table.Bytes) > RepairLimit)
             return results;
         bool isRepaired = repair is not null && Comparison.CanRepair(different, RepairLimit);
-        if (isRepaired)
-            repair!(_pair.Databases[index], [.. different.Select(table => table.Table)]);
+        try
+        {
+            if (isRepaired)
+                repair!(_pair.Databases[index], [.. different.Select(table => table.Table)]);
+        }
+        catch (HookException)
+        {
+            // The target's log has this error. The operator needs the names of the tables.
+            return results;
+        }
         different.ForEach(table => _pair.Invalidate(index, table.Table));
         _pair.OnBoth(server => server.Complete(killed));
         results = _pair.Compare(index);

@@ -2,12 +2,12 @@ CREATE EXTENSION postgis;
 CREATE EXTENSION postgis_raster;
 CREATE EXTENSION address_standardizer_data_us;
 
--- The column is computed with the edited reference system.
+-- The generated column needs the edited reference system. Its coordinates would differ between the versions.
 UPDATE spatial_ref_sys SET auth_name = 'survey', srtext = '', proj4text = replace(proj4text, 'x_0=400000', 'x_0=400100')
 WHERE srid = 27700;
 CREATE TABLE places (
     id serial PRIMARY KEY, place geometry(Point, 4326),
-    easting int GENERATED ALWAYS AS (ST_X(ST_Transform(place, 27700))::int / 10) STORED, tile raster
+    grid int GENERATED ALWAYS AS (ST_SRID(ST_Transform(place, 27700))) STORED, tile raster
 );
 CREATE INDEX ON places USING gist (place);
 
