@@ -56,7 +56,8 @@ function Invoke-FileSuite {
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item -LiteralPath $Suites.Results -ErrorAction Ignore
     # The long ones first, so that no suite runs alone at the end.
-    $long = 'DataSafety.Postgresql', 'DataSafety.RecipePowerCuts', 'Recipes.RedisCopy', 'DataSafety.RedisTopologies'
+    $long = 'DataSafety.Postgresql', 'DataSafety.RecipePowerCuts', 'Recipes.RedisCopy', 'DataSafety.RedisTopologies',
+        'DataSafety.MysqlVerification', 'DataSafety.PostgresqlPlanting'
     Write-TestSummary @(Invoke-Suite ($Suites | Sort-Object { $_.Name -notin $long }, Name))
 }
 

@@ -17,6 +17,8 @@ Describe 'The mysql recipe with other people''s schemas' -Tag Recipes -Skip:$noM
         $on = Start-MysqlFleet
 
         Invoke-Sql "CREATE SCHEMA wiki CHARSET binary; USE wiki;`n$(Get-Content "$TestDrive/$($files[0])" -Raw)"
+        # The recipe refuses MyISAM.
+        Invoke-Sql 'ALTER TABLE wiki.searchindex ENGINE = InnoDB'
         $zabbix = 'schema', 'images', 'data' | ForEach-Object { gzip -dc "$TestDrive/$($files[1])/$_.sql.gz" | Out-String }
         Invoke-Sql "CREATE SCHEMA zabbix COLLATE utf8mb4_bin; USE zabbix;`n$zabbix"
         $schemas = 'wiki', 'zabbix'
