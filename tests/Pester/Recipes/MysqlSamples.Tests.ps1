@@ -70,7 +70,7 @@ Describe 'The mysql recipe with other people''s schemas' -Tag Recipes -Skip:$noM
     It 'reads the same after a rollback by replication' {
         Wait-RollbackReady
         Assert-Switch 1.0
-        Invoke-VmGuest mysql 1.0 -Node $demo.VmNodes -Command ls, /var/lib/mysql/.vmproxy | Should -Not -Contain replaced
+        Invoke-VmGuest mysql 1.0 -Node $demo.VmNodes -Command ls, /var/lib/mysql/.vmproxy/replaced | Should -BeNullOrEmpty
     }
 
     It 'reads the same after a rollback that copies everything' {
