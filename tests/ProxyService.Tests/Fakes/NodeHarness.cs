@@ -217,8 +217,7 @@ internal sealed class NodeHarness : IAsyncDisposable
     /// <summary>The same, not started yet, with these guests.</summary>
     public async Task<NodeHarness> KilledAsync(FakeGuestHost guests)
     {
-        string root = Directory.CreateTempSubdirectory("vmproxy-test-").FullName;
-        await new ToolRunner().CheckAsync("cp", ["-a", Data.Root, root], cancellation: Cancellation);
+        string root = await CopyStateAsync();
         if (Directory.Exists(Peer))
             await new ToolRunner().CheckAsync("cp", ["-a", Peer, root], cancellation: Cancellation);
         return Create(root, guests, options: null, new FakeTimeProvider(Clock.GetUtcNow()), Peers, Address.ToString());
@@ -227,10 +226,27 @@ internal sealed class NodeHarness : IAsyncDisposable
     /// <summary>The same, with this daemon ended: commands that it began in guests go on.</summary>
     public async Task<NodeHarness> ReplacedAsync()
     {
-        string root = Directory.CreateTempSubdirectory("vmproxy-test-").FullName;
-        await new ToolRunner().CheckAsync("cp", ["-a", Data.Root, root], cancellation: Cancellation);
+        string root = await CopyStateAsync();
         await DisposeAsync();
         return await StartAsync(root, Guests.Survivors(), clock: new FakeTimeProvider(Clock.GetUtcNow()));
+    }
+
+    // The daemon goes on during the copy. If it deletes a file meanwhile, the copy shows no single moment and is made again.
+    private async Task<string> CopyStateAsync()
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            string root = Directory.CreateTempSubdirectory("vmproxy-test-").FullName;
+            try
+            {
+                await new ToolRunner().CheckAsync("cp", ["-a", Data.Root, root], cancellation: Cancellation);
+                return root;
+            }
+            catch (ToolException) when (attempt < 5)
+            {
+                Directory.Delete(root, recursive: true);
+            }
+        }
     }
 
     /// <summary>A part of the daemon.</summary>
