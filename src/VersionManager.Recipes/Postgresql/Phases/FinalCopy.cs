@@ -45,7 +45,12 @@ internal sealed class FinalCopy : IDisposable
             // Connecting, compiling and filling the catalog caches all happen now.
             foreach ((PsqlSession source, PsqlSession target) in _prepared.Values)
             {
-                source.Run("CALL vmproxy_cutover.assert_replicable();\n" + PsqlSession.Include("export-sequences"));
+                source.Run(
+                    "CALL vmproxy_cutover.assert_replicable();\n\\set tables false\n\\set views false\n"
+                        + PsqlSession.Include("export-sequences")
+                        + PsqlSession.Include("export-tables")
+                        + PsqlSession.Include("export-views")
+                );
                 target.Run("SELECT vmproxy_cutover.await_marker(0, '0 s');");
             }
             _swap?.Run("");
@@ -55,6 +60,9 @@ internal sealed class FinalCopy : IDisposable
             _verifier = Keep(new Verifier(servers, plan.Streamed, plan.CopyOf));
             if (warmsUp)
             {
+                // The pre-copy has connected to the templates, for which the pause would dump them again.
+                _plan = plan with { Baseline = plan.Baseline.AssertUnchanged(servers.Source, _source) };
+                Baseline.Survey(servers.Target, _target, isBaseline: false);
                 _verifier.Save();
                 _keeper = new Keeper(_verifier, KeepUpInterval);
             }

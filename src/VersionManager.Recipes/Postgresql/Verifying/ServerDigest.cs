@@ -21,6 +21,9 @@ internal sealed class ServerDigest : IDisposable
         {
             Session session = server.Open(database);
             session.Execute($"SET application_name = '{name}'; SET lock_timeout = '1s'; SET max_parallel_workers_per_gather = 0");
+            // Each block has a scan of its own. Passing each read to an I/O worker would take longer than hashing the block.
+            if (server.Major >= 18)
+                session.Execute("SET effective_io_concurrency = 0");
             return session;
         }
         verifier.Servers.TryAdd(server.Version, new ServerState());
