@@ -52,6 +52,13 @@ SELECT bool_and(is_ascending) FROM (
             Should -Be 250
     }
 
+    It 'has rebuilt the indexes that had extra or wrong entries in the source' -Tag DataSafety {
+        (Get-AppTraffic postgresql @node).Cutover.Verification.Repaired | Sort-Object |
+            Should -Be ('expression', 'partial', 'pkey' -replace '.+', 'index public.damaged_$0 of database shop')
+        $search = 'SET enable_seqscan = off', 'SELECT count(*) FROM damaged WHERE id = 5'
+        (Invoke-GuestSql 1.0 $search), (Invoke-Sql $search) | Should -Be 1, 0
+    }
+
     It 'keeps the writes to a table with a dropped column, and hands out higher values, after a rollback' -Tag DataSafety {
         $oid = Invoke-GuestSql 1.0 "SELECT oid FROM pg_database WHERE datname = 'shop'"
         Invoke-Sql "UPDATE events SET body = 'updated' WHERE n = 1", 'DELETE FROM events WHERE n BETWEEN 2 AND 11',

@@ -8,13 +8,16 @@ internal sealed class IndexCheck : IDisposable
     /// <summary>Replication waits for a rebuild, so only a small table gets one in place of a check.</summary>
     private const long RebuiltBytes = 8 << 20;
 
+    /// <summary>Counting an index's entries reads the blocks that are not all-visible, in random order.</summary>
+    private const long UnvacuumedBytes = 1 << 30;
+
     private readonly Session _session;
     private readonly bool _hasAmcheck;
 
     public IndexCheck(Session session)
     {
         _session = session;
-        session.Execute("RESET lock_timeout");
+        session.Execute($"RESET lock_timeout; RESET effective_io_concurrency; {File.ReadAllText(Options.SqlFile("index-entries"))}");
         _hasAmcheck = session.Value<bool>("SELECT EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')");
         // Creating the extension would change the user's database.
         if (_hasAmcheck)
@@ -46,10 +49,11 @@ internal sealed class IndexCheck : IDisposable
         Table described = table.Table;
         HashSet<string> altered = Altered(table.State.Indexes, described.Indexes);
         (List<string> repaired, List<string> skipped) = ([], []);
+        HashSet<string> miscounted = Miscounted(described, skipped);
         foreach ((string oid, string name, bool isBtree) in List(described))
         {
             bool canCheck = isBtree && _hasAmcheck;
-            bool isDamaged = altered.Contains(oid);
+            bool isDamaged = altered.Contains(oid) || miscounted.Contains(oid);
             try
             {
                 isDamaged = isDamaged || (canCheck && !Passes(oid));
@@ -83,6 +87,29 @@ internal sealed class IndexCheck : IDisposable
             """,
             row => (row.GetString(0), Session.Name(row, 1), row.GetBoolean(2))
         );
+
+    private HashSet<string> Miscounted(Table table, List<string> skipped)
+    {
+        string reason = "more than 1 GB of it has changed since its last vacuum";
+        try
+        {
+            _session.Execute("BEGIN ISOLATION LEVEL REPEATABLE READ");
+            string unvacuumed = $"SELECT (relpages - relallvisible) * 8192::bigint FROM pg_class WHERE oid = {table.Oid}";
+            if (_session.Value<bool>($"SELECT ({unvacuumed}) > {UnvacuumedBytes} IS NOT TRUE"))
+                return [.. _session.Query($"SELECT pg_temp.miscounted_indexes({table.Oid})::text", row => row.GetString(0))];
+        }
+        // An expression needs a search path, or a migration has just changed the table.
+        catch (SqlException error) when (error.State[..2] is "42" or "40")
+        {
+            reason = error.Message;
+        }
+        finally
+        {
+            _session.Execute("ROLLBACK");
+        }
+        skipped.Add($"extra index entries of {table.Name}: {reason}");
+        return [];
+    }
 
     private bool Passes(string oid)
     {

@@ -18,3 +18,18 @@ BEGIN
         ROLLBACK;
     END LOOP;
 END $$;
+
+-- The primary key keeps the entry of a deleted row, whose place another row takes, as after a parallel vacuum of 14.0.
+-- The partial index has too many entries, and the expression index has the right number with a wrong key.
+CREATE TABLE damaged (id int PRIMARY KEY) WITH (autovacuum_enabled = off);
+INSERT INTO damaged SELECT generate_series(1, 10);
+DELETE FROM damaged WHERE id = 5;
+UPDATE pg_index SET indisready = false WHERE indrelid = 'damaged'::regclass;
+VACUUM damaged;
+UPDATE pg_index SET indisready = true WHERE indrelid = 'damaged'::regclass;
+INSERT INTO damaged VALUES (999);
+CREATE FUNCTION is_low(int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 < 4; END';
+CREATE INDEX damaged_partial ON damaged (id) WHERE is_low(id);
+CREATE INDEX damaged_expression ON damaged (is_low(id));
+CREATE OR REPLACE FUNCTION is_low(int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 < 3; END';
+CREATE INDEX sound ON damaged ((-id)) WHERE id > 7;
