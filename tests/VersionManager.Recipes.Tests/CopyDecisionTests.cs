@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Tests;
 
@@ -17,6 +18,9 @@ public sealed class CopyDecisionTests
     [InlineData("AddedDefault", 150005, 180006, "Logical", true)]
     [InlineData("AddedDefault", 140005, 160001, "Physical", true)]
     [InlineData("AddedDefault", 140005, 160002, "Physical", false)]
+    [InlineData("InvalidIndex", 170011, 180006, "Logical", true)]
+    [InlineData("InvalidIndex", 170012, 180006, "Logical", false)]
+    [InlineData("InvalidIndex", 150018, 170011, "Logical", false)]
     [InlineData("GeneratedColumn", 120002, 180006, "Logical", true)]
     [InlineData("GeneratedColumn", 120003, 180006, "Logical", false)]
     public void Avoided_Upgrade_HasTraitsOfBothDirections(string trait, int from, int to, string method, bool isAvoided)
@@ -89,7 +93,7 @@ public sealed class CopyDecisionTests
     [InlineData("NullableChild", 0, "Physical", "", "problem")]
     public void Findings_StoredValues_HaveTheirSeverity(string trait, long lag, string method, string accepted, string severity)
     {
-        CopyFacts facts = Facts(170009, 180006, Enum.Parse<Trait>(trait)) with
+        CopyFacts facts = Facts(170012, 180006, Enum.Parse<Trait>(trait)) with
         {
             Lag = new(lag, 0),
             Accepts = name => name == accepted,
@@ -102,8 +106,25 @@ public sealed class CopyDecisionTests
     public void Findings_OldMinorVersion_WarnsOncePerServer()
     {
         string warning = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
-        Assert.Matches(@"^warning\|PostgreSQL 16.4 .*remove WAL.*skip a transaction", warning);
+        Assert.Matches(@"^warning\|In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known", warning);
     }
+
+    [Theory]
+    [InlineData("15.18", "15.14", true)]
+    [InlineData("15.18", "15.18", false)]
+    [InlineData("15.19", "15.14", false)]
+    [InlineData("15.1", "15.0", false)]
+    public void CannotReplay_PackageUpdatedUnderTheServer_DependsOnTheProgram(string program, string writer, bool expected) =>
+        Assert.Equal(expected, KnownBugs.CannotReplay(program, writer));
+
+    [Theory]
+    [InlineData(160009, "transaction_timeout=0", false)]
+    [InlineData(170000, "transaction_timeout=0", true)]
+    [InlineData(170012, "max_parallel_maintenance_workers=0", false)]
+    [InlineData(180004, "max_parallel_maintenance_workers=0", true)]
+    [InlineData(180006, "max_parallel_maintenance_workers=0", false)]
+    public void SettingsOf_Version_HasWhatItNeeds(int version, string setting, bool expected) =>
+        Assert.Equal(expected, Server.SettingsOf(version).Contains(setting));
 
     [Theory]
     [InlineData("LargeObject", Counters.Quick, false)]

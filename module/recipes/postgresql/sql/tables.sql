@@ -40,6 +40,8 @@ CREATE FUNCTION :schema.traits(relation regclass) RETURNS SETOF text LANGUAGE sq
     ) keys, LATERAL (VALUES
         (relkind = 'r' AND attisdropped AND key_columns IS NULL, 'DroppedColumn'),
         (relkind = 'r' AND atthasmissing AND (key_columns IS NULL OR attnum = ANY (key_columns)), 'AddedDefault'),
+        (relkind = 'r' AND key_columns IS NULL AND attnum = 1
+            AND EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND NOT indisvalid), 'InvalidIndex'),
         (relkind = 'r' AND attgenerated = 's', 'GeneratedColumn'),
         (relkind = 'i' AND typname ~ '^_?ltree', 'LtreeIndex'),
         (relkind = 'i' AND typname = 'bpchar' AND atttypmod < 0, 'BpcharIndex')

@@ -62,7 +62,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         );
 
     // A dump does not carry an added default either, but the next migration can add one.
-    private static bool IsLostInDump(KnownBug bug) => bug.Condition == Trait.DroppedColumn;
+    private static bool IsLostInDump(KnownBug bug) => bug.Condition is Trait.DroppedColumn or Trait.InvalidIndex;
 
     private static bool FitsPause(CopyFacts facts, KnownBug bug) =>
         facts.With(bug.Condition).GroupBy(table => table.Database).All(each => each.Sum(t => t.Bytes) <= facts.PauseCopyBytes);
@@ -103,9 +103,10 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
             yield return $"problem|{Names(facts, bug.Condition)}: {bug.Effect}";
         foreach (var server in Forward(BugAction.Warn).Concat(Backward(BugAction.Warn)).GroupBy(found => found.Version))
         {
-            string effects = string.Join(", and ", server.Select(found => found.Bug.Effect).Distinct());
-            yield return $"warning|{Release(server.Key)} {effects}. If that happens, the copy fails or is repaired. Its later "
-                + "minor versions have fewer such bugs.";
+            string[] effects = [.. server.Select(found => found.Bug.Effect).Distinct()];
+            string further = effects.Length > 1 ? $", which is one of {effects.Length} known replication bugs" : "";
+            yield return $"warning|In rare cases {Release(server.Key)} {effects[0]}{further}. The copy then fails or is "
+                + "repaired. Later minor versions have fewer such bugs.";
         }
     }
 

@@ -14,6 +14,9 @@ internal enum Trait
     /// <summary>Older rows lack a column that identifies them, and read its default.</summary>
     AddedDefault,
 
+    /// <summary>A table without a key has an index whose build has failed. A dump does not carry that.</summary>
+    InvalidIndex,
+
     GeneratedColumn,
     LtreeIndex,
     BpcharIndex,

@@ -71,12 +71,30 @@ internal static class KnownBugs
             BugAction.AvoidReplication,
             "mishandles generated columns in replicated updates"
         ),
-        new("12.13 13.9 14.11 15.6", BugRole.Publisher, null, BugAction.Warn, "can decode with the wrong catalog snapshot"),
-        new("12.14 13.10 14.7 15.2", BugRole.Publisher, null, BugAction.Warn, "can use freed memory when decoding resumes"),
-        new("12.20 13.16 14.13 15.8 16.4", BugRole.Publisher, null, BugAction.Warn, "can start a slot inside a transaction"),
-        new("13.18 14.15 15.10 16.6 17.2", BugRole.Publisher, null, BugAction.Warn, "can remove WAL that a slot needs"),
-        new("16.5", BugRole.Subscriber, null, BugAction.Warn, "can skip a transaction when its apply worker exits"),
-        new("16.9 17.5", BugRole.Subscriber, null, BugAction.Warn, "can apply a transaction twice after a caught error"),
+        // The notes of 16.16 were not available. 16 introduced this search, so it is assumed to get the fix with 17.12.
+        new("16.16 17.12", BugRole.Subscriber, Trait.InvalidIndex, BugAction.AvoidReplication, "looks for the rows of a table without a key in an invalid index"),
+        Rare("16.5", BugRole.Subscriber, "can skip a transaction when its apply worker exits"),
+        Rare("16.9 17.5", BugRole.Subscriber, "can apply a transaction twice after a caught error"),
+        Rare("17.12", BugRole.Subscriber, "can miss a row while the index of its key changes"),
+        Rare("13.8 14.5", BugRole.Subscriber, "can keep a table's old definition after a migration"),
+        Rare("12.2", BugRole.Subscriber, "can crash after a migration"),
+        Rare("13.21 14.18 15.13 16.9 17.5", BugRole.Publisher, "can lose changes after DDL that takes a weak lock"),
+        Rare("13.22 14.19 15.14 16.10 17.6", BugRole.Publisher, "can remove WAL that a slot needs"),
+        Rare("13.22 14.19 15.14 16.10 17.6", BugRole.Publisher, "can send changes twice after a restart"),
+        Rare("12.13 13.9 14.11 15.6", BugRole.Publisher, "can decode with the wrong catalog snapshot"),
+        Rare("12.14 13.10 14.7 15.2", BugRole.Publisher, "can use freed memory when decoding resumes"),
+        Rare("12.20 13.16 14.13 15.8 16.4", BugRole.Publisher, "can start a slot inside a transaction"),
+        Rare("13.21 14.18 15.13 16.9 17.5", BugRole.Publisher, "can remove catalog rows that an advanced slot needs"),
+        Rare("13.23 14.20 15.15 16.11 17.7", BugRole.Publisher, "can confuse a table with a temporary one"),
+        Rare("14.21 15.16 16.12 17.8 18.2", BugRole.Publisher, "can invalidate a new slot"),
+        Rare("15.20 17.12", BugRole.Publisher, "can build a wrong first snapshot for a slot"),
+        Rare("15.20 17.12", BugRole.Publisher, "can decode wrongly after a subtransaction with DDL is rolled back"),
+        Rare("14.14 15.9 16.5 17.1", BugRole.Publisher, "can fail to decode an inserted column default"),
+        Rare("12.8 13.4 16.10 17.6", BugRole.Publisher, "can fail to decode INSERT ... ON CONFLICT"),
+        Rare("12.9 13.5", BugRole.Publisher, "can fail to decode the rewrite of a table"),
+        Rare("12.12 13.8 14.4", BugRole.Publisher, "can time out in a large transaction that it does not publish"),
+        Rare("12.5", BugRole.Publisher, "can use freed memory when an event trigger watches ALTER TABLE"),
+        Rare("12.2", BugRole.Publisher, "can fail to decode a large transaction, or after a crash"),
         new("18.2", BugRole.Upgrade, Trait.LtreeIndex, BugAction.Reindex, "folds the case of labels differently"),
         // An index keeps its merged entries when its server is updated, so this applies to all versions.
         new("", BugRole.Upgrade, Trait.BpcharIndex, BugAction.Reindex, "merged values with different padding before 15.20"),
@@ -92,4 +110,11 @@ internal static class KnownBugs
             "no copy can restore a column that lacks the NOT NULL of its parent table (run ALTER TABLE ... SET NOT NULL)"
         ),
     ];
+
+    /// <summary>Whether recovery can fail or hang on an older minor version's WAL. From the notes of the following releases.</summary>
+    public static bool CannotReplay(string program, string writer) =>
+        program != writer && "14.21 15.16 15.17 15.18 16.12 17.8 17.9 18.2 18.3".Split(' ').Contains(program);
+
+    // Nothing in the catalog shows whether it will strike.
+    private static KnownBug Rare(string releases, BugRole role, string effect) => new(releases, role, null, BugAction.Warn, effect);
 }

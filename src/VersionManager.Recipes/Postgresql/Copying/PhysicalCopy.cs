@@ -135,14 +135,12 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             return "pg_upgrade may fail on a database that is not in UTF-8 and whose name is not in ASCII";
         try
         {
-            string version = source.Value<string>("SHOW server_version").Split('.', ' ')[0];
-            if (
-                !_options
-                    .Client(Path.Join(SourceBin, "postgres"), "--version")
-                    .Run()
-                    .Contains($") {version}", StringComparison.Ordinal)
-            )
+            string running = source.Value<string>("SHOW server_version").Split(' ')[0];
+            string program = _options.Client(Path.Join(SourceBin, "postgres"), "--version").Run().Split(") ", 2)[^1].Split()[0];
+            if (program.Split('.')[0] != running.Split('.')[0])
                 return $"{SourceBin} in the newer guest does not hold the source's programs";
+            if (KnownBugs.CannotReplay(program, running))
+                return $"the installed {program} can fail to replay the WAL of the running {running} (restart the source)";
             source.Psql().With("--dbname=replication=true", "--command=IDENTIFY_SYSTEM").Run();
             return null;
         }

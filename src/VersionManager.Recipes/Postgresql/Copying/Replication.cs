@@ -52,7 +52,7 @@ internal sealed class Replication(ServerPair servers)
             .Set("slot", subscription.Slot)
             .Set("position", subscription.Position)
             .Set("stops_on_error", subscription.StopsOnError)
-            .Set("settings", string.Join('\n', [.. Server.Settings, output.TrimEnd()]))
+            .Set("settings", string.Join('\n', [.. to.WorkerSettings, output.TrimEnd()]))
             .Scripts("subscribe")
             .Run();
     }

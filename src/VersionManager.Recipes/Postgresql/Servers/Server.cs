@@ -15,7 +15,7 @@ internal sealed class Server
     /// These override the settings of databases and roles, so that both servers print values alike, triggers stay quiet, and no
     /// password reaches a log.
     /// </summary>
-    public static readonly string[] Settings =
+    private static readonly string[] Settings =
     [
         .. "role=none search_path=pg_catalog session_replication_role=replica row_security=off jit=off".Split(' '),
         .. "synchronous_commit=local default_transaction_read_only=off".Split(' '),
@@ -35,6 +35,7 @@ internal sealed class Server
         .. "pg_stat_statements pg_wait_sampling pgaudit plpgsql plugin_debugger postgis-3 vector wal2json".Split(' '),
     ];
     private readonly Options _options;
+    private int _number;
 
     private Server(Options options, string version, string host, string password, string maintenance) =>
         (_options, Version, Host, Password, Maintenance) = (options, version, host, password, maintenance);
@@ -49,7 +50,10 @@ internal sealed class Server
     /// <summary>A database for statements that concern the whole server.</summary>
     public string Maintenance { get; }
 
-    public int Major { get; private set; }
+    public int Major => _number / 10000;
+
+    /// <summary>The settings of a subscription's worker, as NAME=VALUE.</summary>
+    public IEnumerable<string> WorkerSettings => Settings.Concat(SettingsOf(_number));
 
     /// <summary>Its role at the time of the login.</summary>
     public bool IsStandby { get; private set; }
@@ -68,8 +72,8 @@ internal sealed class Server
                 try
                 {
                     using Session session = server.Open();
-                    (server.Major, server.IsStandby) = session.Query(
-                        "SELECT current_setting('server_version_num')::int / 10000, pg_is_in_recovery()",
+                    (server._number, server.IsStandby) = session.Query(
+                        "SELECT current_setting('server_version_num')::int, pg_is_in_recovery()",
                         row => (row.GetInt32(0), row.GetBoolean(1))
                     )[0];
                     return server;
@@ -97,6 +101,18 @@ internal sealed class Server
         {
             return Connect(options, options.Hook.Require("VM_VERSION"), host, options.Password).Open();
         }
+    }
+
+    /// <summary>The further settings that sessions need with a server_version_num.</summary>
+    public static IEnumerable<string> SettingsOf(int number)
+    {
+        if (number >= 140000)
+            yield return "idle_session_timeout=0";
+        if (number >= 170000)
+            yield return "transaction_timeout=0";
+        // A parallel GIN build can give a wrong index, or stop autovacuum. See the notes of 18.2 and 18.6.
+        if (number is >= 180000 and < 180006)
+            yield return "max_parallel_maintenance_workers=0";
     }
 
     public Session Open(string? database = null) =>
@@ -209,8 +225,8 @@ internal sealed class Server
         string.Join(
             ' ',
             settings
-                .Concat(Major >= 14 ? ["idle_session_timeout=0", "client_connection_check_interval=1s"] : [])
-                .Concat(Major >= 17 ? ["transaction_timeout=0"] : [])
+                .Concat(Major >= 14 ? ["client_connection_check_interval=1s"] : [])
+                .Concat(SettingsOf(_number))
                 .Select(setting => $"--{setting.Replace(" ", "\\ ")}")
         );
 }
