@@ -45,6 +45,21 @@ SELECT bool_and(is_ascending) FROM (
         if ($hasConda) { $message | Should -BeLike '*slot feed cannot be created on the target*output_plugin_libraries*' }
     }
 
+    It 'names what would fail only in the pause or after the switch' -Tag DataSafety {
+        Invoke-Sql "\include '$files/surprises.sql'"
+        $message = ({ Test-PostgresqlSwitch 2.0 } | Should -Throw -PassThru).Exception.Message
+        Invoke-Sql 'DROP PUBLICATION capture', 'ALTER TABLE surprises.keyless DROP CONSTRAINT violated'
+        $warnings = Test-PostgresqlSwitch 2.0
+
+        $message | Should -BeLike '*violated on surprises.keyless rejects existing rows*'
+        $message | Should -Not -BeLike '*harmless*'
+        $warnings | Should -BeLike '*domain surprises.address is NOT VALID*'
+        if ($hasConda) {
+            $message | Should -BeLike '*reject updates and deletes in surprises.captured*'
+            $warnings | Should -BeLike '*CREATEROLE no longer lets provisioner*'
+        }
+    }
+
     It 'rebuilds an ltree index, and hands out higher values, after a physical copy' -Tag DataSafety {
         Switch-Postgresql 2.0 -DuringCopy "$waste $stamp"
         Assert-Ascending

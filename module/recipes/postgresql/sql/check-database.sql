@@ -40,6 +40,15 @@ WITH RECURSIVE tables AS MATERIALIZED (
     SELECT 'problem', format('%s.%I is a virtual generated column, which the target lacks', relation, attname)
     FROM pg_attribute JOIN user_relations ON relation = attrelid WHERE attgenerated = 'v' AND :target_major < 18
     UNION ALL
+    SELECT DISTINCT 'problem', format('PostgreSQL %s would reject updates and deletes in %s, because publication %I omits a '
+        'generated column of its replica identity (change the identity or the publication)', :target_major, relation, pubname)
+    FROM pg_publication JOIN pg_publication_tables USING (pubname), to_regclass(format('%I.%I', schemaname, tablename)) published,
+        LATERAL (SELECT published UNION SELECT relid FROM pg_partition_tree(published)) members (relation)
+        JOIN user_relations USING (relation) JOIN pg_attribute ON attrelid = relation AND attgenerated = 's'
+    WHERE :SERVER_VERSION_NUM < 180000 AND :target_major >= 18 AND (pubupdate OR pubdelete) AND pubname <> 'vmproxy_cutover'
+        AND relkind = 'r' AND (relreplident = 'f'
+            OR attnum IN (SELECT unnest(indkey) FROM pg_index WHERE indexrelid = pg_get_replica_identity_index(relation)))
+    UNION ALL
     -- The source prints this name unquoted in policies and constraints, where the target would take it for the function.
     SELECT CASE WHEN EXISTS (
             SELECT FROM pg_depend WHERE (refclassid, refobjid, refobjsubid) = ('pg_class'::regclass, attrelid, attnum::int)

@@ -132,6 +132,19 @@ WITH RECURSIVE functions AS MATERIALIZED (
     UNION ALL
     SELECT 'warning', 'reads another table, which a logical copy or a rollback may not have loaded yet', 'use a trigger', object
     FROM tried WHERE reads_table AND must_hold AND error IS NULL
+    UNION ALL
+    -- A dump adds a NOT VALID constraint after the rows. The pause and replication write rows while it exists.
+    SELECT 'problem', 'rejects existing rows, which the pause must copy', 'correct them, or drop the constraint',
+        format('constraint %I on %s', conname, conrelid::regclass)
+    FROM pg_constraint JOIN user_relations ON relation = conrelid
+    WHERE CASE WHEN contype <> 'c' OR convalidated OR relkind <> 'r' OR pg_table_size(conrelid) >> 20 > :limit_mb THEN false
+        WHEN pg_temp.replication_obstacle(conrelid) IS NOT NULL THEN 'true' = pg_temp.try_on(conrelid,
+            format('SELECT bool_or(NOT (%s)) FROM ONLY %s', pg_get_expr(conbin, conrelid), conrelid::regclass))
+    END AND NOT (SELECT datistemplate FROM pg_database WHERE datname = current_database())
+    UNION ALL
+    SELECT 'warning', 'is NOT VALID, so a row that violates it can stop the switch or reverse replication',
+        'validate or drop it', object
+    FROM expressions WHERE domain_column IS NOT NULL AND NOT must_hold
 )
 SELECT kind, translate(format('in database %I, %s %s (%s)', current_database(),
     array_to_string((array_agg(DISTINCT object))[:5], ' and '), message, remedy), E'\r\n', '  ')

@@ -87,6 +87,10 @@ FROM pg_auth_members m JOIN pg_roles r ON r.oid = member, to_jsonb(m) options
 WHERE :target_major < 16 AND NOT admin_option
     AND ((options ->> 'inherit_option')::bool <> rolinherit OR NOT (options ->> 'set_option')::bool);
 
+SELECT 'warning', format('Since PostgreSQL 16, CREATEROLE no longer lets %s alter, drop or grant existing roles. Grant those '
+    'WITH ADMIN OPTION before the switch.', translate(string_agg(quote_ident(rolname), ', '), E'\r\n', '  '))
+FROM pg_roles WHERE rolcreaterole AND NOT rolsuper AND :SERVER_VERSION_NUM < 160000 AND :target_major >= 16 HAVING count(*) > 0;
+
 SELECT 'problem', format('role %I has no SCRAM password and would be locked out (set one, or give the target a pg_hba.conf)',
     rolname)
 FROM pg_authid
