@@ -61,7 +61,10 @@ SELECT bool_and(is_ascending) FROM (
     }
 
     It 'rebuilds an ltree index, and hands out higher values, after a physical copy' -Tag DataSafety {
-        Switch-Postgresql 2.0 -DuringCopy "$waste $stamp"
+        $harmless = 'INSERT INTO documents DEFAULT VALUES; SET test.fails = on;', '\set ON_ERROR_STOP off',
+            'REINDEX INDEX CONCURRENTLY nightly;' -join "`n"
+        Switch-Postgresql 2.0 -DuringCopy "$waste $stamp $harmless"
+        Invoke-GuestSql 1.0 "SELECT to_regclass('nightly_ccnew')" | Should -Be nightly_ccnew
         Assert-Ascending
         Invoke-Sql 'SET enable_seqscan = off', "SELECT count(*) FROM pages WHERE path ~ (chr(220) || 'bersicht.*')::lquery" |
             Should -Be 250

@@ -104,7 +104,9 @@ ALTER EVENT TRIGGER vmproxy_cutover_drop ENABLE ALWAYS;
 CREATE FUNCTION vmproxy_cutover.catalog_checksum(carries_ddl boolean) RETURNS text LANGUAGE sql AS $$
     SELECT concat(
         (SELECT sum(hashtextextended(e::text, 0)) FROM pg_event_trigger e), '/',
-        (SELECT sum(indexrelid::bigint) FROM pg_index WHERE NOT indisvalid AND NOT carries_ddl), '/',
+        (SELECT sum(indexrelid::bigint) FROM pg_index JOIN pg_class ON oid = indexrelid
+        -- REINDEX CONCURRENTLY gives these names to its temporary indexes.
+        WHERE NOT indisvalid AND NOT carries_ddl AND relname !~ '_cc(new|old)[0-9]*$'), '/',
         (SELECT sum(id::bigint) FROM vmproxy_cutover.created JOIN pg_class ON oid = id WHERE relowner <> owner), '/',
         (SELECT sum(hashtextextended((classid, objid, refobjid)::text, 0)) FROM pg_shdepend
         WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())

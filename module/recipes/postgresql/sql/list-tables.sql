@@ -14,6 +14,8 @@ WITH columns AS (
         WHEN atttypid = ANY ('{int2,int4,int8}'::regtype[]) THEN 'hashint4extended(%2$s, t.%1$I)'
         WHEN atttypid = ANY ('{text,varchar}'::regtype[]) THEN 'hashtextextended(t.%I COLLATE "C", %s)'
         WHEN atttypid = 'bpchar'::regtype AND atttypmod >= 0 THEN 'hashbpcharextended(t.%I COLLATE "C", %s)'
+        -- Printing a document removes a leading line break, so every dump loses one.
+        WHEN atttypid = 'xml'::regtype THEN 'hashtextextended(ltrim(textin(xml_out(t.%I)), chr(10)) COLLATE "C", %s)'
         WHEN atttypid = ANY ('{bool,bytea,"\"char\"",date,timestamp,timestamptz,uuid}'::regtype[])
             THEN 'hash_array_extended(ARRAY[t.%I], %s)'
     END, attname, n) AS hash

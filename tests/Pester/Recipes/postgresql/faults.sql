@@ -33,3 +33,10 @@ CREATE INDEX damaged_partial ON damaged (id) WHERE is_low(id);
 CREATE INDEX damaged_expression ON damaged (is_low(id));
 CREATE OR REPLACE FUNCTION is_low(int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 < 3; END';
 CREATE INDEX sound ON damaged ((-id)) WHERE id > 7;
+
+CREATE TABLE documents (id serial PRIMARY KEY, body xml DEFAULT E'<?xml version="1.0"?>\n\n<a/>');
+
+-- With the setting test.fails, REINDEX CONCURRENTLY leaves its temporary index behind.
+CREATE FUNCTION fragile(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
+AS $$BEGIN ASSERT current_setting('test.fails', true) IS NULL; RETURN $1; END$$;
+CREATE INDEX nightly ON documents (fragile(id));
