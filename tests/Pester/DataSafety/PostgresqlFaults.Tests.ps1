@@ -120,12 +120,17 @@ SELECT bool_and(is_ascending) FROM (
     }
 
     It 'hands out higher values after a logical copy, and refuses a rollback that lowers stored WAL positions' -Tag Recipes {
+        Invoke-Sql 'CREATE TABLE history (n int, obsolete int)', 'ALTER TABLE history DROP obsolete'
         Invoke-Sql 'CREATE TABLE positions (position pg_lsn DEFAULT pg_current_wal_lsn())',
             'INSERT INTO positions DEFAULT VALUES', 'CALL waste(100000)', $stamp
         Test-PostgresqlSwitch 2.1 | Should -BeLike '*Going back will be refused*public.positions."position"*wal_positions*'
         Switch-Postgresql 2.1 -DuringCopy "$waste $stamp"
         Assert-Ascending
         Invoke-Sql 'SELECT pg_current_wal_lsn() > position FROM positions' | Should -Be t
+        # Only the older server has the dropped column, so a migration must not start to replicate this table.
+        Invoke-Sql 'ALTER TABLE history ADD m int'
+        Invoke-Sql "SELECT tablename FROM pg_publication_tables WHERE tablename IN ('history', 'stamps') ORDER BY 1" |
+            Should -Be ($hasConda ? 'stamps' : ('history', 'stamps'))
 
         { Test-PostgresqlSwitch 1.0 } | Should -Throw '*WAL positions would go backwards*public.positions."position"*'
         $null = Set-AppSetting postgresql POSTGRES_ACCEPT_CHANGES wal_positions @node

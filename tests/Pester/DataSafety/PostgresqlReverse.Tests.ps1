@@ -125,6 +125,12 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         finally { Edit-Inactive 'DELETE FROM veto' }
     }
 
+    It 'plans a full copy while the pause would have too many large objects to copy' -Tag DataSafety {
+        $id = Invoke-Sql "SELECT lo_from_bytea(0, repeat('x', 18 << 20)::bytea)"
+        try { Get-RollbackWarning | Should -BeLike '*copies everything, because the large objects written in database shop*' }
+        finally { $null = Invoke-Sql "SELECT lo_unlink($id)" }
+    }
+
     It 'goes back with every write and migration, and copies nothing' -Tag DataSafety {
         $null = Restart-AppVersion postgresql 1.0 -Node $demo.VmNodes -ErrorAction Stop
         Wait-Rollback $true

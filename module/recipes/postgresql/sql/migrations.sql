@@ -64,7 +64,10 @@ BEGIN
             DELETE FROM vmproxy_cutover.identities WHERE relation = id;
             EXECUTE format('ALTER TABLE ONLY %s REPLICA IDENTITY DEFAULT', id);
         END IF;
-    ELSIF vmproxy_cutover.replication_obstacle(id) IS NULL THEN
+    -- An older table without a key may be left out for a bug whose condition only the older server's catalog shows.
+    ELSIF vmproxy_cutover.replication_obstacle(id) IS NULL
+        AND (id::oid IN (SELECT c.id FROM vmproxy_cutover.created c) OR pg_get_replica_identity_index(id) IS NOT NULL)
+    THEN
         EXECUTE format('LOCK ONLY %s', id);
         IF pg_relation_size(id) > 0 THEN
             RAISE 'its rows were not replicated';

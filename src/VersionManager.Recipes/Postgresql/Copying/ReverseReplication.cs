@@ -196,6 +196,11 @@ internal sealed class ReverseReplication(ServerPair servers)
             warning = state is null ? null : $"{FullCopy}. Reverse replication has ended, because {reason}.";
             return null;
         }
+        if (state.Streamed.Find(HasManyChangedLargeObjects) is Database database)
+        {
+            warning = $"{FullCopy}, because the large objects written in database {database.Name} exceed POSTGRES_PAUSE_COPY_MB.";
+            return null;
+        }
         ApplyFailure? failure = FindFailure(state);
         bool isUsable = failure is not { Kind: >= StallKind.Rejected };
         warning =
@@ -246,6 +251,19 @@ internal sealed class ReverseReplication(ServerPair servers)
     {
         File.Delete(_file);
         Files.Sync(servers.Options.State);
+    }
+
+    // They are not replicated, so the pause would copy every one that has been written since the upgrade.
+    private bool HasManyChangedLargeObjects(Database database)
+    {
+        using Session session = Newer.Open(database.Name);
+        long bytes = session.Value<long>(
+            """
+            SELECT coalesce(sum(octet_length(data)), 0) FROM pg_largeobject WHERE loid IN (
+                SELECT loid FROM pg_largeobject WHERE age(xmin) <= (SELECT age(oldest_transaction) FROM vmproxy_cutover.baseline))
+            """
+        );
+        return bytes >> 20 > servers.Options.PauseCopyMegabytes;
     }
 
     private static bool CanFollow(Server server) =>
