@@ -137,6 +137,18 @@ public sealed class CopyDecisionTests
             CopyDecision.PrefersPhysical(Facts(170009, 180006, Enum.Parse<Trait>(trait)) with { Lag = new(0, oids) })
         );
 
+    [Theory]
+    [InlineData(true, -5000L)]
+    [InlineData(true, Counters.Most, 20_000_000L, 2_000_000L, 200_000L, 20_000L)]
+    [InlineData(true, 1_000_000L, 1_000_000L)]
+    [InlineData(false, Counters.Most + 1)]
+    public void Chase_BusySource_RepeatsWhileTheLagShrinks(bool isWithinLimit, params long[] lags)
+    {
+        var left = new Queue<long>(lags);
+        Assert.Equal(isWithinLimit, Counters.Chase(new(Counters.Most, Counters.Most), () => new(left.Dequeue(), 0)));
+        Assert.Empty(left);
+    }
+
     private static CopyFacts Facts(int from, int to, Trait trait, long bytes = 8192) =>
         new(from, to, IsForward: true, [new(trait, "the object", bytes)]);
 }

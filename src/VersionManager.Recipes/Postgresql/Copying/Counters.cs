@@ -33,17 +33,32 @@ internal readonly record struct Counters(long Transactions, long Oids)
     {
         using Session from = source.Open();
         using Session to = target.Open();
-        return Advance(from, to, limits, Lead);
+        return Chase(limits, () => Advance(from, to, limits, Lead));
+    }
+
+    /// <summary>Repeats an advance while that pays, because the source goes on meanwhile and the pause has to do the rest.</summary>
+    /// <param name="limits">A counter that lags by more stays where it is.</param>
+    /// <param name="advance">Returns the lag that it has found.</param>
+    public static bool Chase(Counters limits, Func<Counters> advance)
+    {
+        for (long before = long.MaxValue; ; )
+        {
+            Counters lag = advance();
+            Counters used = lag.Within(limits, lead: 0);
+            long count = Math.Max(used.Transactions, used.Oids);
+            if (count <= 10 * Lead || count >= before)
+                return used == lag;
+            before = count;
+        }
     }
 
     /// <summary>The same for a source that hands out no more values.</summary>
     public static void Finish(Session source, Session target) => Advance(source, target, new(Usual, Usual), lead: 0);
 
-    private static bool Advance(Session source, Session target, Counters limits, long lead)
+    private static Counters Advance(Session source, Session target, Counters limits, long lead)
     {
         Counters lag = Lag(source, target);
-        long transactions = lag.Transactions <= limits.Transactions ? lag.Transactions + lead : 0;
-        long oids = lag.Oids <= limits.Oids ? lag.Oids + lead : 0;
+        (long transactions, long oids) = lag.Within(limits, lead);
         // They commit, because txid_status() should say so of a stored id.
         if (transactions > 0)
             target.Execute($"DO $$BEGIN FOR n IN 1..{transactions} LOOP PERFORM txid_current(); COMMIT; END LOOP; END$$");
@@ -52,8 +67,11 @@ internal readonly record struct Counters(long Transactions, long Oids)
         // The final copy has flushed the WAL already, and only a transaction that has written to it does so again.
         if (lead == 0 && Math.Max(transactions, oids) > 0)
             target.Execute("SELECT txid_current(), pg_create_restore_point('vmproxy_cutover')");
-        return lag.Transactions <= limits.Transactions && lag.Oids <= limits.Oids;
+        return lag;
     }
+
+    private Counters Within(Counters limits, long lead) =>
+        new(Transactions <= limits.Transactions ? Transactions + lead : 0, Oids <= limits.Oids ? Oids + lead : 0);
 
     private static Counters Read(Session session) =>
         session.Query($"SELECT txid_current(), {NextOid}::bigint", row => new Counters(row.GetInt64(0), row.GetInt64(1)))[0];
