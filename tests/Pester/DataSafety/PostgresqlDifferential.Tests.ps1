@@ -64,17 +64,21 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
             $setup = Get-SetupSql $Seeds
             Wait-Cleanup
             $null = $switched, $reference | ForEach-Object { Invoke-Script $_ $setup }
-            $round = 0
+            $round, $repaired = 0, @()
             foreach ($version in '2.0', '1.0') {
                 $during, $after = 1, 2 | ForEach-Object { , (Get-OwnerSql $Seeds "CALL write$(($round++))();") }
                 $null = Invoke-Script $reference $during
                 Switch-Postgresql $version -DuringCopy ($during -join "`n")
+                $repaired += (Get-AppTraffic postgresql -Node $demo.VmNodes 3>$null).Cutover.Verification.Repaired
                 & $read "after the switch to $version"
                 $null = $switched, $reference | ForEach-Object { Invoke-Script $_ $after }
                 Restart-Postgresql $version
                 & $read "after writes to $version and its restart"
             }
         }
+
+        # These tables are small, so a repair would hide a fault that stops the switch of a large one.
+        It 'has needed no repair' { $repaired | Where-Object { $_ } | Should -BeNullOrEmpty }
 
         It 'reads the same with seed <_>' -ForEach $Seeds {
             $readings.Count | Should -Be 4

@@ -2,13 +2,15 @@
 # share five switches. VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds and of comparisons without a planting.
 
 BeforeDiscovery {
-    $first, $count = [int]($env:VM_SEED ?? 1), [int]($env:VM_SEED_COUNT ?? 16)
+    $first, $count = [int]($env:VM_SEED ?? 1), [int]($env:VM_SEED_COUNT ?? 20)
     $batches = $first..($first + $count - 1) | ForEach-Object {
         $random = [Random]::new($_)
+        $size, $direction = ('small', 'large')[$_ % 2], ('forward', 'back')[($_ -shr 1) % 2]
         @{
-            Seed = $_; Size = ('small', 'large')[$_ % 2]; Direction = ('forward', 'back')[($_ -shr 1) % 2]
-            Kind = ('changed row', 'missing row', 'extra row', 'missing index entry')[($_ -shr 2) % 4]
-            HasKey = $random.Next(3) -gt 0; Row = $random.Next(11, 50); Column = $random.Next(100); IsLate = $random.Next(2) -eq 0
+            Seed = $_; Size = $size; Direction = $direction
+            Kind = ('changed row', 'missing row', 'extra row', 'missing index entry', 'extra index entry')[($_ -shr 2) % 5]
+            HasKey = $random.Next(3) -gt 0; Row = $random.Next(11, 50); Column = $random.Next(100)
+            IsLate = $direction -eq 'forward' -or ($size -eq 'small' -and $random.Next(2) -eq 0)
         }
     } | Group-Object { [int][math]::Floor(($_.Seed - 1) / 40) } | ForEach-Object { @{ Batch = [int]$_.Name; Cases = $_.Group } }
 }
@@ -24,7 +26,8 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         $null = Set-AppSetting @on -Name POSTGRES_PAUSE_COPY_MB -Value 1
         Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0)
         $plant = @{ 'plant.sh' = Get-Content "$files/plant.sh" }
-        $release = New-PostgresqlRelease 2.0 -Files $plant -With @{ PauseHook = '/bin/bash', 'plant.sh' }
+        $hooks = @{ PauseHook = '/bin/bash', 'plant.sh'; ReverseHook = '/bin/bash', 'plant.sh', 'recipe/copy.sh' }
+        $release = New-PostgresqlRelease 2.0 -Files $plant -With $hooks
         Publish-StandbyRelease -Demo $demo -Release $release
         Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         Invoke-Sql "\include '$files/busy.sql'"
@@ -42,20 +45,23 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             FROM generate_series(1, $rows) id"
             "ALTER TABLE $name ALTER id SET NOT NULL, ADD $($Case.HasKey ? 'PRIMARY KEY' : 'UNIQUE') (id)"
             "CREATE INDEX ${name}_wide ON $name USING $($Case.Column % 3 ? 'btree' : 'hash') (wide)"
+            if ($Case.Kind -like 'extra i*') { "CREATE INDEX ${name}_part ON $name (flag) WHERE indexed(id, $($Case.Row))" }
             "INSERT INTO seeds VALUES ('$name')"
         }
 
         function Get-Planting($Case) {
             $name, $row = "t$($Case.Seed)", $Case.Row
-            $ready = "UPDATE pg_index SET indisready = {0} WHERE indexrelid = '${name}_wide'::regclass;"
+            $ready = "UPDATE pg_index SET indisready = {1} WHERE indexrelid = '${name}_{0}'::regclass;"
+            $again = "WITH d AS (DELETE FROM $name WHERE id = $row RETURNING *) INSERT INTO $name TABLE d;"
             switch ($Case.Kind) {
                 'changed row' { "UPDATE $name SET $($changes[$Case.Column % $changes.Count]) WHERE id = $row;" }
                 'missing row' { "DELETE FROM $name WHERE id = $row;" }
                 'extra row' { "INSERT INTO $name (id) VALUES (99999);" }
-                default {
-                    $ready -f 'false'
-                    "WITH d AS (DELETE FROM $name WHERE id = $row RETURNING *) INSERT INTO $name TABLE d;"
-                    $ready -f 'true'
+                'missing index entry' { ($ready -f 'wide', 'false'), $again, ($ready -f 'wide', 'true') }
+                'extra index entry' {
+                    "SET test.indexes_all = on; $again RESET test.indexes_all;"
+                    # The pause checks only the indexes whose catalog rows have changed.
+                    if ($Case.IsLate) { $ready -f 'part', 'true' }
                 }
             }
         }
@@ -63,7 +69,8 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         # What a client reads from the rows that the load leaves alone, also through the index.
         function Read-Case($Cases) {
             $sql = $Cases | ForEach-Object {
-                "SELECT md5(string_agg(t::text, '' ORDER BY id)), (SELECT id FROM t$($_.Seed) WHERE wide = $($_.Row))
+                "SELECT md5(string_agg(t::text, '' ORDER BY id)), (SELECT id FROM t$($_.Seed) WHERE wide = $($_.Row)),
+                    (SELECT count(*) FROM t$($_.Seed) WHERE indexed(id, $($_.Row)))
                 FROM t$($_.Seed) t WHERE id > 10"
             }
             Invoke-Sql (@('SET enable_seqscan = off') + $sql)
@@ -74,8 +81,11 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         }
 
         # Returns the objects that the switch has reported.
-        function Invoke-Switch([version] $Version, [string[]] $InPause = 'SELECT') {
-            $null = Set-AppSetting @on -Name TEST_TARGET_SQL -Value ($InPause -join "`n")
+        function Invoke-Switch([version] $Version, [hashtable[]] $Planted = @()) {
+            foreach ($isLate in $true, $false) {
+                $sql = @('SELECT;') + @($Planted | Where-Object IsLate -EQ $isLate | ForEach-Object { Get-Planting $_ })
+                $null = Set-AppSetting @on -Name ($isLate ? 'TEST_TARGET_SQL' : 'TEST_EARLY_SQL') -Value ($sql -join "`n")
+            }
             $null = Switch-AppVersion @on -Version $Version -MaxPause 0:03:00 -ErrorAction SilentlyContinue
             $cutover = (Get-AppTraffic @on).Cutover
             $cutover.To | Should -Be $Version
@@ -103,34 +113,27 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             Invoke-Sql @($Cases | ForEach-Object { Get-Table $_ })
             $expected, $outcomes = (Read-Case $Cases), @{}
             $methods = $Batch % 2 ? 'physical', 'logical' : 'logical', 'physical'
-            function Select-Planting([string] $Group, [scriptblock] $When = { $true }) {
-                'SELECT;'
-                $Cases | Where-Object { "$($_.Direction) $($_.Size)" -eq $Group } | Where-Object $When |
-                    ForEach-Object { Get-Planting $_ }
-            }
-            function Complete-Step([string] $Group, [hashtable] $Outcome) {
-                $outcomes[$Group] = $Outcome + @{ Data = Read-Case $Cases }
+            function Invoke-Step([string] $Group, [version] $Version) {
+                $outcome = Invoke-Switch $Version @($Cases | Where-Object { "$($_.Direction) $($_.Size)" -eq $Group })
+                $outcomes[$Group] = $outcome + @{ Data = Read-Case $Cases }
             }
 
             $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value logical
-            Complete-Step 'forward large' (Invoke-Switch 2.0 (Select-Planting 'forward large'))
+            Invoke-Step 'forward large' 2.0
             if ($outcomes['forward large'].State -eq 'Committed') { $null = Invoke-Switch 1.0 }
             $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value $methods[1]
-            Complete-Step 'forward small' (Invoke-Switch 2.0 (Select-Planting 'forward small'))
-            # The background pass may find these first. The rollback then copies everything.
+            Invoke-Step 'forward small' 2.0
             Wait-Ready
-            Invoke-Stale (Select-Planting 'back small' { -not $_.IsLate })
-            Complete-Step 'back small' (Invoke-Switch 1.0 (Select-Planting 'back small' { $_.IsLate }))
+            Invoke-Step 'back small' 1.0
             $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value $methods[0]
-            Complete-Step 'none' (Invoke-Switch 2.0)
+            Invoke-Step 'none' 2.0
             Wait-Ready
-            Invoke-Stale (Select-Planting 'back large')
-            Complete-Step 'back large' (Invoke-Switch 1.0)
+            Invoke-Step 'back large' 1.0
         }
 
         It 'repairs or stops at the <Kind> in a <Size> table, <Direction>, with seed <Seed>' -ForEach $Cases {
             $outcome = $outcomes["$Direction $Size"]
-            $outcome.Reported -match "public\.t$Seed(_wide)? of database shop|^all data, after a difference" |
+            $outcome.Reported -match "public\.t$Seed(_wide|_part)? of database shop" |
                 Should -Not -BeNullOrEmpty -Because $outcome.Reason
             $outcome.Data | Should -Be $expected
             if ("$Direction $Size" -ne 'forward large') { $outcome.State | Should -Be Committed -Because $outcome.Reason }
@@ -139,7 +142,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         It 'reports no table that had no planting' {
             foreach ($group in $outcomes.Keys) {
                 $planted = $Cases | Where-Object { "$($_.Direction) $($_.Size)" -eq $group } | ForEach-Object Seed
-                $outcomes[$group].Reported -notmatch "public\.t($($planted -join '|'))(_wide)? " | Should -BeNullOrEmpty
+                $outcomes[$group].Reported -notmatch "public\.t($($planted -join '|'))(_wide|_part)? " | Should -BeNullOrEmpty
             }
             $outcomes['none'].Last.Phase, $outcomes['none'].Last.Coverage | Should -Be final, 1
             $outcomes['none'].Last.Items | Should -BeGreaterThan 100000

@@ -13,3 +13,7 @@ BEGIN
     INSERT INTO ledger VALUES (pick);
     UPDATE hot SET n = n + 1;
 END $$;
+
+-- The predicate of an index that can be given an extra entry.
+CREATE FUNCTION indexed(id int, omitted int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql
+AS $$BEGIN RETURN id <> omitted OR current_setting('test.indexes_all', true) IS NOT DISTINCT FROM 'on'; END$$;

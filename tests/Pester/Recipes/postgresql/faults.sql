@@ -23,16 +23,16 @@ END $$;
 -- The partial index has too many entries, and the expression index has the right number with a wrong key.
 CREATE TABLE damaged (id int PRIMARY KEY) WITH (autovacuum_enabled = off);
 INSERT INTO damaged SELECT generate_series(1, 10);
+CREATE INDEX sound ON damaged ((-id)) WHERE id > 7;
 DELETE FROM damaged WHERE id = 5;
-UPDATE pg_index SET indisready = false WHERE indrelid = 'damaged'::regclass;
+UPDATE pg_index SET indisready = false WHERE indexrelid = 'damaged_pkey'::regclass;
 VACUUM damaged;
-UPDATE pg_index SET indisready = true WHERE indrelid = 'damaged'::regclass;
+UPDATE pg_index SET indisready = true WHERE indexrelid = 'damaged_pkey'::regclass;
 INSERT INTO damaged VALUES (999);
 CREATE FUNCTION is_low(int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 < 4; END';
 CREATE INDEX damaged_partial ON damaged (id) WHERE is_low(id);
 CREATE INDEX damaged_expression ON damaged (is_low(id));
 CREATE OR REPLACE FUNCTION is_low(int) RETURNS boolean IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 < 3; END';
-CREATE INDEX sound ON damaged ((-id)) WHERE id > 7;
 
 CREATE TABLE documents (id serial PRIMARY KEY, body xml DEFAULT E'<?xml version="1.0"?>\n\n<a/>');
 
