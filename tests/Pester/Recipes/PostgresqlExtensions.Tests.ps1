@@ -20,7 +20,6 @@ BeforeAll {
             $before = Get-Contents
             $before.Count | Should -BeGreaterThan 5
             Switch-Postgresql $version
-            # A newer version of an extension may have further tables.
             $after = Get-Contents
             $before | Where-Object { $_ -cnotin $after } | Should -BeNullOrEmpty -Because "version $version must have it"
         }
@@ -68,5 +67,11 @@ Describe "The postgresql recipe with Debian's extensions" -Tag Recipes {
 
     It 'keeps their rows and sequences, with reverse replication set to <_>' -ForEach 'yes', 'no' {
         Assert-RoundTrip logical $_
+    }
+
+    It 'names a table that only the target would have' {
+        Wait-Cleanup
+        Invoke-Sql 'ALTER EXTENSION pgq DROP TABLE pgq.retry_queue', 'DROP TABLE pgq.retry_queue'
+        { Test-PostgresqlSwitch 2.0 } | Should -Throw '*adds pgq.retry_queue, which would stop a rollback*'
     }
 }

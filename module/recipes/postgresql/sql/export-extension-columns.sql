@@ -18,3 +18,20 @@ BEGIN
     END IF;
 END$$, json_agg(json_build_object('relation', relation, 'extension', extname, 'version', extversion, 'columns', columns))))
 FROM extension_relations HAVING count(*) > 0;
+
+-- The older server could not take a table that only the newer version of an extension has.
+\getenv direction VM_DIRECTION
+SELECT format('DO %L;', format($$
+DECLARE
+    added record;
+BEGIN
+    SELECT extname, extversion, objid::regclass INTO added
+    FROM pg_extension e JOIN pg_depend ON (classid, refobjid, deptype) = ('pg_class'::regclass, e.oid, 'e')
+        JOIN pg_class c ON c.oid = objid
+    WHERE relkind IN ('r', 'S') AND extname <> 'plpgsql' AND objid <> ALL (%L::regclass[]);
+    IF FOUND THEN
+        RAISE 'extension %% is %% here and adds %%, which would stop a rollback. Update it in the source, or set '
+            'POSTGRES_COPY_METHOD to physical', added.extname, added.extversion, added.objid;
+    END IF;
+END$$, ARRAY(SELECT relation FROM extension_relations)))
+WHERE :'direction' = 'forward';
