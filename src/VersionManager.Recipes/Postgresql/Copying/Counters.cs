@@ -36,7 +36,7 @@ internal readonly record struct Counters(long Transactions, long Oids)
         return Chase(limits, () => Advance(from, to, limits, Lead));
     }
 
-    /// <summary>Repeats an advance while that pays, because the source goes on meanwhile and the pause has to do the rest.</summary>
+    /// <summary>Repeats an advance while that pays: the source goes on meanwhile, and the pause has to do the rest.</summary>
     /// <param name="limits">A counter that lags by more stays where it is.</param>
     /// <param name="advance">Returns the lag that it has found.</param>
     public static bool Chase(Counters limits, Func<Counters> advance)

@@ -72,7 +72,13 @@ internal static class KnownBugs
             "mishandles generated columns in replicated updates"
         ),
         // The notes of 16.16 were not available. 16 introduced this search, so it is assumed to get the fix with 17.12.
-        new("16.16 17.12", BugRole.Subscriber, Trait.InvalidIndex, BugAction.AvoidReplication, "looks for the rows of a table without a key in an invalid index"),
+        new(
+            "16.16 17.12",
+            BugRole.Subscriber,
+            Trait.InvalidIndex,
+            BugAction.AvoidReplication,
+            "looks for the rows of a table without a key in an invalid index"
+        ),
         Rare("16.5", BugRole.Subscriber, "can skip a transaction when its apply worker exits"),
         Rare("16.9 17.5", BugRole.Subscriber, "can apply a transaction twice after a caught error"),
         Rare("17.12", BugRole.Subscriber, "can miss a row while the index of its key changes"),
@@ -111,10 +117,11 @@ internal static class KnownBugs
         ),
     ];
 
-    /// <summary>Whether recovery can fail or hang on an older minor version's WAL. From the notes of the following releases.</summary>
+    /// <summary>Whether recovery can fail or hang on an older minor version's WAL. From later release notes.</summary>
     public static bool CannotReplay(string program, string writer) =>
         program != writer && "14.21 15.16 15.17 15.18 16.12 17.8 17.9 18.2 18.3".Split(' ').Contains(program);
 
     // Nothing in the catalog shows whether it will strike.
-    private static KnownBug Rare(string releases, BugRole role, string effect) => new(releases, role, null, BugAction.Warn, effect);
+    private static KnownBug Rare(string releases, BugRole role, string effect) =>
+        new(releases, role, null, BugAction.Warn, effect);
 }

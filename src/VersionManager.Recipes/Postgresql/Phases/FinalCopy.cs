@@ -61,7 +61,10 @@ internal sealed class FinalCopy : IDisposable
             if (warmsUp)
             {
                 // The pre-copy has connected to the templates, for which the pause would dump them again.
-                _plan = plan with { Baseline = plan.Baseline.AssertUnchanged(servers.Source, _source) };
+                _plan = plan with
+                {
+                    Baseline = plan.Baseline.AssertUnchanged(servers.Source, _source),
+                };
                 Baseline.Survey(servers.Target, _target, isBaseline: false);
                 _verifier.Save();
                 _keeper = new Keeper(_verifier, KeepUpInterval);

@@ -17,7 +17,9 @@ internal sealed class IndexCheck : IDisposable
     public IndexCheck(Session session)
     {
         _session = session;
-        session.Execute($"RESET lock_timeout; RESET effective_io_concurrency; {File.ReadAllText(Options.SqlFile("index-entries"))}");
+        session.Execute(
+            $"RESET lock_timeout; RESET effective_io_concurrency; {File.ReadAllText(Options.SqlFile("index-entries"))}"
+        );
         _hasAmcheck = session.Value<bool>("SELECT EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')");
         // Creating the extension would change the user's database.
         if (_hasAmcheck)
