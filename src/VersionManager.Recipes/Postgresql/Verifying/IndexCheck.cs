@@ -18,7 +18,7 @@ internal sealed class IndexCheck : IDisposable
     {
         _session = session;
         session.Execute(
-            $"RESET lock_timeout; RESET effective_io_concurrency; {File.ReadAllText(Options.SqlFile("index-entries"))}"
+            $"RESET lock_timeout; RESET effective_io_concurrency; {File.ReadAllText(Options.SqlFile("check-indexes"))}"
         );
         _hasAmcheck = session.Value<bool>("SELECT EXISTS (SELECT FROM pg_available_extensions WHERE name = 'amcheck')");
         // Creating the extension would change the user's database.
@@ -58,7 +58,7 @@ internal sealed class IndexCheck : IDisposable
             bool isDamaged = altered.Contains(oid) || miscounted.Contains(oid);
             try
             {
-                isDamaged = isDamaged || (canCheck && !Passes(oid));
+                isDamaged = isDamaged || (canCheck && !_session.Value<bool>($"SELECT pg_temp.passes_amcheck({oid})"));
                 if (isDamaged || (!canCheck && !isUpgraded && table.Bytes <= RebuiltBytes && described.Oid >= 16384))
                     _session.Execute($"DO $$BEGIN EXECUTE format('REINDEX INDEX %s', {oid}::regclass); END$$");
                 else if (!canCheck && !isUpgraded)
@@ -111,18 +111,5 @@ internal sealed class IndexCheck : IDisposable
         }
         skipped.Add($"extra index entries of {table.Name}: {reason}");
         return [];
-    }
-
-    private bool Passes(string oid)
-    {
-        try
-        {
-            _session.Execute($"SELECT pg_temp.check_index({oid}, true)");
-            return true;
-        }
-        catch (SqlException error) when (error.State is "XX001" or "XX002")
-        {
-            return false;
-        }
     }
 }

@@ -1,3 +1,12 @@
+-- The routines of IndexCheck.cs. They catch reports of corruption, after which Npgsql would close the connection.
+CREATE FUNCTION pg_temp.passes_amcheck(id oid) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    PERFORM pg_temp.check_index(id, true);
+    RETURN true;
+EXCEPTION WHEN data_corrupted OR index_corrupted THEN
+    RETURN false;
+END $$;
+
 -- The B-tree indexes of a table that have more or fewer entries than it has rows. amcheck accepts an extra entry, although a
 -- search for its key returns another row. This needs one snapshot for all counts, and a rollback afterwards.
 CREATE FUNCTION pg_temp.miscounted_indexes(relation oid) RETURNS SETOF oid LANGUAGE plpgsql
