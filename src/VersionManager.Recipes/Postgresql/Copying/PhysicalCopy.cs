@@ -51,7 +51,9 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     }
 
     /// <summary>Builds the converted copy, and returns its WAL position on the source. The target is not touched.</summary>
-    public string Build(List<Database> streamed)
+    /// <param name="streamed">The databases to publish.</param>
+    /// <param name="meanwhile">Starts work that uses the source while the conversion does not.</param>
+    public string Build(List<Database> streamed, Func<IDisposable> meanwhile)
     {
         foreach (Database database in streamed)
         {
@@ -74,6 +76,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
         string position = servers.Source.Value<string>("SELECT pg_current_wal_insert_lsn()::text");
         using (Session session = servers.Source.Open(streamed[0].Name))
             session.Execute("INSERT INTO vmproxy_cutover.markers VALUES (1)");
+        using IDisposable work = meanwhile();
         servers.Hook.Begin(CopyMeter.Last, "Recovering the base backup");
         Recover(position);
         servers.Hook.Begin(0.8, Upgrading);

@@ -124,7 +124,7 @@ internal sealed class Precopy(ServerPair servers)
     {
         try
         {
-            return physical.Build(streamed);
+            return physical.Build(streamed, () => new Keeper(stop => Pass.ReadAhead(servers, streamed, stop)));
         }
         catch (HookException error) when (servers.Options.CopyMethod == "auto" && _hook.Activity == PhysicalCopy.Upgrading)
         {

@@ -1,14 +1,17 @@
 namespace VersionManager.Recipes.Postgresql.Verifying;
 
-/// <summary>Keeps a verifier up with the servers' writes on a thread of its own. Nothing else may use it meanwhile.</summary>
+/// <summary>Reads for the verifier on a thread of its own. Nothing else may use the verifier or its files meanwhile.</summary>
 internal sealed class Keeper : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();
     private readonly Thread _thread;
 
     public Keeper(Verifier verifier, TimeSpan interval)
+        : this(stop => verifier.KeepUp(interval, stop)) { }
+
+    public Keeper(Action<CancellationToken> read)
     {
-        _thread = new Thread(() => verifier.KeepUp(interval, _stop.Token)) { IsBackground = true };
+        _thread = new Thread(() => read(_stop.Token)) { IsBackground = true };
         _thread.Start();
     }
 

@@ -14,6 +14,26 @@ internal sealed class Pass(Options options, DigestPair pair)
     /// <summary>The objects that have been built or copied again.</summary>
     public List<string> Repaired { get; } = [];
 
+    /// <summary>Reads the source while the target has no copy yet. The first pass continues from there.</summary>
+    public static void ReadAhead(ServerPair servers, List<Database> databases, CancellationToken stop)
+    {
+        Options options = servers.Options;
+        long rate = (long)options.VerifyRate(isBackground: false) << 20;
+        var meter = new CopyMeter(new Hook(options.Hook.Variables, TextWriter.Null), 0, rate, () => { }, TimeProvider.System);
+        try
+        {
+            var state = VerifierState.Load(options);
+            using var source = new ServerDigest(options, servers.Source, databases.Select(database => database.Name), state);
+            // The copy's slots retain the WAL meanwhile.
+            source.Read(_ => false, meter, stop);
+            state.Save(options);
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            // If the cause lasts, the first pass reports it.
+        }
+    }
+
     /// <summary>Compares every table. Unread tables and altered indexes are always due.</summary>
     /// <param name="isRepeated">Picks the tables to read again.</param>
     /// <param name="isIndexDue">Picks the target's tables whose indexes are checked.</param>
