@@ -19,6 +19,9 @@ internal sealed class FinalCopy : IDisposable
     // What is written in this time before the fence is left for the pause to read.
     private static readonly TimeSpan KeepUpInterval = TimeSpan.FromMilliseconds(20);
 
+    // A dozen exiting processes would slow the hooks that release the clients.
+    private static readonly TimeSpan RestOfPause = TimeSpan.FromMilliseconds(100);
+
     private readonly ServerPair _servers;
     private readonly CopyPlan _plan;
     private readonly List<IDisposable> _open = [];
@@ -173,7 +176,8 @@ internal sealed class FinalCopy : IDisposable
             open = [.. _open];
             _open.Clear();
         }
-        Task.Run(() => Array.ForEach(open, session => session.Dispose()));
+        Task.Delay(File.Exists(DoneFile(_servers)) ? RestOfPause : TimeSpan.Zero)
+            .ContinueWith(_ => Array.ForEach(open, session => session.Dispose()), TaskScheduler.Default);
     }
 
     private static string DoneFile(ServerPair servers) => Path.Join(servers.Work, "final-done");
