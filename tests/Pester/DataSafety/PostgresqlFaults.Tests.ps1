@@ -70,6 +70,10 @@ SELECT bool_and(is_ascending) FROM (
             Should -Be 250
     }
 
+    It 'has restored a default without the settings of its database' -Tag DataSafety {
+        Invoke-Sql 'INSERT INTO tagged VALUES (2)', 'SELECT tags[1] IS NULL FROM tagged' | Should -Be t, t
+    }
+
     It 'has rebuilt the indexes that had extra or wrong entries in the source' -Tag DataSafety {
         (Get-AppTraffic postgresql @node).Cutover.Verification.Repaired | Sort-Object |
             Should -Be ('expression', 'partial', 'pkey' -replace '.+', 'index public.damaged_$0 of database shop')

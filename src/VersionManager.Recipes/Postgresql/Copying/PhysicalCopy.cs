@@ -19,6 +19,9 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     /// <summary>Below this size, a dump and restore is quicker than pg_upgrade.</summary>
     private const long SmallestBytes = 128 << 20;
 
+    /// <summary>A dump does not reset these, so those of a database would change its restored defaults and expressions.</summary>
+    private const string ParserSettings = "--array_nulls=on --transform_null_equals=off --lc_monetary=C";
+
     private static readonly string[] ConfigurationFiles =
     [
         "postgresql.conf",
@@ -239,7 +242,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             .Client("pg_upgrade", "--link", $"--old-bindir={SourceBin}", $"--new-bindir={_options.Bin}", "--no-sync")
             .With($"--old-datadir={Backup}", $"--new-datadir={_swap.Copy}", $"--username={_options.Superuser}")
             .With($"--socketdir={Options.Sockets}/copy", $"--jobs={_options.CopyJobs}")
-            .WithVariable("PGOPTIONS", "--role=none --statement_timeout=0 --lock_timeout=0");
+            .WithVariable("PGOPTIONS", $"--role=none --statement_timeout=0 --lock_timeout=0 {ParserSettings}");
         RunUpgrade(upgrade with { Folder = _swap.Scratch });
         RawText.WriteFile(file, initial);
         if (_options.StatedChecksums is bool wanted && wanted != hasChecksums)

@@ -40,3 +40,8 @@ CREATE TABLE documents (id serial PRIMARY KEY, body xml DEFAULT E'<?xml version=
 CREATE FUNCTION fragile(int) RETURNS int IMMUTABLE LANGUAGE plpgsql
 AS $$BEGIN ASSERT current_setting('test.fails', true) IS NULL; RETURN $1; END$$;
 CREATE INDEX nightly ON documents (fragile(id));
+
+-- With this setting, pg_upgrade would restore the default as a string, also for the existing row.
+CREATE TABLE tagged AS SELECT 1 AS id;
+ALTER TABLE tagged ADD PRIMARY KEY (id), ADD tags text[] DEFAULT '{NULL}';
+ALTER DATABASE shop SET array_nulls = off;
