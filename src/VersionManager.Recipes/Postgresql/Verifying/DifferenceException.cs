@@ -4,7 +4,10 @@ namespace VersionManager.Recipes.Postgresql.Verifying;
 
 /// <summary>The copy is not equal to its source.</summary>
 internal sealed class DifferenceException(IReadOnlyList<string> objects)
-    : HookException($"The copy differs from the source in {List(objects)}.")
+    : HookException(
+        $"The copy differs from the source in {List(objects)}. Switch again. If the versions always compute or print a table's "
+            + "values differently, POSTGRES_ACCEPT_CHANGES can name it."
+    )
 {
     private const int Shown = 10;
 
