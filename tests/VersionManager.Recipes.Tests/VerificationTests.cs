@@ -86,6 +86,17 @@ public sealed class VerificationTests
         Assert.Equal(altered, string.Join(' ', IndexCheck.Altered(before, now)));
 
     [Fact]
+    public void TryLock_BusyTable_AtOnceAndThenEveryMinuteUnlessSuspected()
+    {
+        var state = new VerifierState();
+        bool At(int second) => state.TryLock("orders", DateTimeOffset.UnixEpoch.AddSeconds(second));
+
+        Assert.Equal((true, false, true, false), (At(0), At(59), At(60), At(61)));
+        state.Suspects.Add("orders");
+        Assert.True(At(62));
+    }
+
+    [Fact]
     public void WriteSet_WhenFull_MergesItsLargestFileAndLosesNoBlock()
     {
         var set = new WriteSet([], capacity: 10);

@@ -8,9 +8,8 @@ internal sealed class DigestPair : IDisposable
 {
     private const int AttemptsWithoutLock = 8;
 
-    // Under so many writes that no attempt without a lock succeeds, the background pass locks a table this often. A migration has
-    // as long to reach the target.
-    private static readonly TimeSpan LockInterval = TimeSpan.FromMinutes(1);
+    // A migration has this long to reach the target.
+    private static readonly TimeSpan MigrationTime = TimeSpan.FromMinutes(1);
 
     private readonly Options _options;
 
@@ -87,10 +86,12 @@ internal sealed class DigestPair : IDisposable
         foreach (string key in open)
         {
             Comparison result = results[key];
-            bool isDue = !isBackground || now - State.Busy.GetValueOrDefault(result.Name, now) > LockInterval;
+            bool isDue = !isBackground || now - State.Busy.GetValueOrDefault(result.Name, now) > MigrationTime;
             results[key] =
                 isHeld && result.Verdict == Verdict.OtherDefinition && isDue ? result
-                : isHeld && result.Verdict == Verdict.OtherRows && (isDue || !written.Contains(key))
+                : isHeld
+                && result.Verdict == Verdict.OtherRows
+                && (!isBackground || !written.Contains(key) || State.TryLock(result.Name, now))
                     ? Decide(index, meeting, result)
                 : result with { Verdict = Verdict.Busy };
         }

@@ -20,6 +20,9 @@ internal sealed class VerifierState
     /// <summary>The tables that have been too busy to compare, and since when.</summary>
     public Dictionary<string, DateTimeOffset> Busy { get; set; } = [];
 
+    /// <summary>When the background pass last made a table's writers wait.</summary>
+    public Dictionary<string, DateTimeOffset> Locked { get; set; } = [];
+
     /// <summary>The tables that have differed once, and are being read again.</summary>
     public HashSet<string> Suspects { get; set; } = [];
 
@@ -48,6 +51,15 @@ internal sealed class VerifierState
         }
         Delete(options);
         return new VerifierState { Epoch = epoch };
+    }
+
+    /// <summary>Lets the background pass lock a table once a minute, and also to confirm a difference.</summary>
+    public bool TryLock(string table, DateTimeOffset now)
+    {
+        if (!Suspects.Contains(table) && now - Locked.GetValueOrDefault(table) < TimeSpan.FromMinutes(1))
+            return false;
+        Locked[table] = now;
+        return true;
     }
 
     public void Save(Options options) =>
