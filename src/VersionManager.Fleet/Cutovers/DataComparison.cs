@@ -48,7 +48,7 @@ internal sealed class DataComparison(string application, Version? version, Fleet
         {
             string message =
                 $"the copy of {application} differs from its source in {string.Join(", ", record.Differences)}. "
-                + (record.Phase == "waiting" ? "Its cutover is aborted, so copy again." : "It is not ready for a rollback.");
+                + (record.Phase == "waiting" ? "Its cutover is aborted, so copy again." : "A rollback must repair that first.");
             work.Fail(NodeErrorKind.CopyDiffers.At(record.Node, message), record.Node);
         }
         else if (record.Coverage < 1)

@@ -34,7 +34,6 @@ SELECT bool_and(is_ascending) FROM (
 
     It 'names the objects that need a search path, and a plugin that the target does not allow' -Tag DataSafety {
         $null = Invoke-Sql "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')"
-        $null = Set-AppSetting postgresql POSTGRES_ACCEPT_CHANGES feed @node
         $message = ({ Test-PostgresqlSwitch 2.0 } | Should -Throw -PassThru).Exception.Message
         $null = Invoke-Sql "SELECT pg_drop_replication_slot('feed')",
             'ALTER FUNCTION words.plain SET search_path FROM CURRENT', 'ALTER FUNCTION words.literal SET search_path FROM CURRENT'
@@ -42,7 +41,7 @@ SELECT bool_and(is_ascending) FROM (
         'words.generated.plain', 'index words.by_rare', 'domain words.slug', 'ALTER FUNCTION words.plain(text) SET search_path',
             'short on words.checked' | ForEach-Object { $message | Should -BeLike "*$_*" }
         $message | Should -Not -BeLike '*harmless*'
-        if ($hasConda) { $message | Should -BeLike '*slot feed cannot be created on the target*output_plugin_libraries*' }
+        if ($hasConda) { $message | Should -BeLike '*feed has no consumer*cannot be created on the target*output_plugin_libraries*' }
     }
 
     It 'names what would fail only in the pause or after the switch' -Tag DataSafety {
@@ -72,6 +71,12 @@ SELECT bool_and(is_ascending) FROM (
 
     It 'has restored a default without the settings of its database' -Tag DataSafety {
         Invoke-Sql 'INSERT INTO tagged VALUES (2)', 'SELECT tags[1] IS NULL FROM tagged' | Should -Be t, t
+    }
+
+    It 'does not list a table that the pause has compared as left out' -Tag DataSafety {
+        $records = (Get-AppTraffic postgresql @node).Cutover.Verification
+        $records.Phase | Should -Be precopy, final
+        $records.NotCompared | Should -BeNullOrEmpty
     }
 
     It 'has rebuilt the indexes that had extra or wrong entries in the source' -Tag DataSafety {

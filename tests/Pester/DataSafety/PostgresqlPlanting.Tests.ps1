@@ -135,6 +135,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             $outcome = $outcomes["$Direction $Size"]
             $outcome.Reported -match "public\.t$Seed(_wide|_part)? of database shop" |
                 Should -Not -BeNullOrEmpty -Because $outcome.Reason
+            if ("$Direction $Size $Kind" -like 'back large * row') { "$($outcome.Reported)" | Should -BeLike '*all data, after*' }
             $outcome.Data | Should -Be $expected
             if ("$Direction $Size" -ne 'forward large') { $outcome.State | Should -Be Committed -Because $outcome.Reason }
         }
@@ -170,7 +171,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             $null = Compare-AppVersion @on -Data -ErrorAction SilentlyContinue
             $traffic = Get-AppTraffic @on
             $traffic.RollbackReady | Should -BeFalse
-            $traffic.RollbackWarning | Should -BeLike '*public.ledger of database shop*'
+            $traffic.RollbackWarning | Should -BeLike '*public.ledger of database shop*A rollback copies everything*'
         }
 
         It 'has kept every acknowledged write' {

@@ -18,7 +18,10 @@ internal sealed class ConsumerCheck(ServerPair servers)
         using Session source = servers.Source.Open();
         foreach (ConsumerSlot slot in ConsumerSlot.Read(source).Where(slot => !slot.IsSynced))
         {
-            if ((servers.Cutover.IsShadow ? FindShadowProblem(slot) : FindProblem(slot) ?? TryPlugin(slot)) is string problem)
+            string?[] problems = servers.Cutover.IsShadow
+                ? [FindShadowProblem(slot)]
+                : [FindProblem(slot), servers.Source.IsStandby ? null : TryPlugin(slot)];
+            if (string.Join(", and ", problems.OfType<string>()) is [_, ..] problem)
                 yield return $"problem|replication slot {slot.Name} {problem}";
             else if (!servers.Cutover.IsShadow)
                 yield return $"warning|{Describe(slot)}";

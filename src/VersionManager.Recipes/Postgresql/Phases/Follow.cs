@@ -171,7 +171,11 @@ internal sealed class Follow(ServerPair servers)
     }
 
     private void ReportEnd(FollowState state) =>
-        _hook.Readiness(false, $"Reverse replication has ended, because {state.Ended}.", isStalled: state.Stall is not null);
+        _hook.Readiness(
+            false,
+            $"Reverse replication has ended, because {state.Ended}. A rollback copies everything.",
+            isStalled: state.Stall is not null
+        );
 
     // They are not replicated, and a rollback with -AcceptDataLoss has no final copy.
     private void CopySequences(FollowState state)
@@ -212,7 +216,6 @@ internal sealed class Follow(ServerPair servers)
         string tables = DifferenceException.List(evidence.Differences);
         string reason = $"version {Older.Version} differs in {tables}";
         using (ServerPair.Lock())
-            Maintain(state with { Ended = reason, Differences = tables });
-        _hook.Readiness(false, $"Reverse replication has ended, because {reason}.");
+            ReportEnd(Maintain(state with { Ended = reason, Differences = tables }));
     }
 }

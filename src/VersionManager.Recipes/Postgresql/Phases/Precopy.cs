@@ -187,6 +187,8 @@ internal sealed class Precopy(ServerPair servers)
             Repaired = [.. _replaced, .. evidence.Repaired],
             NotCompared = [.. standbys, .. evidence.NotCompared],
         };
+        if (evidence.Differences.Count > 0)
+            _replaced.Add($"all data, after a difference in {DifferenceException.List(evidence.Differences)}");
         _replaced.AddRange([.. evidence.Differences, .. evidence.Repaired]);
         Verifier.Conclude(_hook, evidence);
     }

@@ -23,7 +23,8 @@ internal enum CopyAge
 /// </summary>
 internal sealed class Verifier : IDisposable
 {
-    private const string Method = "rows by checksum, columns, and indexes by amcheck or a rebuild";
+    private const string Method =
+        "rows by checksum, columns, and indexes by amcheck or a rebuild; sequences and unreplicated tables only in a pause";
 
     // Damage that leaves no WAL is found only by reading again. A switch does that for the smallest tables, up to these totals.
     private const long RepeatedBytes = 32 << 20;
@@ -73,7 +74,8 @@ internal sealed class Verifier : IDisposable
             age == CopyAge.Upgraded,
             isBackground: false
         );
-        Evidence evidence = Summarize(results, isPaused: false);
+        // The record of the pause covers the other tables. A shadow gets none.
+        Evidence evidence = Summarize(results.FindAll(t => t.Table.IsStreamed || _servers.Cutover.IsShadow), isPaused: false);
         var different = results
             .Where(table => table is { Differs: true, Table.IsStreamed: true })
             .GroupBy(table => table.Database);
