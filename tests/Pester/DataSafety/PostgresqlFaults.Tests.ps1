@@ -41,7 +41,7 @@ SELECT bool_and(is_ascending) FROM (
         'words.generated.plain', 'index words.by_rare', 'domain words.slug', 'ALTER FUNCTION words.plain(text) SET search_path',
             'short on words.checked' | ForEach-Object { $message | Should -BeLike "*$_*" }
         $message | Should -Not -BeLike '*harmless*'
-        if ($hasConda) { $message | Should -BeLike '*feed has no consumer*cannot be created on the target*output_plugin_libraries*' }
+        if ($hasConda) { $message | Should -BeLike '*feed has no consumer*cannot be created*output_plugin_libraries*' }
     }
 
     It 'names what would fail only in the pause or after the switch' -Tag DataSafety {

@@ -91,6 +91,8 @@ internal sealed class Pass(Options options, DigestPair pair)
     {
         foreach ((Database named, DatabaseDigest database) in pair.Databases.Zip(pair.Target.Databases))
         {
+            foreach (TableDigest empty in database.Tables.Values.Where(table => table.Total?.Rows == 0))
+                empty.State.IndexesCheckedAt ??= TimeProvider.System.GetUtcNow();
             TableDigest[] due = [.. database.Tables.Values.Where(t => IndexCheck.IsAltered(t) || (t.HasIndexes && isDue(t)))];
             if (due.Length == 0 || timeUp.IsCancellationRequested)
                 continue;
