@@ -95,8 +95,19 @@ public sealed class RedisComparisonTests
     [InlineData("redis_version:8.6.1", true, "xadd", 14794)]
     [InlineData("redis_version:8.6.1", false, "xadd", 0)]
     [InlineData("redis_version:8.6.2", true, "xadd", 0)]
+    [InlineData("redis_version:7.2.4\r\nserver_name:valkey\r\nvalkey_version:7.2.7", true, "xreadgroup", 12898)]
+    [InlineData("redis_version:8.8.0", false, "TS.INCRBY", 2109)]
+    [InlineData("redis_version:8.2.1", false, "cf.loadchunk", 1014)]
+    [InlineData("redis_version:8.10.0", false, "cf.loadchunk", 0)]
     public void Find_Source_NamesOnlyItsBugs(string info, bool isLogical, string command, int fix) =>
         Assert.Equal(fix, KnownBugs.Find(new Info(info), isLogical, $"cmdstat_{command}:calls=1").SingleOrDefault()?.Source ?? 0);
+
+    [Theory]
+    [InlineData("8.2.0", true, 1)]
+    [InlineData("8.2.0", false, 0)]
+    [InlineData("8.6.1", true, 0)]
+    public void Find_BugOfOneSide_SparesTheOther(string version, bool isTarget, int count) =>
+        Assert.Equal(count, KnownBugs.Find(new Info($"redis_version:{version}"), true, "cmdstat_xadd", isTarget).Count());
 
     [Fact]
     public void Merge_ServersOfOneGuest_HidesNoFinding()

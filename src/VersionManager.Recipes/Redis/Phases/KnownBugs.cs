@@ -3,14 +3,20 @@ using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
-/// <summary>A bug of the source that changes data in a copy, and that the verifier does not find.</summary>
+/// <summary>A bug that affects a copy, and that the verifier does not find.</summary>
 /// <param name="First">The first version of Redis with it.</param>
 /// <param name="Fixed">The first version without it.</param>
 /// <param name="IsLogical">The copy method that it affects, or null for both.</param>
 /// <param name="Command">It matters only if clients have used a command that starts like this.</param>
 /// <param name="Effect">What the operator should know or do.</param>
-/// <param name="Source">The pull request of redis/redis that fixed it.</param>
-internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, string Command, string Effect, int Source);
+/// <param name="Source">The pull request that fixed it.</param>
+internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, string Command, string Effect, int Source)
+{
+    public string Repository { get; init; } = "redis/redis";
+
+    /// <summary>Whether the versions are the target's, and not the source's.</summary>
+    public bool IsOfTarget { get; init; }
+}
 
 /// <summary>docs/recipes/redis-verification.md also lists the bugs that the verifier does find.</summary>
 internal static class KnownBugs
@@ -34,23 +40,53 @@ internal static class KnownBugs
             "The copy forgets the ids of XADD IDMP, so a retried XADD adds a duplicate. Upgrade to 8.6.2 first.",
             14794
         ),
+        new(
+            new(6, 0, 0),
+            new(8, 10, 0),
+            false,
+            "ts.incrby",
+            "During the copy, give TS.INCRBY explicit timestamps, or they may change.",
+            2109
+        )
+        {
+            Repository = "RedisTimeSeries/RedisTimeSeries",
+        },
+        new(
+            new(6, 0, 0),
+            new(8, 10, 0),
+            false,
+            "cf.loadchunk",
+            "Do not run CF.LOADCHUNK during the copy, which may miss its data.",
+            1014
+        )
+        {
+            Repository = "RedisBloom/RedisBloom",
+        },
+        new(new(8, 2, 0), new(8, 2, 1), null, "xadd", "XADD and XTRIM can crash it after it loads a snapshot. Use 8.2.1.", 14276)
+        {
+            IsOfTarget = true,
+        },
     ];
 
-    public static IEnumerable<KnownBug> Find(Info source, bool isLogical, string commandStatistics) =>
+    public static IEnumerable<KnownBug> Find(Info server, bool isLogical, string commandStatistics, bool isTarget = false) =>
         All.Where(bug =>
-            !source.IsValkey
-            && Version.TryParse(source.Release, out Version? version)
+            // Valkey 7.2 is Redis 7.2 under another name.
+            (!server.IsValkey || server.Series < 800)
+            && bug.IsOfTarget == isTarget
+            && Version.TryParse(server.Release, out Version? version)
             && version >= bug.First
             && version < bug.Fixed
             && (bug.IsLogical ?? isLogical) == isLogical
-            && commandStatistics.Contains($"cmdstat_{bug.Command}", StringComparison.Ordinal)
+            && commandStatistics.Contains($"cmdstat_{bug.Command}", StringComparison.OrdinalIgnoreCase)
         );
 
     public static void Warn(ServerPair servers, bool isLogical)
     {
-        foreach (KnownBug bug in Find(servers.Source.Info, isLogical, servers.Source.Call("INFO", "commandstats")[0]))
+        string statistics = servers.Source.Call("INFO", "commandstats")[0];
+        foreach (Server server in new[] { servers.Source, servers.Target })
+        foreach (KnownBug bug in Find(server.Info, isLogical, statistics, isTarget: server == servers.Target))
             servers.Hook.Warn(
-                $"A known bug affects {servers.Source.Label}. {bug.Effect} See https://github.com/redis/redis/pull/{bug.Source}"
+                $"A known bug affects {server.Label}. {bug.Effect} See https://github.com/{bug.Repository}/pull/{bug.Source}"
             );
     }
 }
