@@ -5,6 +5,7 @@ using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Phases;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis;
 
@@ -16,6 +17,8 @@ internal static class RedisRecipe
     {
         if (arguments.Length > 0)
             throw new HookException($"{command}.sh takes no arguments. Put the server's options into redis.conf.");
+        if (command == "follow")
+            return Follow(hook);
         List<Options> all = Options.OfAllServers(hook);
         if (command == "start")
             return Start(all);
@@ -35,6 +38,24 @@ internal static class RedisRecipe
             _ => throw new HookException($"The redis recipe has no command '{command}'."),
         };
         Concurrently.ForEach(all, all.Count, action);
+        return 0;
+    }
+
+    // A waiting copy is ready in any state, because its switch catches up or copies again.
+    private static int Follow(Hook hook)
+    {
+        bool isWaiting = hook["VM_PHASE"] == "waiting";
+        if (isWaiting && hook.ComparesEverything)
+        {
+            List<Options> all = Options.OfAllServers(hook);
+            Concurrently.ForEach(all, all.Count, options => Verifier.CompareWaiting(ServerPair.Connect(options)));
+        }
+        hook.Readiness(
+            isWaiting,
+            isWaiting
+                ? "The copy is checked only by its switch, or by Compare-AppVersion -Data."
+                : "Redis does not replicate to the older version. A rollback copies and compares all data."
+        );
         return 0;
     }
 

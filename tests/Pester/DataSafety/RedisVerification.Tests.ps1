@@ -98,6 +98,41 @@ Describe 'A difference in a Redis key that is too large to repair' -Tag DataSafe
     }
 }
 
+Describe 'A comparison of Redis on request' -Tag DataSafety {
+    BeforeAll {
+        Set-Planting
+        Set-RedisCopy $app auto
+        $null = Send-Cache $app 'SET asked right'
+        if ($state.Active -ne '1.0') { $null = Switch-UnderLoad 1 }
+        $on = @{ Application = $app.Name; Node = $Node; Data = $true; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
+    }
+
+    It 'passes a waiting copy under load, and aborts its cutover after a difference' {
+        $null = Switch-Cache $app 2.0 @{ CopyOnly = $true }
+        Send-Client 'write 1'
+        try { (Compare-AppVersion @on).Items | Should -BeGreaterThan 0 }
+        finally { $null = Send-Client stop }
+        (Compare-AppVersion @on).Coverage | Should -Be 1
+        $null = Send-RedisGuest $app 2.0 (Get-Planter 'SET asked wrong')
+
+        { Compare-AppVersion @on } | Should -Throw '*db0 "asked": other value*' -ErrorId 'CopyDiffers*'
+
+        Wait-Until { (Send-RedisGuest $app 2.0 ROLE)[0] -eq 'master' } -Because 'the cutover is aborted'
+    }
+
+    It 'says why a logical copy and a stale version cannot be compared' {
+        Set-RedisCopy $app logical
+        $null = Switch-Cache $app 2.0 @{ CopyOnly = $true }
+        { Compare-AppVersion @on } | Should -Throw '*does not follow its source*logical copy*'
+
+        $null = Switch-UnderLoad 1
+
+        Send-Cache $app 'GET asked' | Should -Be right
+        { Compare-AppVersion @on } | Should -Throw '*does not replicate to the older*' -ErrorId 'ComparisonUnavailable*'
+        (Get-AppTraffic $app.Name -Node $Node).RollbackWarning | Should -BeNullOrEmpty
+    }
+}
+
 Describe 'A Redis copy without a planting' -Tag DataSafety {
     BeforeAll {
         Set-Planting

@@ -28,6 +28,9 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
     private Ledger _ledger = new();
     private string? _untracked;
 
+    // No pause follows that would compare the rest, or repair anything.
+    private bool IsConclusive => servers.IsShadow || servers.Hook.ComparesEverything;
+
     private IEnumerable<KeyValuePair<Key, (Outcome Outcome, int Strikes)>> Differences =>
         _mismatches.Where(entry => entry.Value.Strikes >= Strikes);
 
@@ -64,7 +67,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
     public void Conclude()
     {
         bool stops =
-            servers.IsShadow
+            IsConclusive
             || !KeyRepair.IsFeasible([.. Differences.Select(entry => entry.Value.Outcome.Cost)], _keyspace.Allowance);
         Evidence evidence = _ledger.Summarize(
             _keyspace.Databases.Count,
@@ -72,7 +75,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
                 entry => entry.Key,
                 entry => stops && entry.Value.Strikes >= Strikes ? entry.Value.Outcome : entry.Value.Outcome with { Detail = "" }
             ),
-            servers.IsShadow ? _untracked ?? "clients wrote it during every comparison" : "left for the pause"
+            IsConclusive ? _untracked ?? "clients wrote it during every comparison" : "left for the pause"
         );
         _keyspace.Conclude(
             stops
@@ -81,7 +84,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
                     Differences =
                     [
                         .. Differences.Select(entry => $"{entry.Key}: {entry.Value.Outcome.Detail}"),
-                        .. servers.IsShadow ? DifferentFunctions() : [],
+                        .. IsConclusive ? DifferentFunctions() : [],
                     ],
                 }
                 : evidence
@@ -173,9 +176,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
         for ((int round, int previous) = (1, int.MaxValue); round <= Rounds; round++)
         {
             int count = Round();
-            bool isUndecided = _mismatches.Values.Any(entry =>
-                entry.Strikes < Strikes && (entry.Strikes > 0 || servers.IsShadow)
-            );
+            bool isUndecided = _mismatches.Values.Any(entry => entry.Strikes < Strikes && (entry.Strikes > 0 || IsConclusive));
             if (count == 0 || (count >= previous && !isUndecided))
                 return;
             previous = count;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 
 namespace VersionManager.Recipes.Redis.Verifying;
@@ -72,6 +73,23 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
                 "nothing"
             )
         );
+    }
+
+    /// <summary>Compares all keys of a copy that waits for its switch, and fails on any difference.</summary>
+    public static void CompareWaiting(ServerPair servers)
+    {
+        var replication = new Replication(servers);
+        if (!replication.Advance())
+            throw new HookException(
+                $"The copy in {servers.Target.Label} does not follow its source: it is a logical copy, or replication was "
+                    + "interrupted. The switch brings it up to date and compares it."
+            );
+        if (Keyspace.FindObstacle(servers) is string obstacle)
+            throw new HookException($"No key can be compared, because {obstacle}.");
+        using var comparison = new LiveComparison(servers, replication, isPostponed: false);
+        if (!comparison.TryCompareAll(() => false))
+            throw new HookException("A flush, SWAPDB, restart or burst of writes has interrupted the comparison. Try again.");
+        comparison.Conclude();
     }
 
     private void AssertPauseSuffices()
