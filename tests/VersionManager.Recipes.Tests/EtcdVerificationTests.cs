@@ -35,6 +35,7 @@ public sealed class EtcdVerificationTests
         using var copy = new EtcdMember(to, snapshot);
         Evidence clean = Compare(source, copy).ToEvidence();
         Assert.Empty(clean.Differences);
+        Assert.Contains(clean.NotCompared, text => text.StartsWith("the TTLs of leases", StringComparison.Ordinal));
         Assert.Equal(("keys and their history by HashKV; leases, users and roles", 1), (clean.Method, clean.Coverage));
         Assert.InRange(clean.Items, keys.Length, keys.Length + 50);
 

@@ -68,6 +68,8 @@ internal sealed record Catalog(long Revision, long[] Leases, Dictionary<string, 
         long[] others = [.. copy.Leases.Except(lasting)];
         findings.Objects += lasting.Length - missing.Length;
         findings.Differences.AddRange(missing.Select(id => $"lease {id:x16} is missing"));
+        if (lasting.Length > 0)
+            findings.NotCompared.Add("the TTLs of leases: each would take a request to the leader");
         // A serving source can grant and revoke a lease between the two readings.
         if (ReferenceEquals(before, after))
             findings.Differences.AddRange(others.Select(id => $"lease {id:x16} is extra"));
