@@ -236,11 +236,13 @@ public sealed class MysqlVerifierTests
     }
 
     [Theory]
+    [InlineData("8.0.31", 4, false)]
     [InlineData("8.0.33", 3, false)]
     [InlineData("8.0.38", 3, true)]
     [InlineData("8.0.42", 1, false)]
-    [InlineData("8.4.1", 1, true)]
-    [InlineData("8.4.2", 0, false)]
+    [InlineData("8.4.1", 4, true)]
+    [InlineData("8.4.2", 3, true)]
+    [InlineData("8.4.3", 2, true)]
     public void Find_WhereEveryConditionHolds_NamesTheVersionsIssues(string version, int count, bool isFatal)
     {
         (bool IsFatal, string Message)[] found = [.. KnownIssues.Find([Version.Parse(version)], _ => ["a.t"])];

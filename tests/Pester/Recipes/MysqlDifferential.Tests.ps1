@@ -83,10 +83,10 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     It 'warns of known bugs, and of what would stop a rollback that copies everything' {
         Invoke-Sql $old "CREATE TABLE app.t (mood enum('no', x'F09F918D'), j json); INSERT app.t VALUES (1, JSON_ARRAY(NOW()));
-            ALTER TABLE app.t ADD n int; CREATE TABLE mysql.own (n int); CREATE PROCEDURE app.p() SELECT 1 qualify"
+            ALTER TABLE app.t ADD n int; CREATE TABLE mysql.own (n int)"
         try { $warnings = Invoke-Phase (New-Cutover $old $new) check }
-        finally { Invoke-Sql $old 'DROP TABLE app.t, mysql.own; DROP PROCEDURE app.p' }
-        "$warnings" | Should -BeLike '*QUALIFY*app.p.*instant*app.t.*without a key*app.audit*'
+        finally { Invoke-Sql $old 'DROP TABLE app.t, mysql.own' }
+        "$warnings" | Should -BeLike '*instant*app.t.*without a key*app.audit*'
         "$($warnings -like '*rollback*')" | Should -BeLike '*system schema: mysql.own.*labels*: app.t.mood.*JSON*app*'
     }
 

@@ -17,14 +17,6 @@ internal sealed class Check(ServerPair servers)
     private const string Table = "CONCAT(table_schema, '.', table_name)";
     private const string UserTables = $"SELECT {Table} FROM information_schema.tables WHERE table_schema {Catalog.OfUsers}";
 
-    private const string Programs = """
-        SELECT name FROM (
-            SELECT CONCAT(routine_schema, '.', routine_name) name, routine_definition body FROM information_schema.routines
-            WHERE routine_schema <> 'sys'
-            UNION ALL SELECT CONCAT(trigger_schema, '.', trigger_name), action_statement FROM information_schema.triggers
-            UNION ALL SELECT CONCAT(event_schema, '.', event_name), event_definition FROM information_schema.events) programs
-        """;
-
     private static readonly (string Name, string Value)[] Required =
     [
         ("gtid_mode", "ON"),
@@ -112,6 +104,11 @@ internal sealed class Check(ServerPair servers)
             servers.Hook.Print($"{servers.Target.Name} catches up by replication.");
             return;
         }
+        if (StoredPrograms.FindUnparsable(servers.Source, servers.Target) is [_, ..] programs)
+            throw new HookException(
+                $"{servers.Target.Name} cannot parse these stored programs: {Names.List(programs)}. "
+                    + "Quote its reserved words, and replace statements that it lacks, such as SHOW SLAVE STATUS."
+            );
         long size = obstacle is null ? PhysicalCopy.Size(servers.Source) : Catalog.Size(servers.Source);
         if (Files.FreeBytes(servers.TargetState.Data) < size + PhysicalCopy.Reserve)
             throw new HookException(
@@ -231,10 +228,6 @@ internal sealed class Check(ServerPair servers)
                 is [_, ..] tables
             )
                 servers.Hook.Warn($"{word} becomes a reserved word, which queries must quote: {Names.List(tables)}.");
-            if (source.Column($"{Programs} WHERE REGEXP_LIKE(body, ?, 'i')", $@"(^|[^`.'\w]){word}\b") is [_, ..] programs)
-                servers.Hook.Warn(
-                    $"{word} becomes a reserved word. Quote it where these use it as a name: {Names.List(programs)}."
-                );
         }
     }
 

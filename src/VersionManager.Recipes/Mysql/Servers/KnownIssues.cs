@@ -25,8 +25,23 @@ internal static class KnownIssues
                 WHERE NOT non_unique GROUP BY table_schema, table_name, index_name HAVING MAX(nullable) = '')
         """;
 
+    // Without a list of columns, the primary key partitions the table.
+    private const string PartitionedByPrefix = """
+        SELECT DISTINCT CONCAT(table_schema, '.', table_name)
+        FROM information_schema.partitions JOIN information_schema.statistics USING (table_schema, table_name)
+        WHERE partition_method LIKE '%KEY' AND sub_part IS NOT NULL
+            AND IFNULL(INSTR(partition_expression, CONCAT('`', column_name, '`')), index_name = 'PRIMARY')
+        """;
+
     public static readonly KnownIssue[] All =
     [
+        new(
+            version => version.Minor > 0,
+            PartitionedByPrefix,
+            IsFatal: true,
+            "cannot partition by a key with a column prefix. Leave such columns out of PARTITION BY KEY in",
+            "https://dev.mysql.com/worklog/task/?id=13588"
+        ),
         new(
             version => version == new Version(8, 0, 38) || version == new Version(8, 4, 1),
             "SELECT CONCAT(COUNT(*), ' tables') FROM information_schema.innodb_tables HAVING COUNT(*) > 8000",
@@ -42,18 +57,40 @@ internal static class KnownIssues
             $"{Percona}/8.0.37-29.html"
         ),
         new(
-            version => version < new Version(8, 0, 40),
+            version => IsBefore(version, 40, 3),
             ChangedInstantly,
             IsFatal: false,
             "can crash on writes after instant changes of columns, also while it follows. OPTIMIZE TABLE prevents that for",
             $"{Percona}/8.0.40-31.html"
         ),
         new(
-            version => version.Minor == 0,
+            // Only Percona Server is known to have the fix, in both series.
+            _ => true,
             Keyless,
             IsFatal: false,
             "can stop replicating a table without a key, and the pause compares it as a whole. Add a primary key to",
             $"{Percona}/8.0.41-32.html"
+        ),
+        new(
+            version => version < new Version(8, 0, 32),
+            "SELECT REPLACE(name, '/', '.') FROM information_schema.innodb_tables WHERE instant_cols > 0",
+            IsFatal: false,
+            "can corrupt tables that got a column instantly before 8.0.29. Run OPTIMIZE TABLE on",
+            $"{Percona}/8.0.32-24.html"
+        ),
+        new(
+            _ => true,
+            null,
+            IsFatal: false,
+            "can lose rows when it rebuilds a table in place, so the verifier compares every altered table again",
+            $"{Percona}/8.0.42-33.html"
+        ),
+        new(
+            version => version is { Minor: 4, Build: 9 or 10 } or { Minor: 0, Build: 46 },
+            null,
+            IsFatal: false,
+            "rejects wide tables that earlier versions accept, so copies run without innodb_strict_mode",
+            "https://docs.percona.com/percona-server/8.4/release-notes/8.4.11-11.html"
         ),
         new(
             MisjudgesSpatialIndexes,
@@ -71,7 +108,7 @@ internal static class KnownIssues
         ),
     ];
 
-    public static bool MisjudgesSpatialIndexes(Version version) => version.Build < (version.Minor == 0 ? 42 : 5);
+    public static bool MisjudgesSpatialIndexes(Version version) => IsBefore(version, 42, 5);
 
     /// <summary>The function runs a condition.</summary>
     public static IEnumerable<(bool IsFatal, string Message)> Find(Version[] versions, Func<string, List<string>> query) =>
@@ -81,4 +118,6 @@ internal static class KnownIssues
         let objects = query(issue.Condition!)
         where objects.Count > 0
         select (issue.IsFatal, $"MySQL {version} {issue.Text}: {Names.List(objects)}. See {issue.Source}");
+
+    private static bool IsBefore(Version version, int in80, int in84) => version.Build < (version.Minor == 0 ? in80 : in84);
 }
