@@ -6,14 +6,28 @@ internal static class FloatDefaults
     private const string Columns = """
         SELECT table_schema, table_name, column_name FROM information_schema.columns
             JOIN information_schema.tables USING (table_schema, table_name)
-        WHERE data_type = 'float' AND column_default <> '0' AND extra NOT LIKE '%GENERATED%' AND table_type = 'BASE TABLE'
+        WHERE data_type = ? AND column_default NOT IN ('0', '0000-00-00 00:00:00') AND extra NOT LIKE '%GENERATED%'
+            AND table_type = 'BASE TABLE'
         """;
 
     /// <summary>Returns the exact defaults of one table, given as schema and name, or of all.</summary>
-    public static List<(string Schema, string Table, string Column, string Value)> Read(Session server, params string[] table)
+    public static List<(string Schema, string Table, string Column, string Value)> Read(Session server, params string[] table) =>
+        ReadOfType(server, "float", table);
+
+    /// <summary>The same for any type whose values convert to numbers.</summary>
+    public static List<(string Schema, string Table, string Column, string Value)> ReadOfType(
+        Session server,
+        string type,
+        params string[] table
+    )
     {
         List<(string, string, string, string)> defaults = [];
-        foreach (string[] row in server.Rows(table is [] ? Columns : $"{Columns} AND table_schema = ? AND table_name = ?", table))
+        foreach (
+            string[] row in server.Rows(
+                table is [] ? Columns : $"{Columns} AND table_schema = ? AND table_name = ?",
+                [type, .. table]
+            )
+        )
         {
             string column = Session.Identifier(row[2]);
             // DEFAULT needs a row, also of an empty table. The LIMIT makes the server copy the column with its default.

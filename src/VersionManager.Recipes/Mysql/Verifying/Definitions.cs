@@ -23,6 +23,9 @@ internal static class Definitions
         "password_last_changed",
     };
 
+    // A program that was created in a batch of statements keeps its semicolon, and its copy does not.
+    private static readonly string[] Bodies = ["ROUTINE_DEFINITION", "ACTION_STATEMENT", "EVENT_DEFINITION"];
+
     private static readonly (string Kind, string Name, string Columns, string From)[] Objects =
     [
         ("account", "user, host", "t.*", $"mysql.user t WHERE {Clients}"),
@@ -54,8 +57,11 @@ internal static class Definitions
             "column",
             "table_schema, table_name, column_name",
             "ordinal_position, data_type, character_maximum_length, numeric_precision, numeric_scale, "
-                + "is_nullable, collation_name, extra, datetime_precision, srs_id, column_type LIKE '%unsigned%', "
-                + "IF(extra LIKE '%GENERATED%', '', IFNULL(HEX(column_default), 'none'))",
+                + "is_nullable, collation_name, datetime_precision, srs_id, column_type LIKE '%unsigned%', "
+                // DROP DEFAULT leaves this word behind.
+                + "TRIM(REPLACE(extra, 'DEFAULT_GENERATED', '')), ISNULL(column_default), "
+                // A TIMESTAMP's default is shown in the time zone of the session that last altered the table.
+                + "IF(extra LIKE '%GENERATED%' OR data_type = 'timestamp', '', HEX(column_default))",
             $"information_schema.columns WHERE (table_schema, table_name) IN ({Catalog.UserTables})"
         ),
         (
@@ -108,7 +114,10 @@ internal static class Definitions
     {
         HashSet<(string, string)> objects =
         [
-            .. FloatDefaults.Read(server).Select(one => ($"column {one.Schema}.{one.Table}.{one.Column}", one.Value)),
+            .. FloatDefaults
+                .Read(server)
+                .Concat(FloatDefaults.ReadOfType(server, "timestamp"))
+                .Select(one => ($"column {one.Schema}.{one.Table}.{one.Column}", one.Value)),
         ];
         foreach ((string kind, string name, string columns, string table) in Objects)
         {
@@ -120,7 +129,8 @@ internal static class Definitions
                     IEnumerable<object> values =
                         from index in Enumerable.Range(1, row.FieldCount - 1)
                         where !Ignored.Contains(row.GetName(index))
-                        select Session.Text(row[index]);
+                        let text = Session.Text(row[index])
+                        select Bodies.Contains(row.GetName(index)) ? text.TrimEnd(';', ' ', '\t', '\r', '\n') : text;
                     objects.Add(($"{kind} {row[0]}", string.Join('\0', values)));
                 }
             );
