@@ -25,7 +25,17 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
         Invoke-Sql $busySchema
         Invoke-Sql 'CREATE SCHEMA app; USE app; CREATE TABLE gone (n int); CREATE VIEW broken AS TABLE gone; DROP TABLE gone;
             CREATE TABLE places (rate float NOT NULL DEFAULT 1.2345678, p point NOT NULL SRID 0, SPATIAL KEY (p))'
-        $defaults = 'BEGIN; INSERT app.places (p) VALUES (POINT(1, 1)); INSERT busy.parents () VALUES ();
+        # Copies and raised counters define tables again, in another time zone and by default with innodb_strict_mode.
+        $legacy = "ROW_FORMAT = COMPACT, $(1..12 | ForEach-Object { "ADD t$_ text," }) ADD since timestamp DEFAULT '2000-01-01'"
+        Invoke-Sql "SET time_zone = '+08:00', innodb_strict_mode = OFF; ALTER TABLE busy.scratch $legacy;
+            ALTER TABLE app.places $legacy, ADD at datetime DEFAULT NOW();
+            ALTER TABLE app.places ALTER at DROP DEFAULT, ALTER rate SET DEFAULT 1.2345678"
+        # A driver sends a migration as one batch, and the server then stores the semicolons.
+        Invoke-Sql "USE app;`nDELIMITER //`nCREATE USER gone; CREATE EVENT e ON SCHEDULE AT '2037-01-01' DO DO 1;
+            CREATE TRIGGER t AFTER UPDATE ON places FOR EACH ROW DO 1; GRANT ALL ON app.* TO gone;
+            CREATE DEFINER = gone FUNCTION f() RETURNS int DETERMINISTIC RETURN 1;
+            CREATE DEFINER = gone VIEW orphan AS SELECT f(); DROP USER gone//"
+        $defaults = 'BEGIN; INSERT app.places (p, at) VALUES (POINT(1, 1), NULL); INSERT busy.parents () VALUES ();
             SELECT rate + 0e0 FROM app.places; SELECT rate + 0e0 FROM busy.parents WHERE name IS NULL; ROLLBACK'
 
         function Invoke-WithWriter([scriptblock] $Action) {
@@ -46,7 +56,18 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
     AfterAll { Close-Demo -Demo $demo }
 
     It 'warns before the upgrade of a view that would stop a full rollback' {
-        "$(Switch-AppVersion @on -Version 2.0 -WhatIf 3>&1 6>$null)" | Should -BeLike '*rollback*app.broken*Drop or repair*'
+        "$(Switch-AppVersion @on -Version 2.0 -WhatIf 3>&1 6>$null)" | Should -BeLike '*rollback*app.broken, app.orphan. Drop*'
+    }
+
+    It 'refuses before the upgrade <Name>' -ForEach @(
+        @{ Name = 'a removed statement'; Kind = 'PROCEDURE'; Text = '() SHOW SLAVE STATUS' }
+        @{ Name = 'a reserved word'; Kind = 'TRIGGER'; Text = 'AFTER DELETE ON places FOR EACH ROW DO (SELECT 1 qualify)' }
+        @{ Name = 'an event with either'; Kind = 'EVENT'; Text = 'ON SCHEDULE EVERY 1 DAY DISABLE DO FLUSH HOSTS' }
+        @{ Name = 'prefix partitions'; Kind = 'TABLE'; Text = '(a char(9), b int, PRIMARY KEY (a(5), b)) PARTITION BY KEY ()' }
+    ) {
+        Invoke-Sql "USE app; CREATE $Kind outdated $Text"
+        try { { Switch-AppVersion @on -Version 2.0 -WhatIf 3>$null 6>$null } | Should -Throw '*cannot par*: app.outdated.*' }
+        finally { Invoke-Sql "DROP $Kind app.outdated" }
     }
 
     It 'upgrades under load, keeps FLOAT defaults, and says what it has compared' {
@@ -58,7 +79,7 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
         $result.Verification[0].Objects | Should -Be 7
         $result.Verification.Differences + $result.Verification.Repaired | Should -BeNullOrEmpty
         Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
-        Invoke-Sql 'DROP VIEW app.broken'
+        Invoke-Sql 'DROP VIEW app.broken, app.orphan'
     }
 
     It 'raises no alarm in <Count> comparisons under load' -ForEach @{ Count = $count } {

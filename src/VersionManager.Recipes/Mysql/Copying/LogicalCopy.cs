@@ -153,6 +153,8 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
             .With("--no-data", "--skip-lock-tables", "--no-tablespaces", "--set-gtid-purged=OFF", "--column-statistics=0")
             .With([.. selection, "--databases", "--", .. schemas])
             .Run();
+        // A trigger or event that was created in a batch keeps its semicolon, which would end it inside mysqldump's comment.
+        script = script.Replace("; */;;\n", " */;;\n").Replace("; */ ;;\n", " */ ;;\n");
         options.Client("mysql", to).With("--binary-mode", "--comments").Run(script);
     }
 }

@@ -1,3 +1,4 @@
+using MySqlConnector;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 
@@ -10,6 +11,12 @@ internal static class LogicalLimits
     private const string BrokenViews = """
         SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
         WHERE table_type = 'VIEW' AND table_comment <> 'VIEW' AND table_schema <> 'sys'
+        """;
+
+    private const string CallingViews = """
+        SELECT DISTINCT table_schema, table_name
+        FROM information_schema.view_routine_usage JOIN information_schema.tables USING (table_schema, table_name)
+        WHERE table_comment = 'VIEW' AND table_schema <> 'sys'
         """;
 
     // MySQL's own tables share one tablespace.
@@ -39,7 +46,7 @@ internal static class LogicalLimits
                 ];
         (string What, List<string> Objects, string Remedy)[] limits =
         [
-            ("views whose tables, columns or functions are missing", source.Column(BrokenViews), "Drop or repair them"),
+            ("views whose tables, columns, functions or definers are missing", FindBrokenViews(source), "Drop or repair them"),
             ("your own tables in a system schema", source.Column(ForeignTables), "Move them with RENAME TABLE"),
             ("four-byte characters in labels or defaults", ColumnProbe.FindFourBytes(source), "Remove those characters"),
             ("JSON values such as dates and decimals", json, "Set MYSQL_CONVERT_JSON to yes to convert them"),
@@ -48,4 +55,16 @@ internal static class LogicalLimits
             where limit.Objects.Count > 0
             select $"{limit.What}: {Names.List(limit.Objects)}. {limit.Remedy}.";
     }
+
+    // Dropping a definer leaves the comment as it is, but stops the dump of a view that calls a function.
+    private static List<string> FindBrokenViews(Session source) =>
+        [
+            .. source
+                .Column(BrokenViews)
+                .Union(
+                    from view in source.Rows(CallingViews)
+                    where !source.TryExecute(MySqlErrorCode.NoSuchUser, $"SHOW CREATE VIEW {Session.Identifier(view)}")
+                    select string.Join('.', view)
+                ),
+        ];
 }

@@ -35,6 +35,7 @@ internal sealed class Launcher(Options options)
         "--sha256-password-auto-generate-rsa-keys=OFF",
         "--caching-sha2-password-auto-generate-rsa-keys=OFF",
         "--require-secure-transport=OFF",
+        "--innodb-strict-mode=OFF",
         "--sql-require-primary-key=OFF",
         "--sql-generate-invisible-primary-key=OFF",
         "--loose-restrict-fk-on-non-standard-key=OFF",

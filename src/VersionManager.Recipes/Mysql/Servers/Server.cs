@@ -56,7 +56,7 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
                 information_schema_stats_expiry = 0, max_execution_time = 0, sql_select_limit = 18446744073709551615,
                 sql_big_selects = 1, sql_safe_updates = 0, sql_require_primary_key = 0, foreign_key_checks = 0,
                 lock_wait_timeout = 30, wait_timeout = 31536000, net_write_timeout = 86400, time_zone = '+00:00',
-                SESSION transaction_isolation = 'REPEATABLE-READ', SESSION transaction_read_only = 0
+                SESSION transaction_isolation = 'REPEATABLE-READ', SESSION transaction_read_only = 0, innodb_strict_mode = 0
                 /*!80400 , restrict_fk_on_non_standard_key = 0 */
             """
         );
