@@ -86,6 +86,10 @@ public sealed class MysqlVerifierTests
     [InlineData("TRUNCATE orders", "orders", false, "b")]
     [InlineData("TRUNCATE `a`.orders", "orders", true, "b")]
     [InlineData("TRUNCATE a.orders", "orders", true, "")]
+    [InlineData("DROP SCHEMA IF EXISTS a", "orders", true)]
+    [InlineData("/*!40000 drop database `a`*/", "orders", true, "")]
+    [InlineData("DROP DATABASE b", "orders", false)]
+    [InlineData("DROP TABLE a.t /* database */", "orders", false)]
     public void Names_AStatement_IsTrueIfItMayChangeTheTable(string statement, string table, bool expected, string schema = "a")
     {
         var changes = new Changes();

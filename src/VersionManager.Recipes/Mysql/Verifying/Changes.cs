@@ -25,6 +25,7 @@ internal sealed class Changes(Action<Changes>? onFull = null)
 
     // By the statements' default schema.
     private readonly Dictionary<string, HashSet<string>> _words = [];
+    private readonly HashSet<string> _wordsOfSchemaDrops = new(StringComparer.OrdinalIgnoreCase);
     private bool _isUnreadable;
     private int _characters;
 
@@ -58,7 +59,10 @@ internal sealed class Changes(Action<Changes>? onFull = null)
         if (OnAccounts.Any(start => text.StartsWith(start, StringComparison.OrdinalIgnoreCase)))
             return;
         _words.TryAdd(defaultSchema, new(StringComparer.OrdinalIgnoreCase));
-        _words[defaultSchema].UnionWith(Words(text));
+        string[] words = [.. Words(text).Select(word => word.ToUpperInvariant())];
+        _words[defaultSchema].UnionWith(words);
+        if (words.Zip(words.Skip(1)).Any(pair => pair is ("DROP", "SCHEMA" or "DATABASE")))
+            _wordsOfSchemaDrops.UnionWith(words);
     }
 
     /// <summary>A condition is null if the row did not exist, and empty if the log has nothing to find it by.</summary>
@@ -87,9 +91,10 @@ internal sealed class Changes(Action<Changes>? onFull = null)
         }
     }
 
-    /// <summary>Whether a statement may have changed the table. That needs no parser, because it must contain the name.</summary>
+    /// <summary>Whether a statement may have changed the table. It must name the table, or drop its schema.</summary>
     public bool Names(Table table) =>
-        _words.Any(said =>
+        (_wordsOfSchemaDrops.Count > 0 && Words(table.Schema).All(_wordsOfSchemaDrops.Contains))
+        || _words.Any(said =>
             Words(table.Name).All(said.Value.Contains)
             && (said.Key.Equals(table.Schema, StringComparison.OrdinalIgnoreCase) || Words(table.Schema).All(said.Value.Contains))
         );
