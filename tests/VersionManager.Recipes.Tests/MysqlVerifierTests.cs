@@ -256,6 +256,15 @@ public sealed class MysqlVerifierTests
         Assert.Empty(KnownIssues.Find([Version.Parse(version)], _ => []));
     }
 
+    [Theory]
+    [InlineData("Unknown database 'a'", "")]
+    [InlineData("InnoDB: Index 'i' contains 1 entries, should be 2.", "Corrupt")]
+    public void ResultOfCheck_Corrupt_CountsOnlyIfTheSchemaExists(string cause, string expected)
+    {
+        List<string[]> rows = [.. new[] { cause, "Corrupt" }.Select(text => new[] { "a.t", "check", "error", text })];
+        Assert.Equal(expected, Verifier.ResultOfCheck(rows));
+    }
+
     private static Table TableOf(string name, int key) => new("a", name, Columns, "PRIMARY", [key], 1);
 
     private static Changes Read(byte[] log, Table table)

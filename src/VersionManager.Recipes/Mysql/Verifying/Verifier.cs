@@ -53,6 +53,10 @@ internal sealed class Verifier : IDisposable
     public static string? Describe(List<string> differences) =>
         differences.Count == 0 ? null : $"These differ between the versions: {Names.List(differences)}.";
 
+    /// <summary>CHECK TABLE also calls a table corrupt if its schema has just been dropped.</summary>
+    public static string ResultOfCheck(List<string[]> rows) =>
+        rows[0][3].StartsWith("Unknown database", StringComparison.Ordinal) ? "" : rows[^1][3];
+
     /// <summary>Keeps what is known across a clean restart of the target.</summary>
     public static void Across(ServerPair servers, Action restart)
     {
@@ -255,7 +259,7 @@ internal sealed class Verifier : IDisposable
     // It would end a snapshot. Any other result means that the table was dropped or locked meanwhile.
     private void CheckIndexes(TableState state)
     {
-        string result = _servers.Target.Rows($"CHECK TABLE {state.Table.Id()}")[^1][3];
+        string result = ResultOfCheck(_servers.Target.Rows($"CHECK TABLE {state.Table.Id()}"));
         // CHECK TABLE looks at the order and number of the entries, but not at their values.
         if (result == "OK" && state.Table.IndexesMatch() is string query)
             result = _servers.Target.ValueUnlessAltered(query) switch
