@@ -117,7 +117,7 @@ Describe 'A comparison of Redis on request' -Tag DataSafety {
 
         { Compare-AppVersion @on } | Should -Throw '*db0 "asked": other value*' -ErrorId 'CopyDiffers*'
 
-        Wait-Until { (Send-RedisGuest $app 2.0 ROLE)[0] -eq 'master' } -Because 'the cutover is aborted'
+        Wait-Until { (Send-RedisGuest $app 2.0 ROLE) -contains 'master' } -Because 'the cutover is aborted'
     }
 
     It 'says why a logical copy and a stale version cannot be compared' {
