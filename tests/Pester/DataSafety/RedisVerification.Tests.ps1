@@ -78,7 +78,7 @@ Describe 'A difference in a Redis copy, in group <Group>' -Tag DataSafety -ForEa
     }
 
     It 'is the only thing that is reported' {
-        $record.Repaired -notlike '*"planted:*' | Should -BeNullOrEmpty
+        @($record.Repaired) -notlike '*"planted:*' | Should -BeNullOrEmpty
         $record.Coverage | Should -Be 1
     }
 }
