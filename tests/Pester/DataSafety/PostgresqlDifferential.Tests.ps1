@@ -28,7 +28,7 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
         Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         $switched, $reference = 5432, 5433
         # Old builds from conda-forge lack it.
-        $icu = "SELECT bool_or(collprovider = 'i') FROM pg_collation"
+        $icu = "SELECT bool_or(collname = 'und-x-icu') FROM pg_collation"
         $hasIcu = 'f' -notin ('1.0', '2.0' | ForEach-Object { Invoke-GuestSql $_ $icu -Database postgres })
 
         function Invoke-Script([int] $Port, [string[]] $Lines) {
