@@ -76,6 +76,16 @@ public sealed class CopyDecisionTests
         );
 
     [Theory]
+    [InlineData(160000, 160001, true)]
+    [InlineData(150004, 180006, true)]
+    [InlineData(150005, 180006, false)]
+    public void Reindexed_Interval_WhenTheUpgradeCrossesTheFix(int from, int to, bool isRebuilt) =>
+        Assert.Equal(
+            isRebuilt,
+            new CopyDecision(Facts(from, to, Trait.IntervalIndex), CopyMethod.Physical).Reindexed().Contains(Trait.IntervalIndex)
+        );
+
+    [Theory]
     [InlineData("TransactionId", Counters.Quick, "Logical", "", "")]
     [InlineData("TransactionId", Counters.Most, "Logical", "", "note")]
     [InlineData("TransactionId", Counters.Most + 1, "Logical", "", "problem")]

@@ -44,6 +44,7 @@ CREATE FUNCTION :schema.traits(relation regclass) RETURNS SETOF text LANGUAGE sq
             AND EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND NOT indisvalid), 'InvalidIndex'),
         (relkind = 'r' AND attgenerated = 's', 'GeneratedColumn'),
         (relkind = 'i' AND typname ~ '^_?ltree', 'LtreeIndex'),
+        (relkind = 'i' AND typname = 'interval', 'IntervalIndex'),
         (relkind = 'i' AND typname = 'bpchar' AND atttypmod < 0, 'BpcharIndex')
     ) conditions (holds, trait)
     WHERE c.oid = relation AND holds

@@ -20,6 +20,7 @@ internal enum Trait
     GeneratedColumn,
     LtreeIndex,
     BpcharIndex,
+    IntervalIndex,
     AclColumn,
     RegColumn,
     NullableChild,

@@ -102,6 +102,7 @@ internal static class KnownBugs
         Rare("12.5", BugRole.Publisher, "can use freed memory when an event trigger watches ALTER TABLE"),
         Rare("12.2", BugRole.Publisher, "can fail to decode a large transaction, or after a crash"),
         new("18.2", BugRole.Upgrade, Trait.LtreeIndex, BugAction.Reindex, "folds the case of labels differently"),
+        new("13.13 14.10 15.5 16.1", BugRole.Upgrade, Trait.IntervalIndex, BugAction.Reindex, "no longer merges equal intervals"),
         // An index keeps its merged entries when its server is updated, so this applies to all versions.
         new("", BugRole.Upgrade, Trait.BpcharIndex, BugAction.Reindex, "merged values with different padding before 15.20"),
         // These two are from the checks of pg_upgrade.
