@@ -116,5 +116,7 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
     }
 
     private Task<PlannedHandover> PlanAsync(string application, HandoverRequest asked) =>
-        PlannedHandover.OfAsync(node, application, asked, cancellation);
+        asked.Script is null
+            ? PlannedHandover.OfAsync(node, application, asked, cancellation)
+            : new RecipePlanner(node, application, cancellation).PlanAsync(asked);
 }

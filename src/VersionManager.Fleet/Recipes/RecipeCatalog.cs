@@ -56,6 +56,12 @@ internal sealed class RecipeCatalog(string folder, string programs)
             : Names.Select(ReadScripts).MaxBy(recipe => recipe.Files.Count(file => Has(file.Name)));
     }
 
+    /// <summary>The recipes' program; null if the module lacks it for this architecture.</summary>
+    public RecipeFile? ReadProgram(NodeArchitecture architecture) =>
+        Path.Combine(programs, architecture.Runtime, RecipeProgram.Name) is var path && File.Exists(path)
+            ? new RecipeFile(RecipeProgram.PathFor(architecture), File.ReadAllBytes(path))
+            : null;
+
     // This assembly is in the module's bin/dependencies.
     private static string InModule(string name) =>
         Path.GetFullPath($"../../{name}", Path.GetDirectoryName(typeof(RecipeCatalog).Assembly.Location)!);
@@ -65,13 +71,7 @@ internal sealed class RecipeCatalog(string folder, string programs)
 
     private RecipeFile[] ReadPrograms()
     {
-        RecipeFile[] files =
-        [
-            .. from architecture in NodeArchitecture.All
-            let path = Path.Combine(programs, architecture.Runtime, RecipeProgram.Name)
-            where File.Exists(path)
-            select new RecipeFile(RecipeProgram.PathFor(architecture), File.ReadAllBytes(path)),
-        ];
+        RecipeFile[] files = [.. NodeArchitecture.All.Select(ReadProgram).OfType<RecipeFile>()];
         return files.Length > 0
             ? files
             : throw new ReleaseException(

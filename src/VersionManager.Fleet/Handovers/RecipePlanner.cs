@@ -1,0 +1,54 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Recipes;
+using VersionManager.Fleet.Releases;
+using VersionManager.Fleet.Ssh;
+
+namespace VersionManager.Fleet.Handovers;
+
+/// <summary>Asks a node for a recipe's plan, and uploads the recipes' program if the node lacks it.</summary>
+internal sealed class RecipePlanner(VmNode node, string application, CancellationToken cancellation)
+{
+    /// <param name="request">Its script is the recipe's <c>host.sh</c>.</param>
+    public async Task<PlannedHandover> PlanAsync(HandoverRequest request)
+    {
+        NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
+        RecipeFile file =
+            RecipeCatalog.BuiltIn.ReadProgram(NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64)
+            ?? throw NodeErrorKind.HandoverFailed.At(
+                node.Name,
+                $"the module has no {RecipeProgram.Name} for {info.Architecture}. Install a module that supports this node."
+            );
+        var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
+        string script = program.Find + request.Script;
+        try
+        {
+            return await AskAsync(script).ConfigureAwait(false);
+        }
+        catch (ProblemException error) when (error.Message.Contains(HostProgram.Missing, StringComparison.Ordinal))
+        {
+            string upload = await UploadAsync(file).ConfigureAwait(false);
+            try
+            {
+                PlannedHandover planned = await AskAsync(program.Install(upload) + script).ConfigureAwait(false);
+                return planned with { Request = planned.Request with { Script = script } };
+            }
+            finally
+            {
+                await node.Connection.RunAsync($"rm -f {ShellText.Quote(upload)}", null, cancellation).ConfigureAwait(false);
+            }
+        }
+
+        Task<PlannedHandover> AskAsync(string text) =>
+            PlannedHandover.OfAsync(node, application, request with { Script = text }, cancellation);
+    }
+
+    private async Task<string> UploadAsync(RecipeFile file)
+    {
+        using var content = new MemoryStream(file.Content);
+        RemoteResult result = await node.Connection.RunAsync(HostProgram.Upload, content, cancellation).ConfigureAwait(false);
+        // A login script may print lines of its own first.
+        return result.ExitStatus == 0
+            ? result.Output.TrimEnd().Split('\n')[^1]
+            : throw NodeErrorKind.HandoverFailed.At(node.Name, $"the upload of {RecipeProgram.Name} failed: {result.Reason}");
+    }
+}
