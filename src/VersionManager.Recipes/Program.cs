@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Etcd;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql;
@@ -12,7 +13,7 @@ if (args is not [string recipe, string command, .. string[] arguments])
 }
 
 Libc.SetUmask(0b000_111_111);
-var hook = Hook.OfThisProcess();
+var hook = Hook.OfThisProcess(command == HostPhases.Command ? Console.Error : Console.Out);
 return hook.Run(() =>
     recipe switch
     {

@@ -22,13 +22,13 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     /// <summary>A variable, or null if it is absent or empty.</summary>
     public string? this[string name] => variables.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
 
-    public static Hook OfThisProcess() =>
+    public static Hook OfThisProcess(TextWriter output) =>
         new(
             Environment
                 .GetEnvironmentVariables()
                 .Cast<DictionaryEntry>()
                 .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""),
-            Console.Out
+            output
         );
 
     /// <summary>Whether an exception comes from the surroundings rather than from a defect of this program.</summary>

@@ -1,0 +1,49 @@
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Hosts;
+
+/// <summary>The decisions about paths that all imports and exports share.</summary>
+internal static class HostRules
+{
+    public static readonly Rule SpecialPath = Rule.Refusal("'{path}' must be an absolute path without special characters.");
+
+    public static readonly Rule Occupied = Rule.Refusal("{path} exists already.", "Move it away.");
+
+    /// <summary>Refuses paths that would need quoting in a unit, a configuration file or VM_STATE.</summary>
+    public static IEnumerable<Finding> Plain(params IEnumerable<string> paths) =>
+        from path in paths
+        where path is not ['/', _, ..] || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_./+@-".Contains(c))
+        select SpecialPath.Of(path);
+}
+
+/// <summary>The mount points of a server's data and of the node's data folder.</summary>
+internal sealed record DataDisk(string Mount, string NodeMount)
+{
+    public static readonly Rule OtherDisk = Rule.Warning(
+        "The data is on {mount}, but later versions keep theirs in the node's data folder.",
+        "To choose their disk, run Set-AppFolder {application} Disk before you publish one."
+    );
+
+    public static DataDisk Observe(string data) => new(Host.MountOf(data), Host.MountOf(Host.NodeData));
+
+    public IEnumerable<Finding> Check(string application) => Mount == NodeMount ? [] : [OtherDisk.Of(Mount, application)];
+}
+
+/// <summary>The folder of a server's Unix socket, and whether every user can enter it.</summary>
+internal sealed record SocketFolder(string Path, bool IsOpen)
+{
+    public static readonly Rule SocketGuardedByFolder = Rule.Refusal(
+        "Only the mode of {folder} keeps other users from the server's socket, and a guest's socket is in another folder.",
+        "Restrict the socket's own mode, or open that folder."
+    );
+
+    public static SocketFolder Observe(string path) =>
+        new(
+            path,
+            Host.Command("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "test", "-x", path).TryText() is not null
+        );
+
+    /// <param name="socketMode">In octal.</param>
+    public IEnumerable<Finding> Check(string socketMode) =>
+        !IsOpen && socketMode is [.., '2' or '3' or '6' or '7'] ? [SocketGuardedByFolder.Of(Path)] : [];
+}

@@ -1,0 +1,69 @@
+using System.Reflection;
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Tests;
+
+/// <summary>The manual's tables come from the declared rules and options. With VM_UPDATE_DOCS=1, these tests write them.</summary>
+public sealed class ManualTests
+{
+    private static readonly string[] Recipes = ["Etcd", "Mysql", "Postgresql", "Redis"];
+
+    public static TheoryData<string> Groups => ["Shared", .. Recipes];
+
+    public static TheoryData<string> WithOptions => [.. Recipes];
+
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Rules_HaveDistinctIds_ThatTheirTestsName(string recipe)
+    {
+        string[] ids = [.. Declared<Rule>(recipe).Select(rule => rule.Id)];
+        string tests = string.Concat(Directory.GetFiles(Path.Join(Recorded.Project, recipe), "*.cs").Select(File.ReadAllText));
+        string[] untested = [.. ids.Where(id => !Regex.IsMatch(tests, $@"\b{id}\b"))];
+
+        Assert.NotEmpty(ids);
+        Assert.Distinct(Declared<Rule>(recipe).Union(Declared<Rule>("Shared")).Select(rule => rule.Id));
+        Assert.True(untested is [], $"No test in {recipe} names {string.Join(", ", untested)}.");
+    }
+
+    [Theory]
+    [MemberData(nameof(Groups))]
+    public void Findings_AreThoseInTheManual(string recipe) =>
+        CheckTable(
+            $"findings/{recipe}",
+            "| id | severity | finding |",
+            from rule in Declared<Rule>(recipe)
+            orderby rule.Severity descending, rule.Id
+            let text = Regex.Replace(Regex.Replace(rule.Text, @"[|*<\\]", @"\$0"), @"\{([a-zA-Z]+)\}", "*$1*")
+            select $"| `{rule.Id}` | {rule.Severity.ToString().ToLowerInvariant()} | {text} |"
+        );
+
+    [Theory]
+    [MemberData(nameof(WithOptions))]
+    public void Options_AreThoseInTheManual(string recipe) =>
+        CheckTable(
+            recipe,
+            "| variable | default | meaning |",
+            from option in Declared<Option>(recipe)
+            select $"| `{option.Name}` |{(option.Default is null ? "" : $" `{option.Default}`")} | {option.Meaning} |"
+        );
+
+    private static IEnumerable<T> Declared<T>(string recipe) =>
+        from type in typeof(Rule).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)
+        where Recipes.Intersect(type.Namespace?.Split('.') ?? []).SingleOrDefault("Shared") == recipe
+        from field in type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic)
+        where field.FieldType == typeof(T)
+        select (T)field.GetValue(null)!;
+
+    private static void CheckTable(string page, string header, IEnumerable<string> rows)
+    {
+        string path = Path.GetFullPath($"../../docs/recipes/{page.ToLowerInvariant()}.md", Recorded.Project);
+        string text = File.ReadAllText(path);
+        var table = new Regex($@"{Regex.Escape(header)}\n(\|.*\n)*");
+        string expected = string.Join('\n', [header, "| --- | --- | --- |", .. rows, ""]);
+        if (Environment.GetEnvironmentVariable("VM_UPDATE_DOCS") == "1")
+            File.WriteAllText(path, text = table.Replace(text, _ => expected, 1));
+        Assert.True(table.Match(text).Value == expected, $"A table in {path} is out of date. Run ./build.sh document.");
+    }
+}

@@ -1,0 +1,52 @@
+using VersionManager.Recipes.Hosts;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class HostRulesTests
+{
+    private const string InNode = "/var/lib/vmproxy/guests/db/2.0/state/0";
+
+    [Theory]
+    [InlineData("/var/lib/db-2.0+a@b_c", "")]
+    [InlineData("/", "SpecialPath")]
+    [InlineData("data", "SpecialPath")]
+    [InlineData("/my data", "SpecialPath")]
+    [InlineData("/data\n", "SpecialPath")]
+    public void Plain_RefusesWhatNeedsQuoting(string path, string ids) => Assert.Equal(ids, HostRules.Plain(path).Ids());
+
+    [Theory]
+    [InlineData("/", "")]
+    [InlineData("/srv", "OtherDisk")]
+    public void DataDisk_WarnsOfAnotherMount(string mount, string ids) =>
+        Assert.Equal(ids, new DataDisk(mount, "/").Check("db").Ids());
+
+    [Theory]
+    [InlineData(false, "0777", "SocketGuardedByFolder")]
+    [InlineData(false, "0775", "")]
+    [InlineData(true, "777", "")]
+    public void SocketFolder_RefusesIfOnlyItsModeProtects(bool isOpen, string mode, string ids) =>
+        Assert.Equal(ids, new SocketFolder("/run/db", isOpen).Check(mode).Ids());
+
+    [Theory]
+    [InlineData("/srv/vmproxy-state/db/2.0/0", true, "/srv/db-2.0")]
+    [InlineData("/srv/own", true, "/srv/own")]
+    [InlineData(InNode, false, "/var/lib/db-2.0")]
+    public void ExportFolder_StaysOnItsDisk(string state, bool isWritable, string target) =>
+        Assert.Equal(target, ExportFolder.Choose(state, "db-2.0", isWritable, "/var/lib"));
+
+    [Theory]
+    [InlineData("/", true, "")]
+    [InlineData("/", false, "UnreachableData")]
+    [InlineData("/var/lib/vmproxy", true, "ImmovableData")]
+    public void ExportFolder_RefusesWhatCannotMove(string mount, bool isReachable, string ids) =>
+        Assert.Equal(ids, new ExportFolder(InNode, mount, "/var/lib/db", isReachable).Check(new("db", "db")).Ids());
+
+    [Fact]
+    public void Listener_ReadsBothFamiliesAndUnixSockets() =>
+        Assert.Equal(
+            [("/tmp/a b.sock", 0, false), ("127.0.0.1", 25432, false), ("*", 25433, true), ("::1", 25434, false)],
+            from listener in Listener.Parse(Recorded.Text("Shared/ss.txt"))
+            orderby listener.Port
+            select (listener.Address, listener.Port, listener.Serves("10.0.0.1"))
+        );
+}
