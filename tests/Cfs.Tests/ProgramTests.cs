@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using System.Net;
-using System.Net.Sockets;
 using Cfs.DHash;
 using Cfs.Model;
 
@@ -12,7 +10,7 @@ public sealed class ProgramTests : IDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly TestFolder folder = new();
     private readonly string host = $"127.{Random.Shared.Next(1, 255)}.{Random.Shared.Next(1, 255)}.1";
-    private readonly string gateway = $"http://127.0.0.1:{FreePort()}";
+    private readonly string gateway = $"http://127.0.0.1:{FreePort.Reserve()}";
 
     public void Dispose() => folder.Dispose();
 
@@ -79,7 +77,7 @@ public sealed class ProgramTests : IDisposable
         );
         await WaitUntilHealthyAsync(node);
 
-        using var client = Start("client", "--gateway", $"http://{host}:{FreePort()}", gateway, "--pause", "10");
+        using var client = Start("client", "--gateway", $"http://{host}:{FreePort.Reserve()}", gateway, "--pause", "10");
         var lines = new List<string>();
         while (
             lines.Count(l => l.Contains("\"file\"", StringComparison.Ordinal)) < 3
@@ -114,13 +112,6 @@ public sealed class ProgramTests : IDisposable
         await FailAsync("is no key", "get", "nonsense", "--gateway", gateway);
         await FailAsync("invalid IP", "serve", "--address", "nonsense");
         await FailAsync("VM_PREDECESSOR_STATE", "migrate", "--gateway", gateway);
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Any, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private async Task WaitUntilHealthyAsync(Process node)

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using System.Text;
 
 namespace IrisLog.Tests;
@@ -67,12 +65,7 @@ public sealed class ProgramTests : IDisposable
         Assert.Contains(reason, error, StringComparison.Ordinal);
     }
 
-    private static Uri Gateway()
-    {
-        using var listener = new TcpListener(IPAddress.Any, 0);
-        listener.Start();
-        return new Uri($"http://127.0.0.1:{((IPEndPoint)listener.LocalEndpoint).Port}");
-    }
+    private static Uri Gateway() => new($"http://127.0.0.1:{FreePort.Reserve()}");
 
     private Process Serve(int number, Uri gateway, string hierarchy) =>
         Start(

@@ -42,10 +42,7 @@ Describe 'etcd compared with a server that is not switched' -Tag DataSafety {
         # Returns the process and its client endpoint.
         function Start-Reference {
             param([hashtable] $Settings)
-            $listeners = 1, 2 | ForEach-Object { [Net.Sockets.TcpListener]::new([ipaddress]::Loopback, 0) }
-            $listeners.ForEach('Start')
-            $client, $peer = $listeners.ForEach({ "$($_.LocalEndpoint)" })
-            $listeners.ForEach('Stop')
+            $client, $peer = 1, 2 | ForEach-Object { "127.0.0.1:$(Get-FreePort)" }
             $arguments = "--data-dir=$TestDrive/$(New-Guid)", "--listen-client-urls=http://$client", '--unsafe-no-fsync',
                 "--advertise-client-urls=http://$client", "--listen-peer-urls=http://$peer", '--election-timeout=500'
             $with = @{ Environment = $Settings; WorkingDirectory = "$($demo.Folder)/1.0" }

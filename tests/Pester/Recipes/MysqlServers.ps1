@@ -5,10 +5,7 @@ Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.
 
 function New-Server([string] $Version, [string[]] $Config = @(), [hashtable] $Older) {
     $folder = [IO.Directory]::CreateTempSubdirectory('mysql-').FullName
-    $listener = [Net.Sockets.TcpListener]::new([ipaddress]::Loopback, 0)
-    $listener.Start()
-    $port = $listener.LocalEndpoint.Port
-    $listener.Stop()
+    $port = Get-FreePort
     Copy-Item (Get-RepositoryScript 'cutover/mysql/my.cnf') $folder
     Add-Content "$folder/my.cnf" (@('user = root', 'bind-address = 127.0.0.1', "port = $port") + $Config)
     $variables = @{

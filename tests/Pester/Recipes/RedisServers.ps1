@@ -7,25 +7,6 @@ Copy-Item "$PSScriptRoot/../../../module/recipes/redis" $script:Recipe -Recurse
 $null = New-Item -ItemType SymbolicLink "$script:Recipe/bin/$(uname -m)/vmrecipe" -Target (Get-BuiltFile vmproxy/vmrecipe) -Force
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
 $script:AwkwardSecret = 'a "b\c'' $(d) &' + "`u{e9}"
-$script:LastPort = 20000
-$script:Reservations = [Collections.Generic.List[Net.Sockets.UdpClient]]::new()
-
-function Get-TakenPort {
-    [Net.NetworkInformation.IPGlobalProperties]::GetIPGlobalProperties().GetActiveTcpListeners() | ForEach-Object Port
-}
-
-# Ports stay below the ephemeral range, where any connection could take one before its server starts or restarts.
-# Holding the UDP port of the same number keeps other suites away while the server is down.
-function Get-FreePort {
-    $taken = Get-TakenPort
-    while (++$script:LastPort -lt 32768) {
-        if ($script:LastPort -in $taken) { continue }
-        try { $script:Reservations.Add([Net.Sockets.UdpClient]::new([IPEndpoint]::new([ipaddress]::Loopback, $script:LastPort))) }
-        catch [Net.Sockets.SocketException] { continue }
-        return $script:LastPort
-    }
-    throw 'No port is free.'
-}
 
 # Describes a server. Release 1.0 is Debian's Redis, 2.0 is Valkey, and 3.0 is Redis 8.
 function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [string] $Secret = $script:AwkwardSecret) {

@@ -6,7 +6,7 @@ $ErrorActionPreference = 'Stop'
 Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
 
 $parts = 'Repository', 'TestedModule', 'TestFleet', 'TestRelease', 'TestImage', 'FakeNode', 'FakeAnswer', 'FakeList', 'Session',
-    'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide'
+    'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide', 'Port'
 foreach ($part in $parts) {
     . (Join-Path $PSScriptRoot "$part.ps1")
 }

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using VersionManager.Contracts.Releases;
-using VersionManager.ProxyService.Tests.Gateways;
 
 namespace VersionManager.ProxyService.Tests.Fakes;
 
@@ -9,7 +8,7 @@ internal static class WebRelease
 {
     public static TestRelease Of(string version, Func<ReleaseManifest, ReleaseManifest>? change = null)
     {
-        using var section = JsonDocument.Parse($$"""{"listen":"tcp/{{GatewayNode.FreePort()}}","upstream":8000}""");
+        using var section = JsonDocument.Parse($$"""{"listen":"tcp/{{FreePort.Reserve()}}","upstream":8000}""");
         GatewayManifest gateway = ReleaseManifestReader.ReadGateway(section.RootElement);
         change ??= same => same;
         return TestRelease.Of("web", version, manifest => change(manifest with { Ports = [], State = [], Gateway = gateway }));

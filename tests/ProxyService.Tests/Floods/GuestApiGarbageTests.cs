@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using System.Net.Sockets;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.TestNetwork;
 
@@ -13,7 +12,7 @@ public sealed class GuestApiGarbageTests
     public async Task Garbage_AtTheGuestApi_DisturbsNoRequestAndLeavesNoConnection()
     {
         var garbage = new Garbage();
-        IPEndPoint address = new(IPAddress.Loopback, FreePort());
+        IPEndPoint address = new(IPAddress.Loopback, FreePort.Reserve());
         await using NodeHarness node = await NodeHarness.StartAsync(
             new FakePeers(),
             "10.0.0.1",
@@ -48,11 +47,4 @@ public sealed class GuestApiGarbageTests
             "=",
             port.ToString(CultureInfo.InvariantCulture)
         );
-
-    private static int FreePort()
-    {
-        using Socket socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 }

@@ -36,7 +36,7 @@ public sealed class GatewayHttpsTests : IAsyncLifetime
     [InlineData(true, "1.1")]
     public async Task LateRequest_AfterAHandover_KeepsSchemeAndClient(bool isHttpsOnly, string httpVersion)
     {
-        int port = isHttpsOnly ? _node.Port : GatewayNode.FreePort();
+        int port = isHttpsOnly ? _node.Port : FreePort.Reserve();
         await SetAsync(new SetGatewayRequest(_pem, HttpsPort: port));
         await RunEchoAsync();
         using HttpClient open = Connect(port, httpVersion);

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Net.Sockets;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.GatewayFakes;
@@ -21,7 +19,7 @@ internal sealed class GatewayNode : IAsyncDisposable
 
     private GatewayNode()
     {
-        Port = FreePort();
+        Port = FreePort.Reserve();
         // On nodes the gateway is one file; here it needs the runtime beside it.
         Program = Path.Combine(_root, "vmgateway");
         WriteProgram();
@@ -71,13 +69,6 @@ internal sealed class GatewayNode : IAsyncDisposable
         var node = new GatewayNode();
         await node.StartDaemonAsync();
         return node;
-    }
-
-    public static int FreePort()
-    {
-        using var probe = new TcpListener(IPAddress.Any, 0);
-        probe.Start();
-        return ((IPEndPoint)probe.LocalEndpoint).Port;
     }
 
     public async Task StartDaemonAsync() =>
