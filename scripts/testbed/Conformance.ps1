@@ -51,24 +51,47 @@ function Invoke-UnderWriter {
     param([hashtable] $Test, [scriptblock] $Action)
     $addresses = @($Test.Hosts | ForEach-Object Address)
     $first = $Test.Next
-    $request = {
-        param([string] $Address, [int] $Number, [string] $Write, [long] $First, [string[]] $Addresses)
-        & ([scriptblock]::Create($Write)) $Address ($First + $Number * $Addresses.Count + $Addresses.IndexOf($Address))
+    # Every third request changes the next write that has not been changed, and so lags behind: a copy may have that write.
+    $describe = {
+        param([int] $Number, [string[]] $Kinds)
+        if ($Number % 3 -or -not $Kinds) { return 'Write', 0 }
+        $change = $Number / 3 - 1
+        $Kinds[$change % $Kinds.Count], ($change + ($change -shr 1) + 1)
     }
-    $arguments = "$($Test.Write)", $first, $addresses
+    $request = {
+        param([string] $Address, [int] $Number, [hashtable] $Plan)
+        $kind, $earlier = & ([scriptblock]::Create($Plan.Describe)) $Number $Plan.Kinds
+        $values = @(@{ Write = $Number; Delete = $earlier; Update = $earlier, $Number }[$kind] |
+                ForEach-Object { $Plan.First + $_ * $Plan.Addresses.Count + $Plan.Addresses.IndexOf($Address) })
+        & ([scriptblock]::Create($Plan[$kind])) $Address @values
+    }
+    $kinds = @('Update', 'Delete' | Where-Object { $Test[$_] })
+    $arguments = , @{
+        Describe = "$describe"; Kinds = $kinds; First = $first; Addresses = $addresses
+        Write = "$($Test.Write)"; Update = "$($Test.Update)"; Delete = "$($Test.Delete)"
+    }
     $clients = @(Invoke-VmTestClient $Test.Hosts $request -During $Action -ArgumentList $arguments -TimeoutSeconds 300)
     $problems = foreach ($index in 0..($clients.Count - 1)) {
         $client = $clients[$index]
         $sent = $client.Succeeded + $client.Failed
         $Test.Next = [math]::Max($Test.Next, $first + ($sent + 1) * $addresses.Count)
-        $client.Acknowledged | ForEach-Object { $null = $Test.Acknowledged[$index].Add($first + $_ * $addresses.Count + $index) }
+        $acknowledged = [Collections.Generic.HashSet[int]]::new([int[]]$client.Acknowledged)
+        foreach ($number in 1..$sent) {
+            $kind, $earlier = & $describe $number $kinds
+            $new, $old = $number, $earlier | ForEach-Object { $first + $_ * $addresses.Count + $index }
+            # The outcome is unknown if a change, or the write before it, has failed.
+            if ($kind -ne 'Write' -and -not $Test.Acknowledged[$index].Remove($old)) { continue }
+            if (-not $acknowledged.Contains($number)) { continue }
+            if ($kind -ne 'Write') { $null = $Test.Removed[$index].Add($old) }
+            if ($kind -ne 'Delete') { $null = $Test.Acknowledged[$index].Add($new) }
+        }
         if ($client.Acknowledged[-1] -ne $sent) { "The last write failed: $($client.Errors[-1])" }
         Compare-History -Test $Test -Index $index
     }
     @{ Writes = ($clients.Succeeded | Measure-Object -Sum).Sum; Problems = @($problems) }
 }
 
-# Names the writes that a host has lost or stored twice. Each is named once.
+# Names the writes that a host has lost, stored twice or brought back. Each is named once.
 function Compare-History {
     param([hashtable] $Test, [int] $Index)
     $machine = $Test.Hosts[$Index]
@@ -77,8 +100,24 @@ function Compare-History {
             Where-Object { $Test.Duplicates.Add("$Index $_") })
     $lost = @($Test.Acknowledged[$Index].Where({ -not $stored.Contains($_) }))
     $Test.Acknowledged[$Index].IntersectWith($stored)
+    $back = @($stored.Where({ $Test.Removed[$Index].Remove($_) }))
+    if ($back) { "$($machine.Name) still has $($back.Count) numbers that were updated or deleted, such as $($back[0])." }
     if ($lost) { "$($machine.Name) has lost $($lost.Count) acknowledged writes, such as $($lost[0])." }
     if ($twice) { "$($machine.Name) has stored $($twice.Count) writes twice, such as $($twice[0])." }
+}
+
+# Aborts switches after their final copy, without a client, and returns what that has changed in the source.
+function Invoke-RepeatedAbort {
+    param([hashtable] $Test, [hashtable] $Victim, [hashtable] $To)
+    $read = { "$($Test.Hosts | ForEach-Object { & $Test.Read $_.Address | Sort-Object })" }
+    $before = & $read
+    foreach ($count in 1..$Test.Aborts) {
+        $fault = "$($Test.Cases)-$count final KilledAtEnd"
+        $null = VersionManager\Set-AppSetting @Victim -Name CUTOVER_TEST_FAULT -Value $fault -WarningAction Ignore
+        $failure = Invoke-TestSwitch $Test $To
+        if ("$failure" -notmatch 'status 137') { return "Switch $count of a series did not end with its killed copy. $failure" }
+    }
+    if ((& $read) -ne $before) { "$($Test.Aborts) aborted switches have changed the source." }
 }
 
 # Switches with a fault on one host, and again if that aborts the switch. The history is checked after each attempt.
@@ -86,6 +125,7 @@ function Invoke-CutoverCase {
     param([hashtable] $Test, [string] $Phase, [string] $Fault, [hashtable] $From, [hashtable] $To)
     $id = $Test.Cases++
     $victim = @{ Application = $To.application; Node = $Test.Hosts[$id % $Test.Hosts.Count].Name; ErrorAction = 'Stop' }
+    $problems = @(if ($Test.Aborts -and "$Phase $Fault" -eq 'final KilledAtEnd') { Invoke-RepeatedAbort $Test $victim $To })
     $null = VersionManager\Set-AppSetting @victim -Name CUTOVER_TEST_FAULT -Value "$id $Phase $Fault" -WarningAction Ignore
     $attempt = @{ Failure = $null; HasRun = $Fault -eq 'None' }
     $owner = switch ($Phase) { deactivate { $From } activate { $To } default { $Test.Newer } }
@@ -98,7 +138,7 @@ function Invoke-CutoverCase {
         })
     $failure = $attempt.Failure
     $mayFail = $Fault -like 'Killed*' -and $attempt.HasRun
-    $problems = @(if (-not $attempt.HasRun) { "The hook did not run in phase $Phase." })
+    if (-not $attempt.HasRun) { $problems += "The hook did not run in phase $Phase." }
     if ($failure) {
         if (-not $mayFail) { $problems += "The switch failed: $failure" }
         $rounds += Invoke-UnderWriter $Test { $attempt.Failure = Invoke-TestSwitch $Test $To }

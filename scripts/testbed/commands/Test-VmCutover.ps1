@@ -5,7 +5,7 @@
     Publishes copies of the releases to testbed hosts, and switches between them: first without a fault, then with each fault in
     each phase that has a hook, in both directions. A hook is killed halfway, killed when it has done its work, or run twice. A
     switch that a kill has aborted must succeed the next time. After every attempt the hosts must accept writes, and have each
-    acknowledged write exactly once.
+    acknowledged write exactly once. A series of aborted switches must leave the source unchanged.
 
     The hosts must be connected and have a daemon without allowed signers. The guests need /bin/sh, mkdir, seq and sleep.
 .EXAMPLE
@@ -50,12 +50,25 @@ function Test-VmCutover {
         [string[]] $Phase = @($script:hookPhases.Keys),
 
         # The pause limit, as for Switch-AppVersion. It must allow for a hook that runs twice.
-        [string] $MaxPause = '1m'
+        [string] $MaxPause = '1m',
+
+        # Replaces a stored number. Its arguments are a host's address, the stored number and the new one.
+        [scriptblock] $Update,
+
+        # Deletes a stored number. Its arguments are a host's address and the number.
+        [scriptblock] $Delete,
+
+        # How many switches in a row are aborted after their final copy, in each direction.
+        [ValidateRange(0, 1000)]
+        [int] $Aborts = 25
     )
+    if (-not $Update -and -not $Delete) { Write-Warning 'Without -Update and -Delete, a hook that only adds data passes.' }
     $folder = [IO.Directory]::CreateTempSubdirectory('cutover-test-').FullName
     $test = @{
         Hosts = $Node; Write = $Write; Read = $Read; MaxPause = $MaxPause; Next = [long]0; Cases = 0; IsStuck = $false
         Acknowledged = @($Node | ForEach-Object { , [Collections.Generic.HashSet[long]]::new() })
+        Removed = @($Node | ForEach-Object { , [Collections.Generic.HashSet[long]]::new() })
+        Update = $Update; Delete = $Delete; Aborts = $Aborts
         Duplicates = [Collections.Generic.HashSet[string]]::new()
     }
     try {

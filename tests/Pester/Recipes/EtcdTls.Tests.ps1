@@ -115,7 +115,7 @@ Describe 'A member whose release has the certificates, and names them in flags' 
             Read  = [scriptblock]::Create("$etcdctl get --prefix n --print-value-only")
         }
 
-        $cases = Test-VmCutover $demo.Hosts (New-TlsRelease 1.0).Path (New-TlsRelease 2.0).Path @test
+        $cases = Test-VmCutover $demo.Hosts (New-TlsRelease 1.0).Path (New-TlsRelease 2.0).Path @test -Aborts 3
 
         $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault): $($_.Problems)" } | Should -BeNullOrEmpty
         $cases | Should -HaveCount 56

@@ -34,7 +34,7 @@ Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
         $cases = Use-VmTestbed -Nodes 1 {
             param($hosts)
             $null = $hosts | Connect-VmNode | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
-            Test-VmCutover $hosts @folders @test
+            Test-VmCutover $hosts @folders @test -Aborts 3
         }
         $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
             Should -BeNullOrEmpty

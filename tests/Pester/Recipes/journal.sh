@@ -11,6 +11,7 @@ serve)
     read -r command words
     case $command in
     add) echo "$words" >>"$VM_STATE/list" ;;
+    change) read -r old new <<<"$words" && sed -i "s/^$old\$/$new/; /^\$/d" "$VM_STATE/list" ;;
     load) echo "$words" >"$VM_STATE/list" ;;
     esac
     echo "$VM_VERSION: $(xargs <"$VM_STATE/list")"
