@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
 
@@ -10,7 +11,8 @@ internal static class HookOutput
     public const int LongestNote = 1800;
 
     private const int LongestWarning = 1000,
-        MaximalWarnings = 50;
+        MaximalWarnings = 50,
+        LoggedLines = 50;
     private const string WarningPrefix = "warning: ";
 
     /// <summary>What a check hook that succeeded has to say.</summary>
@@ -35,6 +37,12 @@ internal static class HookOutput
         string[] lines = Lines(result);
         return Shorten(lines.LastOrDefault(line => !IsWarning(line)) ?? lines.LastOrDefault() ?? "it wrote nothing.", limit);
     }
+
+    /// <summary>The lines for the daemon's log. The other hooks run every few seconds, or for single requests.</summary>
+    public static IEnumerable<string> ToLog(string hook, CommandResult result) =>
+        "check migrate reverse pause deactivate verify activate resume cleanup rejoin".Split(' ').Contains(hook)
+            ? Lines(result).TakeLast(LoggedLines).Select(line => TerminalText.EscapeLine(Shorten(line, LongestNote)))
+            : [];
 
     private static string[] Lines(CommandResult result) =>
         [

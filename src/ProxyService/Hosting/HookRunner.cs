@@ -7,7 +7,7 @@ using VersionManager.ProxyService.Settings;
 namespace VersionManager.ProxyService.Hosting;
 
 /// <summary>Runs hooks in guests. The guest host redacts secrets from their output.</summary>
-internal sealed class HookRunner(ReleaseStore store, IGuestHost guests, SettingStore settings)
+internal sealed partial class HookRunner(ReleaseStore store, IGuestHost guests, SettingStore settings, ILogger<HookRunner> log)
 {
     private const int TailLength = 4096;
 
@@ -51,7 +51,7 @@ internal sealed class HookRunner(ReleaseStore store, IGuestHost guests, SettingS
 
     /// <summary>Runs a hook that must exist, and returns how it ended.</summary>
     /// <exception cref="RefusalException">The hook could not be run.</exception>
-    public Task<CommandResult> ExecuteAsync(Hook hook, CancellationToken cancellation)
+    public async Task<CommandResult> ExecuteAsync(Hook hook, CancellationToken cancellation)
     {
         IReadOnlyList<string> arguments =
             hook.Command
@@ -70,10 +70,18 @@ internal sealed class HookRunner(ReleaseStore store, IGuestHost guests, SettingS
             Identity = hook.Identity,
             Progress = hook.Progress,
         };
-        return hook.Input is null
-            ? guests.RunAsync(hook.Guest, command, cancellation)
-            : StreamAsync(hook.Guest, command, cancellation);
+        CommandResult result = await (
+            hook.Input is null
+                ? guests.RunAsync(hook.Guest, command, cancellation)
+                : StreamAsync(hook.Guest, command, cancellation)
+        );
+        foreach (string line in HookOutput.ToLog(hook.Name, result))
+            Printed(log, hook.Guest, hook.Name, line);
+        return result;
     }
+
+    [LoggerMessage(EventIds.HookPrinted, LogLevel.Information, "{Version}, {Hook} hook: {Line}")]
+    private static partial void Printed(ILogger log, ReleaseKey version, string hook, string line);
 
     // Only a command that streams gets input, and its result has no output.
     private async Task<CommandResult> StreamAsync(ReleaseKey guest, GuestCommand command, CancellationToken cancellation)

@@ -56,6 +56,7 @@ internal static class EventIds
     public const int UpgradeQueued = 1310;
     public const int UpgradeWaitsForPeers = 1311;
     public const int UpgradePeersBehind = 1312;
+    public const int HookPrinted = 1313;
 
     public const int VersionRunning = 1400;
     public const int VersionStopping = 1401;

@@ -57,7 +57,12 @@ public sealed class MigrationGatewayTests : IDisposable
         _table = new MigrationTable(state, TimeProvider.System);
         _sources = new MigrationSources(_versions, _store, _guests, _gateways);
         var options = new MigrationOptions { Retry = new RetryPolicy(MaximalAttempts: 1) };
-        var hooks = new HookRunner(_store, _guests, new SettingStore(state, TimeProvider.System));
+        var hooks = new HookRunner(
+            _store,
+            _guests,
+            new SettingStore(state, TimeProvider.System),
+            NullLogger<HookRunner>.Instance
+        );
         TimeProvider clock = TimeProvider.System;
         NullLogger<MigrationRunner> log = NullLogger<MigrationRunner>.Instance;
         _runner = new MigrationRunner(
