@@ -98,8 +98,14 @@ public static class Parsers
     {
         string text = Encoding.UTF8.GetString(input);
         Check(
-            ProxyService.Handovers.UnitDifferences.NamesIn(text).All(name => text.Contains(name + "=", StringComparison.Ordinal)),
+            ProxyService
+                .Handovers.UnitDifferences.NamesIn(text)
+                .All(name => text.Replace(" ", "").Replace("\t", "").Contains(name + "=", StringComparison.Ordinal)),
             "Only the names of assignments are reported."
+        );
+        Check(
+            ProxyService.Handovers.UnitDirective.Parse("", text).All(directive => !directive.Value.Contains('\n')),
+            "A directive fits on one line of a drop-in."
         );
     }
 

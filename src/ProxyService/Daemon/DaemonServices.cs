@@ -11,6 +11,7 @@ using VersionManager.ProxyService.Events;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Metrics;
@@ -89,6 +90,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<PeerReleases>().Warnings,
             .. provider.GetRequiredService<FleetMembership>().Warnings,
             .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
+            .. provider.GetRequiredService<HandoverTable>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;
     }

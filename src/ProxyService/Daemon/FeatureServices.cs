@@ -231,6 +231,7 @@ internal static class FeatureServices
             .AddWith<HostShell>(parts.RunFolder)
             .AddWith<HostScript>(parts.Network.Address)
             .AddSingleton<SystemdUnits>()
+            .AddSingleton<ServiceWatch>()
             .AddWith<HostService>(parts.Network.Address)
             .AddWith<ExportedUnit>(parts.Network.Address)
             .AddSingleton<HandoverGuest>()

@@ -33,6 +33,8 @@ internal sealed class ExportSteps(
     public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
     {
         await follow.UnfollowAsync(record.Key, cancellation);
+        foreach (CarriedDirectives carried in await service.FindCarriedAsync(record.Key, record.Request, cancellation))
+            SystemdUnits.WriteDropIn(carried.Unit, CarriedDirectives.FileName, carried.DropIn);
         await service.BlockAsync(record, cancellation);
         foreach ((int index, string? path) in (record.Plan.State ?? []).Index())
         {
@@ -126,6 +128,7 @@ internal sealed class ExportSteps(
         if (record.Plan.WritesUnit != true)
             return;
         ExportedUnit.Delete(record.Key);
+        SystemdUnits.WriteDropIn(record.Plan.Unit!, CarriedDirectives.FileName, text: null);
         await service.UnblockAsync(record, cancellation);
     }
 }

@@ -101,11 +101,17 @@ internal sealed class HandoverGuest(
         }
         catch (RefusalException)
         {
-            // It has had no client. If it hangs, they must not wait for a stop timeout that may be an hour.
-            TimeSpan[] limits = [options.StopTimeout(context.Release), 2 * context.StartupTimeout!.Value];
-            await StopAsync(record.Key, limits.Min(), cancellation);
+            await AbandonAsync(record, cancellation);
             throw;
         }
+    }
+
+    /// <summary>Stops a guest that has had no client. If it hangs, they must not wait for a stop timeout of an hour.</summary>
+    public Task AbandonAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        Release release = store.Require(record.Key);
+        TimeSpan[] limits = [options.StopTimeout(release), 2 * TimeoutOf(record, release)];
+        return StopAsync(record.Key, limits.Min(), cancellation);
     }
 
     /// <summary>Waits for the version's activate or deactivate hook.</summary>

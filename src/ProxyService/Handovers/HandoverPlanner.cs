@@ -206,11 +206,18 @@ internal sealed class HandoverPlanner(
         if (request.Kind == HandoverKind.Import && all.Count > 0)
             plan = CompareUnits(application, request, plan, all);
         if (request.Kind == HandoverKind.Export)
-            return CheckState(new ReleaseKey(application, plan.Version!), WarnOfGateway(application, plan));
+        {
+            var key = new ReleaseKey(application, plan.Version!);
+            foreach (CarriedDirectives carried in await service.FindCarriedAsync(key, request with { Plan = plan }, cancellation))
+                plan = carried.AddTo(plan);
+            return CheckState(key, WarnOfGateway(application, plan));
+        }
         IReadOnlyList<string> wanted = plan.Ports ?? [];
         if (wanted.FirstOrDefault(port => !ManagedPort.TryParse(port, out _)) is { } wrong)
             throw Invalid($"'{TerminalText.EscapeLine(wrong)}' is not a port such as tcp/5432.");
         ports.CheckOwners(application, wanted.Select(ManagedPort.Parse));
+        foreach (string port in HostShell.HasSystemd ? wanted : [])
+            plan = (await service.FindOwnerAsync(application, port, cancellation))?.Check(plan) ?? plan;
         return wanted.Count > 0 && service.FindListener(wanted) is null
             ? throw Blocked(
                 $"No program of the host listens on {string.Join(", ", wanted)} at the node's address or at 127.0.0.1.",

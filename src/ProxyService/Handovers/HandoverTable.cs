@@ -22,6 +22,12 @@ internal sealed class HandoverTable
 
     public IReadOnlyList<HandoverRecord> All => _state.Handovers;
 
+    /// <summary>What unfinished handovers are waiting for.</summary>
+    public IEnumerable<string> Warnings =>
+        from record in All
+        where record is { IsOpen: true, Info.Obstacle: not null }
+        select $"The handover of {record.Key} is at its step {record.Info.Step}. {record.Info.Obstacle}";
+
     public HandoverRecord? Find(string application) => All.FirstOrDefault(record => record.Info.Application == application);
 
     public ImportOrigin? OriginOf(string application) =>

@@ -14,6 +14,8 @@ internal sealed class HostService(
     IPAddress address,
     HostShell shell,
     SystemdUnits units,
+    ServiceWatch watch,
+    HandoverTable table,
     ReleaseStore store,
     FolderGrants folders,
     TimeProvider clock
@@ -25,16 +27,43 @@ internal sealed class HostService(
     public static IReadOnlyList<string> PortsOf(ReleaseManifest release) => [.. release.Ports, .. release.Gateway?.Ports ?? []];
 
     /// <summary>The host's program that listens on one of the ports; null for none.</summary>
-    public string? FindListener(IEnumerable<string> ports) =>
-        HostSockets.FindHolder(ports.Select(ManagedPort.Parse).ToHashSet(), address)?.Program;
+    public string? FindListener(IEnumerable<string> ports) => FindHolder(ports)?.Program;
+
+    /// <summary>Who listens on a port of a host with systemd; null if nobody does.</summary>
+    public async Task<PortOwner?> FindOwnerAsync(string application, string port, CancellationToken cancellation) =>
+        FindHolder(port) is { } holder
+            ? new(port, holder.Program, await units.FindOwnerAsync(application, port, holder.Process, cancellation))
+            : null;
+
+    /// <summary>Pairs the units that an export creates with the imported ones. A unit that the operator names stays as it is.</summary>
+    public async Task<List<CarriedDirectives>> FindCarriedAsync(
+        ReleaseKey key,
+        HandoverRequest request,
+        CancellationToken cancellation
+    )
+    {
+        List<CarriedDirectives> pairs = [];
+        if (request is { Script: null, Plan.WritesUnit: not true } || table.OriginOf(key.Application) is not { } origin)
+            return pairs;
+        ReleaseManifest release = store.Require(key).Manifest;
+        foreach (
+            (string from, string to) in origin.Plan.Units().Zip(request.Plan!.Units()).Where(pair => pair.First != pair.Second)
+        )
+            pairs.Add(
+                new(
+                    await units.ReadAsync(key.Application, from, cancellation),
+                    await units.ReadAsync(key.Application, to, cancellation),
+                    release.Memory is null ? null : "Memory",
+                    release.Cpus is null ? null : "CPUQuota"
+                )
+            );
+        return pairs;
+    }
 
     /// <summary>The service's open TCP connections.</summary>
     public IReadOnlySet<IPEndPoint> Connections(ReleaseKey key)
     {
-        int[] ports =
-        [
-            .. PortsOf(key).Select(ManagedPort.Parse).Where(p => p.Protocol == TransportProtocol.Tcp).Select(p => p.Port),
-        ];
+        int[] ports = TcpPortsOf(key);
         return IPGlobalProperties
             .GetIPGlobalProperties()
             .GetActiveTcpConnections()
@@ -52,7 +81,7 @@ internal sealed class HostService(
     /// <summary>Whether the service runs, once earlier commands have ended.</summary>
     public async Task<bool> RunsAsync(HandoverRecord record, CancellationToken cancellation)
     {
-        await shell.RunAsync(record.Info.Application, ["true"], cancellation);
+        await WatchAsync(record, "an earlier command", shell.RunAsync(record.Info.Application, ["true"], cancellation));
         return IsUp(record.Key);
     }
 
@@ -65,7 +94,9 @@ internal sealed class HostService(
     {
         try
         {
-            await (
+            await WatchAsync(
+                record,
+                "the stop",
                 record.Plan.Unit is not null
                     ? InTurnAsync(
                         record.Plan.Units().Reverse(),
@@ -94,9 +125,13 @@ internal sealed class HostService(
         (string application, HostPlan plan) = (record.Info.Application, record.Plan);
         TimeSpan timeout = TimeoutOf(record);
         if (plan.Unit is not null)
-            await InTurnAsync(plan.Units(), unit => units.StartAsync(application, unit, timeout, cancellation));
+            await WatchAsync(
+                record,
+                "the start",
+                InTurnAsync(plan.Units(), unit => units.StartAsync(application, unit, timeout, cancellation))
+            );
         else if (!IsUp(record.Key))
-            await shell.RunDetachedAsync(application, plan.Start!, timeout, cancellation);
+            await WatchAsync(record, "the start", shell.RunDetachedAsync(application, plan.Start!, timeout, cancellation));
         string? obstacle = null;
         if (
             !await Polling.TryWaitAsync(
@@ -141,6 +176,22 @@ internal sealed class HostService(
         foreach (string name in names)
             await step(name);
     }
+
+    private Task WatchAsync(HandoverRecord record, string what, Task command)
+    {
+        // The operator's command may ask systemd to stop the listener.
+        IEnumerable<string?> own =
+            record.Plan.Unit is null && HostShell.HasSystemd
+                ? PortsOf(record.Key).Select(port => FindHolder(port) is { } holder ? UnitStatus.ServiceOf(holder.Process) : null)
+                : record.Plan.Units();
+        return watch.WaitAsync(record, [.. own.OfType<string>()], TcpPortsOf(record.Key), what, command);
+    }
+
+    private (ManagedPort Port, string Program, int Process)? FindHolder(params IEnumerable<string> ports) =>
+        HostSockets.FindHolder(ports.Select(ManagedPort.Parse).ToHashSet(), address);
+
+    private int[] TcpPortsOf(ReleaseKey key) =>
+        [.. PortsOf(key).Select(ManagedPort.Parse).Where(p => p.Protocol == TransportProtocol.Tcp).Select(p => p.Port)];
 
     private TimeSpan TimeoutOf(HandoverRecord record) => HandoverGuest.TimeoutOf(record, store.Require(record.Key));
 

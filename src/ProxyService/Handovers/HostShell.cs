@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Settings;
 
@@ -14,6 +15,12 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
 
     /// <summary>Whether systemd manages this host.</summary>
     public static bool HasSystemd => Directory.Exists("/run/systemd/system");
+
+    /// <summary>Whether a process belongs to a command that is running, also one of an earlier daemon.</summary>
+    /// <exception cref="IOException">It has exited.</exception>
+    public bool IsRunning(string application, int process) =>
+        File.ReadAllText(FormattableString.Invariant($"/proc/{process}/cmdline")).Split('\0').Contains(LockOf(application))
+        || (ProcessStatus.Read(process) is { Parent: > 1 and var parent } && IsRunning(application, parent));
 
     /// <summary>Runs a phase of a recipe's script, and returns its output.</summary>
     /// <exception cref="RefusalException">It failed.</exception>
@@ -96,6 +103,8 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
         };
     }
 
+    private string LockOf(string application) => Path.Combine(runFolder, $"handover-{application}.lock");
+
     private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 
     // The lock outlives a daemon that is killed, so the next one waits for a command that is still running.
@@ -108,7 +117,7 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
         tools
             .RunAsync(
                 "flock",
-                ["--close", Path.Combine(runFolder, $"handover-{application}.lock"), "env", "--chdir=/", .. command],
+                ["--close", LockOf(application), "env", "--chdir=/", .. command],
                 input,
                 Timeout,
                 // Killing a start command would kill its server too.

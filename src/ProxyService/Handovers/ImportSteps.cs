@@ -18,6 +18,7 @@ internal sealed class ImportSteps(
     HandoverGateway gateway,
     HostService service,
     HostScript script,
+    HandoverTable table,
     FolderGrants folders,
     SettingStore settings,
     PortRegistry ports,
@@ -29,7 +30,12 @@ internal sealed class ImportSteps(
     TimeProvider clock
 ) : IHandoverSteps
 {
+    private static readonly TimeSpan ShortestHold = TimeSpan.FromSeconds(30);
+
     private IReadOnlySet<IPEndPoint> _pooled = new HashSet<IPEndPoint>();
+
+    // Spans all attempts of a revert.
+    private Task? _deadline;
 
     /// <inheritdoc/>
     public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
@@ -86,23 +92,25 @@ internal sealed class ImportSteps(
     public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)
     {
         ReleaseKey key = record.Key;
-        await guest.StopAsync(key, cancellation);
+        await guest.AbandonAsync(record, cancellation);
         if (versions.View.StateOf(key).ShallRun)
             versions.SetStopped(key);
-        if (record.HasPaused)
+        if (record.HasPaused && _deadline is not { IsCompleted: true })
             await gateway.StopAsync(record, cancellation);
-        // A service that still runs may be reachable only at its ports, which are held.
-        bool runs = await service.RunsAsync(record, cancellation);
-        if (!runs)
-            await script.TryRunAsync(record, "revert", cancellation);
-        // A reboot may have found the unit blocked.
-        if (record.HasPaused || !runs)
-            await service.StartAsync(record, cancellation);
-        // After a reboot, the version's restart is waiting.
-        await upgrades.TryCancelAsync(key, "its import has failed.");
-        ports.ReleaseAll(key);
-        await gateway.ReleaseAsync(record, toHost: true, cancellation);
-        await reconciler.WaitForRoutesAsync(cancellation);
+        TimeSpan limit = new[] { ShortestHold, HandoverGuest.TimeoutOf(record, store.Require(key)) }.Max();
+        _deadline ??= Task.Delay(limit, clock, CancellationToken.None);
+        Task<bool> restored = RestoreServiceAsync(record, cancellation);
+        // The service may itself be waiting for a held client. The guest has stopped, so only the service can get them.
+        if (await Task.WhenAny(_deadline, restored) == _deadline)
+        {
+            await ReleasePortsAsync(record, cancellation);
+            table.Warn(
+                key.Application,
+                $"The ports were released after {limit.TotalSeconds:0} s, before {record.Plan.DescribeService()} was back."
+            );
+        }
+        bool runs = await restored;
+        await ReleasePortsAsync(record, cancellation);
         if (runs)
             await script.TryRunAsync(record, "revert", cancellation);
         // A unit need not restart a server that has crashed meanwhile.
@@ -113,5 +121,26 @@ internal sealed class ImportSteps(
         // The operator may take one of them out of the service's configuration before the next attempt.
         foreach (string name in settings.EnvironmentOf(key.Application).Keys.Intersect(record.AddedSettings ?? []))
             settings.Remove(key.Application, name);
+    }
+
+    // Returns whether the service was still running. It may then be reachable only at its held ports, so the script must wait.
+    private async Task<bool> RestoreServiceAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        bool runs = await service.RunsAsync(record, cancellation);
+        if (!runs)
+            await script.TryRunAsync(record, "revert", cancellation);
+        // A reboot may have found the unit blocked.
+        if (record.HasPaused || !runs)
+            await service.StartAsync(record, cancellation);
+        return runs;
+    }
+
+    private async Task ReleasePortsAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        // After a reboot, the version's restart is waiting.
+        await upgrades.TryCancelAsync(record.Key, "its import has failed.");
+        ports.ReleaseAll(record.Key);
+        await gateway.ReleaseAsync(record, toHost: true, cancellation);
+        await reconciler.WaitForRoutesAsync(cancellation);
     }
 }

@@ -1,6 +1,4 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Kernel.Processes;
-using VersionManager.ProxyService.Folders;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Handovers;
@@ -36,9 +34,21 @@ internal sealed class SystemdUnits(HostShell shell)
 
     public async Task<UnitStatus> ReadAsync(string application, string unit, CancellationToken cancellation)
     {
-        string output = await shell.RunAsync(application, ["systemctl", "show", unit], cancellation);
-        return new UnitStatus(output.Split('\n').Select(line => line.Split('=', 2)).ToLookup(pair => pair[0], pair => pair[^1]));
+        var status = UnitStatus.Parse(await shell.RunAsync(application, ["systemctl", "show", unit], cancellation));
+        IEnumerable<string> files = status.Files.Where(file =>
+            File.Exists(file) && !file.EndsWith("-vmproxy.conf", StringComparison.Ordinal)
+        );
+        return status with { Directives = [.. files.SelectMany(file => UnitDirective.Parse(file, File.ReadAllText(file)))] };
     }
+
+    /// <summary>The unit for which a process listens on a port; null for none.</summary>
+    public async Task<string?> FindOwnerAsync(string application, string port, int process, CancellationToken cancellation) =>
+        process == 1
+            ? PortOwner.SocketUnit(
+                await shell.RunAsync(application, ["systemctl", "list-sockets", "--full", "--no-legend"], cancellation),
+                port
+            )
+            : UnitStatus.ServiceOf(process);
 
     // Units that require this one go on, and their connections wait.
     public Task StopAsync(string application, string unit, CancellationToken cancellation) =>
@@ -79,10 +89,23 @@ internal sealed class SystemdUnits(HostShell shell)
 
             """;
         AtomicFile.Write(marker, []);
-        AtomicFile.Write(Path.Combine(folder, DropIn), System.Text.Encoding.UTF8.GetBytes(text));
-        File.SetUnixFileMode(Path.Combine(folder, DropIn), (UnixFileMode)0b110_100_100);
-        FolderSync.Flush(Path.GetDirectoryName(folder)!);
+        WriteDropIn(unit, DropIn, text);
         await shell.RunAsync(application, ["systemctl", "daemon-reload"], cancellation);
+    }
+
+    /// <summary>Writes a drop-in, or deletes it if there is no text. It applies after the next block or unblock.</summary>
+    public static void WriteDropIn(string unit, string name, string? text)
+    {
+        string folder = Directory.CreateDirectory(FolderOf(unit)).FullName,
+            path = Path.Combine(folder, name);
+        if (text is null)
+        {
+            File.Delete(path);
+            return;
+        }
+        AtomicFile.Write(path, System.Text.Encoding.UTF8.GetBytes(text));
+        File.SetUnixFileMode(path, (UnixFileMode)0b110_100_100);
+        FolderSync.Flush(Path.GetDirectoryName(folder)!);
     }
 
     /// <summary>Removes what <see cref="BlockAsync"/> has added.</summary>
@@ -106,35 +129,4 @@ internal sealed class SystemdUnits(HostShell shell)
     }
 
     private static string FolderOf(string unit) => $"/etc/systemd/system/{unit}.d";
-}
-
-/// <summary>What systemd says about a unit.</summary>
-/// <param name="Properties">The lines of <c>systemctl show</c>, by name.</param>
-internal sealed record UnitStatus(ILookup<string, string> Properties)
-{
-    private static readonly string[] Restrictions = ["Transient", "RefuseManualStart", "RefuseManualStop"];
-
-    /// <summary>Its full name, also if it was named by an alias.</summary>
-    public string Id => this["Id"];
-
-    public string State => this["ActiveState"];
-
-    /// <summary>The property that keeps systemctl from stopping the unit and starting it again; null for none.</summary>
-    public string? FindRestartObstacle() =>
-        this["LoadState"] != "loaded" ? $"LoadState={this["LoadState"]}"
-        : Restrictions.FirstOrDefault(name => this[name] == "yes") is { } restriction ? $"{restriction}=yes"
-        : null;
-
-    /// <summary>Describes a process of another unit that uses one of the state folders; null for none.</summary>
-    public static string? FindOtherUser(List<UnitStatus> own, IEnumerable<FolderGrant> grants) =>
-        grants
-            .Where(grant => grant.Kind == FolderKind.State)
-            .Select(grant => FolderUsers.Find(HostPaths.Resolve(grant), process => own.Exists(unit => unit.Contains(process))))
-            .FirstOrDefault(user => user is not null);
-
-    /// <summary>A property's first value; empty if it has none.</summary>
-    public string this[string name] => Properties[name].FirstOrDefault("");
-
-    private bool Contains(int process) =>
-        File.ReadLines(FormattableString.Invariant($"/proc/{process}/cgroup")).Any(line => line.Split('/').Contains(Id));
 }

@@ -10,43 +10,48 @@ internal static partial class UnitDifferences
 {
     private const int GuestOpenFiles = 65536;
 
-    // Each property of systemctl show, with its value in a unit that does not set it.
-    private static readonly Dictionary<string, string> Resources = new()
-    {
-        ["AmbientCapabilities"] = "",
-        ["AppArmorProfile"] = "",
-        ["CPUAffinity"] = "",
-        ["CPUQuotaPerSecUSec"] = "infinity",
-        ["MemoryHigh"] = "infinity",
-        ["MemoryMax"] = "infinity",
-        ["Nice"] = "0",
-        ["OOMScoreAdjust"] = "0",
-        ["SupplementaryGroups"] = "",
-    };
-
-    // A recipe starts and stops its program in its own way.
-    private static readonly Dictionary<string, string> Procedures = new()
-    {
-        ["ExecStartPre"] = "",
-        ["ExecStartPost"] = "",
-        ["ExecStop"] = "",
-        ["ExecStopPost"] = "",
-        ["KillSignal"] = "15",
-        ["UMask"] = "0022",
-    };
-
     /// <summary>Adds the differences to the plan of an import.</summary>
     /// <param name="plan">The plan. Without a recipe, it has the release's user and variables.</param>
     /// <param name="unit">The running unit.</param>
-    /// <param name="hasRecipe">Whether a recipe has made the plan, and so has compared users and variables.</param>
+    /// <param name="hasRecipe">Whether a recipe has made the plan, and so has compared the users.</param>
     /// <param name="settings">The names of the application's settings.</param>
     public static HostPlan AddTo(HostPlan plan, UnitStatus unit, bool hasRecipe, IEnumerable<string> settings)
     {
-        List<string> lost = [.. Changed(unit, Resources), .. hasRecipe ? [] : Changed(unit, Procedures)];
-        if (unit["LimitNOFILESoft"] is var files && (files == "infinity" || Number(files) > GuestOpenFiles))
-            lost.Add($"LimitNOFILE={files}");
-        string? difference = lost.Count == 0 ? null : $"The guest does not get these from {unit.Id}: {string.Join(", ", lost)}.";
-        string[] variables = hasRecipe ? [] : [.. VariablesOf(unit).Except(plan.Environment?.Keys ?? []).Except(settings)];
+        ILookup<DirectiveKind, UnitDirective> set = UnitDirective
+            .InEffect(unit.Directives.Where(directive => directive.Section == "Service"))
+            .ToLookup(directive => directive.Kind);
+        // Other values may hold a password.
+        string[] lost =
+        [
+            .. from limit in set[DirectiveKind.Resource]
+            where limit.Name != "LimitNOFILE"
+            select $"{limit.Name}={(unit[limit.Name] is [_, ..] shown ? shown : limit.Value)}",
+            .. unit["LimitNOFILESoft"] is var files && (files == "infinity" || Number(files) > GuestOpenFiles)
+                ? [$"LimitNOFILE={files}"]
+                : Array.Empty<string>(),
+            .. set[DirectiveKind.Other].Select(directive => directive.Name),
+        ];
+        string[] carried =
+        [
+            .. settings,
+            .. plan.Environment?.Keys ?? [],
+            .. plan.Settings?.Keys ?? [],
+            .. plan.Secrets?.Keys ?? [],
+        ];
+        string?[] differences =
+        [
+            List($"The guest does not get these from {unit.Id}", lost),
+            List($"Neither the release nor a setting has these variables of {unit.Id}", VariablesOf(unit).Except(carried)),
+        ];
+        // A recipe runs its program in its own way, so it needs little of a package's unit.
+        string?[] changes =
+        [
+            .. hasRecipe ? differences : [],
+            List(
+                $"The guest's own isolation replaces that of {unit.Id}",
+                set[DirectiveKind.Sandbox].Select(directive => directive.Name)
+            ),
+        ];
         string user = unit["User"] is "" ? "root" : unit["User"];
         string?[] warnings =
         [
@@ -58,39 +63,34 @@ internal static partial class UnitDifferences
             unit["IPAddressDeny"] is ""
                 ? null
                 : $"The address filter of {unit.Id} (IPAddressDeny) does not apply to a guest. Use the host's firewall.",
-            hasRecipe ? null : difference,
-            variables is []
-                ? null
-                : $"Neither the release nor a setting has these variables of {unit.Id}: {string.Join(", ", variables)}.",
+            .. hasRecipe ? [] : differences,
             hasRecipe || NameOf(user) == NameOf(plan.User ?? user)
                 ? null
                 : $"{unit.Id} runs as {user}, but the release as {plan.User}, who will own new files.",
         ];
         return plan with
         {
-            Changes = hasRecipe && difference is not null ? [.. (plan.Changes ?? []).Union([difference])] : plan.Changes,
+            Changes = [.. (plan.Changes ?? []).Union(changes.OfType<string>())],
             Warnings = [.. (plan.Warnings ?? []).Union(warnings.OfType<string>())],
         };
     }
 
-    /// <summary>The variables that an environment file or a unit's <c>Environment</c> property sets.</summary>
-    public static IEnumerable<string> NamesIn(string text) =>
-        Assignment().Matches(text).Select(match => match.Groups["name"]).Where(name => name.Success).Select(name => name.Value);
+    /// <summary>The variables that an environment file sets.</summary>
+    public static IEnumerable<string> NamesIn(string text) => Names(FileLine().Matches(text));
 
-    // A command's arguments may hold a password.
-    private static IEnumerable<string> Changed(UnitStatus unit, Dictionary<string, string> defaults) =>
-        from property in defaults
-        let value = unit[property.Key]
-        where value.Length > 0 && value != property.Value
-        select property.Key.StartsWith("Exec", StringComparison.Ordinal) ? property.Key : $"{property.Key}={value}";
+    private static IEnumerable<string> Names(MatchCollection matches) =>
+        matches.Select(match => match.Groups["name"]).Where(name => name.Success).Select(name => name.Value);
+
+    private static string? List(string sentence, IEnumerable<string> names) =>
+        string.Join(", ", names) is [_, ..] list ? $"{sentence}: {list}." : null;
 
     private static IEnumerable<string> VariablesOf(UnitStatus unit) =>
         unit.Properties["EnvironmentFiles"]
             .Select(file => file.Split(" (ignore_errors=")[0])
             .Where(File.Exists)
             .Select(File.ReadAllText)
-            .Append(unit["Environment"])
-            .SelectMany(NamesIn);
+            .SelectMany(NamesIn)
+            .Concat(Names(Assignment().Matches(unit["Environment"])));
 
     private static string NameOf(string account) =>
         account.Split(':')[0] is var user && Number(user) is { } id ? HostUser.NameOf(id) : user;
@@ -98,14 +98,13 @@ internal static partial class UnitDifferences
     private static uint? Number(string text) =>
         uint.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out uint number) ? number : null;
 
-    // A match takes a whole comment or assignment, so that no part of a quoted value is taken for a name.
+    // A match takes a whole assignment, so that no part of a value is taken for a name.
     [GeneratedRegex(
-        """
-            ^\s*[\#;].*
-            | "(?<name>\w+)=(\\.|[^"\\])*"
-            | (?<name>\w+)=("(\\.|[^"\\])*" | '[^']*' | \S)*
-            """,
-        RegexOptions.IgnorePatternWhitespace | RegexOptions.Multiline | RegexOptions.ExplicitCapture
+        """^[ \t]*(?<name>\w+)[ \t]*=[ \t]*("(\\.|[^"\\])*"|'[^']*')*(\\\r?.|[^\n])*""",
+        RegexOptions.Multiline | RegexOptions.Singleline | RegexOptions.ExplicitCapture
     )]
+    private static partial Regex FileLine();
+
+    [GeneratedRegex("""("(?<name>\w+)=(\\.|[^"\\])*")|(?<name>\w+)=\S*""", RegexOptions.ExplicitCapture)]
     private static partial Regex Assignment();
 }

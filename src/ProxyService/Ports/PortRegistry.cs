@@ -209,7 +209,10 @@ internal sealed class PortRegistry
     private void CheckHost(IReadOnlyCollection<ManagedPort> ports)
     {
         ImmutableSortedDictionary<ManagedPort, PortEntry> known = Volatile.Read(ref _ports);
-        if (HostSockets.FindHolder(ports.Where(port => !known.ContainsKey(port)).ToHashSet(), _address) is (var port, var holder))
+        if (
+            HostSockets.FindHolder(ports.Where(port => !known.ContainsKey(port)).ToHashSet(), _address) is
+            (var port, var holder, _)
+        )
             throw new RefusalException(
                 ProblemCode.PortTaken,
                 $"{port} belongs to a program of the host itself: {holder}.",

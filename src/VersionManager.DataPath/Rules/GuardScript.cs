@@ -47,6 +47,7 @@ internal static class GuardScript
                 socket mark {{PacketMarks.Proxy}} accept
                 # What guests send to other hosts, on its way to the daemon.
                 meta mark {{PacketMarks.Divert}} accept
+                meta mark {{PacketMarks.Admitted}} accept
                 # Of a program that holds the port at one of the host's addresses.
                 socket wildcard 0 accept
                 meta l4proto . th dport @served drop

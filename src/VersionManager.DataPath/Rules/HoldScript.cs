@@ -43,6 +43,11 @@ internal static class HoldScript
               set {{Shared}} {
                 type inet_proto . inet_service
               }
+              # The source and destination ports of such a service's connections to itself.
+              set own {
+                type inet_service . inet_service
+                flags timeout
+              }
               # Connections as the guest sees them. They expire in case the daemon dies.
               set draining4 {
                 type ipv4_addr . inet_service . ipv4_addr . inet_service
@@ -76,6 +81,7 @@ internal static class HoldScript
                 ct direction reply accept
                 ip daddr {{WellKnown.DaemonAddress}} accept
                 iifname "{{options.GuestLinkPrefix}}*" meta mark != {{PacketMarks.ToHost}} accept
+                iifname "lo" tcp sport . tcp dport @own {{Port}} @{{Shared}} meta mark set {{PacketMarks.Admitted}} accept
                 {{Port}} @{{Shared}} {{Syn}} log group {{LogGroup}} drop
                 # A program of the host has the port at this address.
                 socket wildcard 0 accept
@@ -98,6 +104,12 @@ internal static class HoldScript
             }
 
             """;
+
+    /// <summary>Lets local connections to shared ports open.</summary>
+    public static string Admit(IEnumerable<(int From, int To)> ports) =>
+        string.Concat(
+            ports.Select(pair => $"add element {Table} own {{ {RuleText.Of(pair.From)} . {RuleText.Of(pair.To)} timeout 5s }}\n")
+        );
 
     /// <summary>Blocks payload from clients to a guest for a while.</summary>
     public static string Block(IEnumerable<(IPEndPoint Client, IPEndPoint Guest)> connections, TimeSpan timeout) =>

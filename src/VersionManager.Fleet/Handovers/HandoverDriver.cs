@@ -64,6 +64,7 @@ internal sealed class HandoverDriver(FleetWork work)
     private Task<HandoverInfo> FollowAsync(VmNode node, HandoverInfo started)
     {
         var retry = new RestartRetry(node) { Report = status => work.Output.Progress(node.Name, status) };
+        HashSet<string> reported = [];
         return NodeWait.UntilAsync(
             async () =>
             {
@@ -77,6 +78,8 @@ internal sealed class HandoverDriver(FleetWork work)
                         "another handover has followed. Get-AppEvent shows both."
                     );
                 work.Output.Progress(node.Name, info.Step ?? "Starting");
+                if (info.Obstacle is { } obstacle && reported.Add(obstacle))
+                    work.Output.WriteWarning($"{node.Name}, step {info.Step}: {obstacle}");
                 return info is { State: HandoverStatus.Succeeded or HandoverStatus.Failed } or { Attempt: > AttemptsAwaited }
                     ? info
                     : null;

@@ -11,6 +11,7 @@ namespace VersionManager.Kernel.Networking;
 public static class HostSockets
 {
     private const string Listening = "0A",
+        Connecting = "02",
         Unconnected = "07",
         // What an IPv4 address begins with in an IPv6 one (RFC 4291, section 2.5.5.2).
         Mapped = "0000000000000000FFFF0000";
@@ -26,7 +27,7 @@ public static class HostSockets
     /// 812)</c>, and the port; null where none does.</summary>
     /// <param name="ports">The ports.</param>
     /// <param name="address">The host's address.</param>
-    public static (ManagedPort Port, string Program)? FindHolder(IReadOnlySet<ManagedPort> ports, IPAddress address)
+    public static (ManagedPort Port, string Program, int Process)? FindHolder(IReadOnlySet<ManagedPort> ports, IPAddress address)
     {
         string own = Hexadecimal(address);
         foreach (TransportProtocol protocol in ports.Select(port => port.Protocol).Distinct())
@@ -38,13 +39,29 @@ public static class HostSockets
                 var port = new ManagedPort(protocol, number);
                 if (!isForAddress || !ports.Contains(port) || Exempted.ContainsKey(socket))
                     continue;
-                string? program = FindProgram(socket);
+                (string program, int process) = FindProgram(socket);
                 // It may have been closing, like the daemon's own listener for a version that has just stopped.
                 if (Read(protocol).Any(open => open.Socket == socket))
-                    return (port, program ?? "a program of the host");
+                    return (port, program, process);
             }
         }
         return null;
+    }
+
+    /// <summary>The ports of the TCP connections that some processes are trying to open to some ports.</summary>
+    internal static (int From, int To)[] FindConnecting(int[] ports, Func<int, bool> isWanted)
+    {
+        ILookup<string?, (int, int)> sockets = ReadTable("tcp")
+            .Concat(ReadTable("tcp6"))
+            .Where(fields => fields[3] == Connecting && ports.Contains(PortOf(fields[2])))
+            .ToLookup(string? (fields) => $"socket:[{fields[9]}]", fields => (PortOf(fields[1]), PortOf(fields[2])));
+        return sockets.Count == 0
+            ? []
+            :
+            [
+                .. OfEachProcess<(int, int)>(pid => isWanted(pid) ? [.. FilesOf(pid).SelectMany(file => sockets[file])] : [])
+                    .Distinct(),
+            ];
     }
 
     /// <summary>Whether a program takes what comes to a port of an address.</summary>
@@ -92,26 +109,13 @@ public static class HostSockets
         bool isTcp = protocol == TransportProtocol.Tcp;
         foreach (string version in new[] { "", "6" })
         {
-            string file = $"/proc/self/net/{(isTcp ? "tcp" : "udp")}{version}";
-            if (!File.Exists(file))
-                continue;
-            // Number, local address, remote address, state, ..., inode (proc(5)).
-            IEnumerable<string[]> sockets = File.ReadLines(file)
-                .Skip(1)
-                .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
+            IEnumerable<string[]> sockets = ReadTable($"{(isTcp ? "tcp" : "udp")}{version}");
             // Listening ones come first, and a host may have very many others.
             sockets = isTcp
                 ? sockets.TakeWhile(fields => fields[3] == Listening)
                 : sockets.Where(fields => fields[3] == Unconnected);
             foreach (string[] fields in sockets)
-            {
-                string[] local = fields[1].Split(':');
-                yield return (
-                    local[0],
-                    int.Parse(local[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture),
-                    $"socket:[{fields[9]}]"
-                );
-            }
+                yield return (fields[1].Split(':')[0], PortOf(fields[1]), $"socket:[{fields[9]}]");
         }
     }
 
@@ -131,22 +135,41 @@ public static class HostSockets
     private static string Hexadecimal(IPAddress address) =>
         BitConverter.ToUInt32(address.GetAddressBytes()).ToString("X8", CultureInfo.InvariantCulture);
 
-    private static string? FindProgram(string socket)
-    {
-        foreach (int pid in ProcessStatus.Ids())
-        {
-            try
+    private static (string Program, int Process) FindProgram(string socket) =>
+        OfEachProcess<(string, int)>(pid =>
+                FilesOf(pid).Contains(socket) ? [($"{File.ReadAllText($"/proc/{pid}/comm").Trim()} (process {pid})", pid)] : []
+            )
+            .FirstOrDefault(("a program of the host", 0));
+
+    private static IEnumerable<string?> FilesOf(int pid) =>
+        Directory.EnumerateFiles($"/proc/{pid}/fd").Select(file => new FileInfo(file).LinkTarget);
+
+    private static IEnumerable<T> OfEachProcess<T>(Func<int, T[]> read) =>
+        ProcessStatus
+            .Ids()
+            .SelectMany(pid =>
             {
-                if (Directory.EnumerateFiles($"/proc/{pid}/fd").Any(file => new FileInfo(file).LinkTarget == socket))
-                    return $"{File.ReadAllText($"/proc/{pid}/comm").Trim()} (process {pid})";
-            }
-            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
-            {
-                // The process has ended in the meantime, or is another user's.
-            }
-        }
-        return null;
-    }
+                try
+                {
+                    return read(pid);
+                }
+                catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+                {
+                    // The process has ended in the meantime, or is another user's.
+                    return [];
+                }
+            });
+
+    // Number, local address, remote address, state, ..., inode (proc(5)).
+    private static IEnumerable<string[]> ReadTable(string name) =>
+        File.Exists($"/proc/self/net/{name}")
+            ? File.ReadLines($"/proc/self/net/{name}")
+                .Skip(1)
+                .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            : [];
+
+    private static int PortOf(string endpoint) =>
+        int.Parse(endpoint.Split(':')[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 
     private sealed class Exemption : IDisposable
     {

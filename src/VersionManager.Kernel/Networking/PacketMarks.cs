@@ -18,4 +18,7 @@ internal static class PacketMarks
 
     /// <summary>On guests' IPv6 packets that got their version's flow label after connection tracking; "vm" 5.</summary>
     public const int Labelled = 0x766d0005;
+
+    /// <summary>On packets from a host's service to its own held port, during a handover; "vm" 6.</summary>
+    public const int Admitted = 0x766d0006;
 }

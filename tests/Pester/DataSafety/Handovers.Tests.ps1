@@ -10,7 +10,7 @@ BeforeAll {
     $wait = 'touch /tmp/did-$0; while [ -e /tmp/wait-$0 ]; do sleep 0.05; done'
     $service = @{
         StartCommand = 'sh', '-c', "test ! -e /tmp/broken && $server --daemonize yes && { $wait; }", 'start'
-        StopCommand = 'sh', '-c', "redis-cli -s /tmp/kv.sock shutdown && { $wait; }", 'stop'
+        StopCommand = 'sh', '-c', "timeout 20 redis-cli -p 7410 shutdown && { $wait; }", 'stop'
     }
     function New-Release([string] $Version, [string] $Before = '') {
         $files = @{ 'run.sh' = "#!/bin/sh`n$Before`n[ `"`$MODE`" != bad ] || exit 3`nexec $server --maxclients `${LIMIT:-500}`n" }

@@ -36,7 +36,7 @@ http {
             GuestPath   = '/var/lib/wiki-app'
             Gateway     = @{ listen = 'tcp/8080'; upstream = 8080 }
             Strategy    = 'Cutover'
-            MigrateHook = '/bin/sh', '-c', 'cp -r "$VM_PREDECESSOR_STATE/0/." /var/lib/wiki'
+            MigrateHook = '/bin/sh', '-c', 'cp -r "$VM_PREDECESSOR_STATE/0/." /var/lib/wiki && echo Copied.'
             StopSignal  = 'SIGQUIT'
         }
         foreach ($name in $With.Keys) { $options[$name] = $With[$name] }
@@ -53,6 +53,7 @@ http {
     }
 
     $unit = '[Service]', 'User=www-data', 'PrivateTmp=yes', 'Environment=TOKEN=x "MODE=a SECRET=b"', 'UMask=007',
+        'TasksMax=77', 'ExecStop=/usr/bin/curl -fsSm 20 -T /etc/hostname http://127.0.0.1:8080/stopped',
         'ExecStart=/usr/sbin/nginx -e stderr -c /etc/wiki.conf', 'KillSignal=SIGQUIT', 'KillMode=mixed' -join "`n"
     $null = Invoke-Node "cat >/etc/wiki.conf <<'END'`n$configuration`nEND
         cat >/etc/systemd/system/wiki.service <<'END'`n$unit`nEND
@@ -73,7 +74,7 @@ Describe 'A web server without a recipe' -Tag DataSafety {
     It 'has the settings of its unit named that the release lacks, without their values' {
         Import-AppVersion -Path (New-Release 0.8 @{ User = 'nobody' }) -Unit wiki @on -WhatIf -WarningVariable warnings 3>$null
 
-        "$warnings" | Should -Match 'UMask=0007'
+        "$warnings" | Should -Match 'UMask=0007, TasksMax=77, ExecStop,'
         "$warnings" | Should -Match 'variables of wiki.service: MODE\.'
         "$warnings" | Should -Match 'runs as www-data, but the release as nobody'
     }
@@ -85,6 +86,13 @@ Describe 'A web server without a recipe' -Tag DataSafety {
                 Should -Throw -ErrorId 'HandoverBlocked,*' -ExpectedMessage '*(sleep) writes to /var/lib/wiki/other*'
         }
         finally { $null = Invoke-Node 'systemctl stop other; rm /var/lib/wiki/other' }
+    }
+
+    It 'is refused before the pause if a socket unit has one of its ports' {
+        $null = Invoke-Node 'systemd-run -q --unit mapper --socket-property ListenStream=4369 true'
+
+        { Import-AppVersion -Path (New-Release 0.6 @{ Port = 'tcp/4369' }) -Unit wiki @on -WhatIf 3>$null } |
+            Should -Throw -ErrorId 'HandoverBlocked,*' -ExpectedMessage '*tcp/4369 belongs to mapper.socket*'
     }
 
     It 'is started again if the gateway cannot start' {
@@ -99,6 +107,7 @@ Describe 'A web server without a recipe' -Tag DataSafety {
         $null = Import-AppVersion -Path (New-Release 1.0) -Unit wiki @on -Force 3>$null
         $null = Invoke-Node 'systemctl start wiki'
 
+        Invoke-Node 'ls /var/lib/wiki' | Should -Match stopped -Because 'its stop command reaches the held port'
         Get-Place | Should -Be guest
     }
 
@@ -107,6 +116,7 @@ Describe 'A web server without a recipe' -Tag DataSafety {
         $null = Publish-AppVersion (New-Release 2.0 @{ MigrationStart = 'Manual' }) @on | Wait-AppUpgrade -ErrorAction Stop
         $null = Switch-AppVersion wiki 2.0 -MaxPause 0:01:00 @on 3>$null
         Wait-Until { (Get-AppTraffic wiki @on).Cutover.State -ne 'Running' } -Because 'the switch is cleaned up'
+        Invoke-Node 'journalctl -u vmproxy' | Should -Match 'migrate hook: Copied\.'
         $null = Stop-AppVersion wiki 1.0 @on -Force 3>$null
         $null = Invoke-VmGuest wiki 2.0 @on -Command touch, /var/lib/wiki/broken
 
@@ -122,6 +132,7 @@ Describe 'A web server without a recipe' -Tag DataSafety {
         Get-Place | Should -Be wiki-2.0.service
         Invoke-Node "curl -fsS $url/given" | Should -BeExactly "$text|$text"
         Invoke-Node 'stat -c %a /etc/default/wiki-2.0' | Should -Be 600
+        Invoke-Node 'systemctl show -p TasksMax wiki-2.0' | Should -Be TasksMax=77
     }
 
     It 'has failed no upload, and has all of them after an uninstall and a reboot' {

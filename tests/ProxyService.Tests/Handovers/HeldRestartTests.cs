@@ -4,6 +4,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath.Routes;
 using VersionManager.ProxyService.Handovers;
+using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Traffic;
@@ -122,6 +123,33 @@ public sealed class HeldRestartTests
         await using NodeHarness next = await node.KilledAndStartedAgainAsync();
 
         Assert.Equal("db.service", next.Get<HandoverTable>().Find("db")?.Plan.Unit);
+    }
+
+    [Fact]
+    public async Task Revert_OfAnImportWhoseServiceHangs_ReleasesThePorts_AndSaysWhatItWaitsFor()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One));
+        string hang = Path.Combine(node.Root, "hang");
+        File.Create(hang).Dispose();
+        var plan = new HostPlan(Stop: ["true"], Start: ["sh", "-c", "while [ -e $0 ]; do sleep 0.1; done", hang]);
+        var info = new HandoverInfo("1", "db", One.Version, HandoverKind.Import, HandoverStatus.Running);
+        HandoverTable table = node.Get<HandoverTable>();
+        table.Save(new HandoverRecord(info, new(HandoverKind.Import, One.Version, Plan: plan), HasPaused: true));
+        ManagedPort port = ManagedPort.Parse("tcp/7410");
+        node.Get<PortRegistry>().Register("db", One.Version, [port], PortSource.Manifest, takesFromHost: true);
+
+        node.Get<HandoverRunner>().Recover();
+        node.Get<HandoverRunner>().Resume();
+        await node.UntilAsync(() =>
+        {
+            node.Clock.Advance(TimeSpan.FromSeconds(1));
+            return table.Find("db")!.Info is { Warnings: not null, Obstacle: "Waiting for the start of the host's service." };
+        });
+
+        Assert.Empty(node.Get<PortRegistry>().All);
+        Assert.Contains("step Revert. Waiting for the start", Assert.Single(table.Warnings), StringComparison.Ordinal);
+        File.Delete(hang);
     }
 
     private static async Task StartObservedAsync(NodeHarness node)

@@ -1,0 +1,64 @@
+using System.Text.RegularExpressions;
+using VersionManager.Contracts.Control;
+using VersionManager.Kernel.Processes;
+using VersionManager.ProxyService.Folders;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>What systemd says about a unit.</summary>
+/// <param name="Properties">The lines of <c>systemctl show</c>, by name.</param>
+internal sealed partial record UnitStatus(ILookup<string, string> Properties)
+{
+    private static readonly string[] Restrictions = ["Transient", "RefuseManualStart", "RefuseManualStop"];
+
+    /// <summary>Its full name, also if it was named by an alias.</summary>
+    public string Id => this["Id"];
+
+    public string State => this["ActiveState"];
+
+    /// <summary>The assignments in its <see cref="Files"/>.</summary>
+    public IReadOnlyList<UnitDirective> Directives { get; init; } = [];
+
+    /// <summary>Its file and drop-ins, in the order in which they apply.</summary>
+    public IEnumerable<string> Files =>
+        [this["FragmentPath"], .. Word().Matches(this["DropInPaths"]).Select(word => word.Value.Trim('"'))];
+
+    public static UnitStatus Parse(string shown) =>
+        new(shown.Split('\n').Select(line => line.Split('=', 2)).ToLookup(pair => pair[0], pair => pair[^1]));
+
+    /// <summary>The outermost service whose control group has a process; null for none, or if the process has exited.</summary>
+    public static string? ServiceOf(int process)
+    {
+        try
+        {
+            return File.ReadAllText(FormattableString.Invariant($"/proc/{process}/cgroup"))
+                .Split('/', '\n')
+                .FirstOrDefault(name => name.EndsWith(".service", StringComparison.Ordinal));
+        }
+        catch (IOException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>The property that keeps systemctl from stopping the unit and starting it again; null for none.</summary>
+    public string? FindRestartObstacle() =>
+        this["LoadState"] != "loaded" ? $"LoadState={this["LoadState"]}"
+        : Restrictions.FirstOrDefault(name => this[name] == "yes") is { } restriction ? $"{restriction}=yes"
+        : null;
+
+    /// <summary>Describes a process of another unit that uses one of the state folders; null for none.</summary>
+    public static string? FindOtherUser(List<UnitStatus> own, IEnumerable<FolderGrant> grants) =>
+        grants
+            .Where(grant => grant.Kind == FolderKind.State)
+            .Select(grant =>
+                FolderUsers.Find(HostPaths.Resolve(grant), process => own.Exists(unit => unit.Id == ServiceOf(process)))
+            )
+            .FirstOrDefault(user => user is not null);
+
+    /// <summary>A property's first value; empty if it has none.</summary>
+    public string this[string name] => Properties[name].FirstOrDefault("");
+
+    [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
+    private static partial Regex Word();
+}

@@ -1,0 +1,114 @@
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Handovers;
+
+namespace VersionManager.ProxyService.Tests.Handovers;
+
+public sealed class UnitTests
+{
+    private const string Package = """
+        [Unit]
+        After=network.target
+        [Service]
+        Type=notify
+        ExecStart=/usr/sbin/db \
+        # TasksMax=1
+          --Nice=5
+        ExecStartPre=/usr/sbin/check --password=secret
+        ProtectSystem=full
+        MemoryDenyWriteExecute=true
+        LimitNOFILE=10000
+        Nice=3
+        """;
+
+    private const string Override =
+        "[Unit]\r\nRequires=srv.mount\r\n[Service]\r\n TasksMax = 9000\r\nNice=\r\nLimitMEMLOCK=infinity\r\nNUMAPolicy=local\r\n"
+        + "Environment=TZ=UTC\r\nFutureOption=1\\";
+
+    private static readonly UnitStatus Imported = UnitStatus.Parse("Id=db.service\nFragmentPath=/lib/db\nEnvironment=TZ=UTC") with
+    {
+        Directives = [.. UnitDirective.Parse("/lib/db", Package), .. UnitDirective.Parse("/etc/override", Override)],
+    };
+
+    private static readonly UnitStatus New = UnitStatus.Parse("Id=new.service");
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Import_NamesEveryDirectiveThatIsLost_WithoutSecrets(bool hasRecipe)
+    {
+        HostPlan plan = UnitDifferences.AddTo(new(), Imported, hasRecipe, []);
+
+        Assert.Equal(
+            [
+                "The guest does not get these from db.service: TasksMax=9000, LimitMEMLOCK=infinity, NUMAPolicy=local, "
+                    + "ExecStartPre, FutureOption.",
+                "Neither the release nor a setting has these variables of db.service: TZ.",
+                "The guest's own isolation replaces that of db.service: ProtectSystem, MemoryDenyWriteExecute.",
+            ],
+            plan.Warnings!.Concat(plan.Changes!)
+        );
+        Assert.Equal(hasRecipe ? 0 : 2, plan.Warnings!.Count);
+    }
+
+    [Fact]
+    public void Export_CarriesLimitsInOrder_AndNamesTheRest()
+    {
+        var carried = new CarriedDirectives(Imported, New, "NUMAPolicy");
+
+        Assert.EndsWith("[Service]\nLimitNOFILE=10000\nNice=3\nTasksMax=9000\nNice=\nLimitMEMLOCK=infinity\n", carried.DropIn);
+        Assert.Contains(
+            ": ExecStartPre, ProtectSystem, MemoryDenyWriteExecute, Requires, NUMAPolicy, Environment, FutureOption.",
+            Assert.Single(carried.AddTo(new()).Warnings!)
+        );
+    }
+
+    [Fact]
+    public void Export_ToAnInstanceOfTheSameTemplate_NeedsNothingOfItsFiles()
+    {
+        var carried = new CarriedDirectives(Imported, New with { Directives = Imported.Directives });
+
+        Assert.Null(carried.DropIn);
+        Assert.Empty(carried.AddTo(new()).Warnings!);
+    }
+
+    [Fact]
+    public void Export_WarnsOfALimitThatAnotherDropInOverrides_AndOfAUnitThatIsGone()
+    {
+        UnitStatus limited = New with { Directives = [new("/etc/10.conf", "Service", "TasksMax", "100")] };
+        var purged = UnitStatus.Parse("Id=db.service\nLoadState=not-found");
+
+        Assert.Contains("TasksMax", Assert.Single(new CarriedDirectives(Imported, limited).AddTo(new()).Warnings!));
+        Assert.Contains("not-found", Assert.Single(new CarriedDirectives(purged, New).AddTo(new()).Warnings!));
+    }
+
+    [Fact]
+    public void NamesIn_TakesNoPartOfAValue() =>
+        Assert.Equal(["A", "B", "C"], UnitDifferences.NamesIn("A=--password c2VjcmV0=\n# X=1\nB='1\nkey='\n C = 1\\\nkey=\n"));
+
+    [Theory]
+    [InlineData("db.service", 0)]
+    [InlineData("epmd.socket", 1)]
+    public void PortOwner_WithCommands_WarnsOfASocketUnit(string unit, int warnings) =>
+        Assert.Equal(warnings, new PortOwner("tcp/1", "db", unit).Check(new(Warnings: [])).Warnings!.Count);
+
+    [Fact]
+    public void Files_IncludeDropInsWithSpaces() =>
+        Assert.Equal(["/a", "/b c", "/d"], UnitStatus.Parse("FragmentPath=/a\nDropInPaths=\"/b c\" /d").Files);
+
+    [Theory]
+    [InlineData("db.service", 0)]
+    [InlineData("snap.docker.dockerd.service", 1)]
+    [InlineData(null, 1)]
+    public void PortOwner_ThatMayStopWithTheUnit_IsAccepted(string? unit, int warnings) =>
+        Assert.Equal(warnings, new PortOwner("tcp/1", "db", unit).Check(new("db.service", Warnings: [])).Warnings!.Count);
+
+    [Fact]
+    public void PortOwner_OfAnotherUnit_IsRefusedByName()
+    {
+        string? unit = PortOwner.SocketUnit("[::]:14369 a.socket a.service\n[::]:4369  epmd.socket epmd.service\n", "tcp/4369");
+
+        var error = Assert.Throws<RefusalException>(() => new PortOwner("tcp/4369", "systemd", unit).Check(new("db.service")));
+
+        Assert.Equal("tcp/4369 belongs to epmd.socket, not to db.service.", error.Title);
+    }
+}
