@@ -1,4 +1,6 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -11,6 +13,8 @@ internal static class PostgresqlRecipe
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
+        if (command == HostPhases.Command)
+            return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
         var options = new Options(hook);
         var servers = new ServerPair(options);
         if (command == "start")

@@ -152,7 +152,7 @@ internal sealed class Patroni(Options options)
         StopServer();
     }
 
-    private static JsonObject Parse(string text)
+    public static JsonObject Parse(string text)
     {
         try
         {

@@ -1,0 +1,73 @@
+using VersionManager.Recipes.Hosts;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Everything on which an export's plan depends. Move is null for the imported version, whose folders stay.</summary>
+internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
+{
+    private const string UsualSockets = "/run/postgresql";
+
+    public bool HasSystemd { get; init; }
+    public bool CanUseUsualSockets { get; init; }
+    public bool IsStandby { get; init; }
+    public bool HasUnloggedTables { get; init; }
+
+    /// <summary>Whether this is the imported version, and the host still has its server.</summary>
+    public bool HasOwnServer { get; init; }
+    public string[] Slots { get; init; } = [];
+    public bool HasDebianPrograms { get; init; }
+    public string? Scope { get; init; }
+
+    /// <summary>Whether something other than an unfinished export has the new server's folder.</summary>
+    public bool IsFolderTaken { get; init; }
+    public bool IsUnitTaken { get; init; }
+
+    public string Sockets => Version.HostSockets ?? (CanUseUsualSockets ? UsualSockets : "/tmp");
+
+    public bool HasPatroni => Version.Origin?.Patroni is not null;
+
+    private string Major => Move?.Major ?? Version.Origin!.Major;
+
+    private string Bin => Move?.Bin ?? Version.Origin!.Bin;
+
+    public static ExportFacts Observe(ExportedVersion version, DataMove? move)
+    {
+        Account account = version.Account;
+        ExportFacts facts = new(version, move);
+        facts = facts with
+        {
+            HasSystemd = Systemd.IsRunning,
+            CanUseUsualSockets = account.Can("-w", UsualSockets),
+            IsStandby = version.IsStandby(),
+            HasUnloggedTables =
+                facts.HasPatroni && HostService.HasUnloggedTables(version.Imported?.Data ?? version.HostState + version.Relative),
+            HasDebianPrograms =
+                Host.IsSameFile(facts.Bin, $"/usr/lib/postgresql/{facts.Major}/bin") && Host.Locate("pg_ctlcluster") is not null,
+            Scope =
+                facts.HasPatroni && account.Head("patroni/membership", version.HostState) is [[_, ..] scope, ..] ? scope : null,
+        };
+        if (version.Imported is { } origin && new ServerLock(version.Application, origin, account).HasServer())
+        {
+            string slots = account.Command("ls", $"{origin.Data}/pg_replslot").TryText() ?? "";
+            return facts with { HasOwnServer = true, Slots = slots.Split('\n') };
+        }
+        NewServer server = facts.ChooseServer();
+        return Path.Exists(server.Marker)
+            ? facts
+            : facts with
+            {
+                IsFolderTaken = File.Exists(server.Folder) || HostPaths.Entries(server.Folder) is not [],
+                IsUnitTaken = server.Unit is not null && Path.Exists(Systemd.FileOf(server.Unit)),
+            };
+    }
+
+    /// <summary>The imported version needs a new server too if its cluster has been dropped.</summary>
+    public NewServer ChooseServer()
+    {
+        string data = Move is null ? Version.Origin!.Data : Move.Target + Version.Relative;
+        string? cluster = HasDebianPrograms && !HasPatroni ? $"{Major}/{Version.Name}" : null;
+        string name = $"{(HasPatroni ? "patroni" : "postgresql")}{(cluster is null ? '-' : '@')}{Major}-{Version.Name}";
+        string folder = cluster is null ? $"/etc/{name}" : $"/etc/postgresql/{cluster}";
+        return new(data, Bin, Major, Sockets, folder, HasSystemd ? $"{name}.service" : null, cluster, Scope);
+    }
+}

@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Instance;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>The raw text of a new server's files.</summary>
+/// <param name="version">The exported version.</param>
+/// <param name="server">Its new server.</param>
+/// <param name="release">The raw text of those <see cref="Sources"/> that the release has.</param>
+/// <param name="guestPath">Where a guest sees the release.</param>
+internal sealed partial class ExportedFiles(
+    ExportedVersion version,
+    NewServer server,
+    Dictionary<string, string> release,
+    string guestPath
+)
+{
+    public static readonly string[] Sources = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "recipe/defaults.conf"];
+
+    public static ExportedFiles Read(ExportedVersion version, NewServer server) =>
+        new(
+            version,
+            server,
+            Sources
+                .Where(name => File.Exists($"{version.Release}/{name}"))
+                .ToDictionary(name => name, name => RawText.ReadFile($"{version.Release}/{name}")),
+            RawText.From(version.ReadManifest()["path"]?.ToString() ?? "/app")
+        );
+
+    /// <summary>In the same order as in a guest.</summary>
+    public string Settings()
+    {
+        string stated = RelativeInclude()
+            .Replace(Source("postgresql.conf"), "$0release/")
+            .Replace($"'{guestPath}/", $"'{server.Folder}/release/")
+            .Replace($" {guestPath}/", $" {server.Folder}/release/");
+        // In an imported data directory, that file has the role and settings that Patroni last wrote on the host.
+        bool isStale = server.Scope is not null && version.Imported is not null;
+        string before = Lines([
+            "listen_addresses = '*'",
+            isStale ? null : $"include_if_exists '{server.Data}/postgresql.conf'",
+            .. Source("recipe/defaults.conf").Split('\n').Where(line => line != "" && char.IsAsciiLetter(line[0])),
+            int.Parse(server.Major, CultureInfo.InvariantCulture) >= 18 ? "max_active_replication_origins = 32" : null,
+            $"\n# From version {version.Version} of {version.Application}. Later lines override earlier ones.",
+        ]);
+        string after = Lines(
+            version.NodeConfiguration,
+            $"data_directory = '{server.Data}'",
+            $"hba_file = '{server.Folder}/pg_hba.conf'",
+            $"ident_file = '{server.Folder}/pg_ident.conf'",
+            server.Cluster is null ? null : $"external_pid_file = '/var/run/postgresql/{server.Cluster.Replace('/', '-')}.pid'",
+            $"port = {version.Port}",
+            $"unix_socket_directories = '{server.Sockets}'"
+        );
+        return before + stated + after;
+    }
+
+    public string Rules()
+    {
+        (string stated, string local) = (Source("pg_hba.conf"), $"local all \"{version.Superuser}\" peer");
+        return version.HostSockets is not null ? ServerLock.WithLines(stated, "")
+            : stated == "" ? Lines(local, $"host all,replication all all {version.AuthMethod}")
+            : Lines(local, $"host all \"{version.Superuser}\" 127.0.0.1/32 {version.AuthMethod}") + RuleText.UseLoopback(stated);
+    }
+
+    public string Maps() => Source("pg_ident.conf");
+
+    public string Unit()
+    {
+        string[] start = server.Scope is null
+            ? [$"ExecStart={server.Bin}/postgres -D {server.Folder}", "KillMode=mixed", "KillSignal=SIGINT"]
+            : [$"ExecStart={version.Origin!.Patroni!.Program} {server.Folder}/patroni.yml", "KillMode=process"];
+        return Systemd.Describe(
+            $"PostgreSQL {server.Major} ({version.Application})",
+            version.Account,
+            server.Data,
+            [
+                "Type=exec",
+                .. start,
+                "ExecReload=/bin/kill -HUP $MAINPID",
+                "TimeoutStopSec=1h",
+                "Restart=on-failure",
+                "OOMScoreAdjust=-900",
+                $"Environment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj PGBACKREST_PG1_PATH={server.Data}",
+                .. from folder in server.Sockets.Split(',')
+                select $"ExecStartPre=+/bin/sh -c 'test -d {folder} || install -d -m 755 -o {version.Account.User} {folder}'",
+            ]
+        );
+    }
+
+    /// <summary>Patroni's local configuration. Like the guest, it takes the access rules from the release.</summary>
+    public string PatroniSettings()
+    {
+        JsonObject root = Patroni.Parse(version.PatroniConfiguration ?? "");
+        root["scope"] = server.Scope;
+        JsonObject postgresql = Patroni.Section(root, "postgresql");
+        postgresql["bin_dir"] = server.Bin;
+        postgresql["data_dir"] = server.Data;
+        postgresql["config_dir"] = server.Folder;
+        postgresql["pg_hba"] = new JsonArray();
+        postgresql["pg_ident"] = new JsonArray();
+        postgresql["create_replica_methods"] = new JsonArray("basebackup");
+        postgresql["config_base_name"] = "postgresql";
+        postgresql["custom_conf"] = $"{server.Folder}/postgresql.base.conf";
+        postgresql["use_unix_socket"] = true;
+        JsonObject parameters = Patroni.Section(postgresql, "parameters");
+        parameters["data_directory"] = server.Data;
+        parameters["hba_file"] = "pg_hba.conf";
+        parameters["ident_file"] = "pg_ident.conf";
+        parameters["unix_socket_directories"] = server.Sockets;
+        parameters.Remove("stats_temp_directory");
+        return Lines(root.ToString());
+    }
+
+    private static string Lines(params string?[] lines) => RawText.From(string.Join('\n', lines.OfType<string>()) + "\n");
+
+    // PostgreSQL rejects a byte order mark, and the last line may lack its end.
+    private string Source(string name) =>
+        release.TryGetValue(name, out string? raw) ? (raw is ['\u00ef', '\u00bb', '\u00bf', ..] ? raw[3..] : raw) + "\n" : "";
+
+    [GeneratedRegex(@"^[ \t]*include\w*[ \t]*=?[ \t]*'(?!/)", RegexOptions.Multiline)]
+    private static partial Regex RelativeInclude();
+}

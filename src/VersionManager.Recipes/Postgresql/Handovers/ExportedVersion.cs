@@ -1,0 +1,81 @@
+using System.Text.Json.Nodes;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>What the daemon says about the version to export. Release is the folder of its files.</summary>
+internal sealed record ExportedVersion(
+    string Application,
+    string Version,
+    Account Account,
+    string Release,
+    string[] State,
+    string HostState
+)
+{
+    public static readonly Rule UnexportableUserOrPort = Rule.Refusal(
+        "The release's user is root, or POSTGRES_PORT is not a number."
+    );
+
+    public required string Port { get; init; }
+    public required string Superuser { get; init; }
+    public required string AuthMethod { get; init; }
+
+    /// <summary>The data directory in the guest.</summary>
+    public required string Data { get; init; }
+    public string? Bin { get; init; }
+    public string? HostSockets { get; init; }
+    public string? NodeConfiguration { get; init; }
+    public string? PatroniConfiguration { get; init; }
+    public Origin? Origin { get; init; }
+    public string? OriginUnit { get; init; }
+    public string? OriginVersion { get; init; }
+
+    /// <summary>The imported server, if this is its version.</summary>
+    public Origin? Imported => Version == OriginVersion ? Origin : null;
+
+    /// <summary>Debian's units take a hyphen in a cluster's name for a slash.</summary>
+    public string Name => Application.Replace('-', '_');
+
+    /// <summary>The data directory's path in the first state folder, such as "/data".</summary>
+    public string Relative => Data.IsAtOrBelow(State[0]) ? Data[State[0].Length..] : Data;
+
+    public static ExportedVersion Observe(Hook hook)
+    {
+        string[] state = hook.Require("VM_STATE").Split(':');
+        return new(
+            hook.Require("VM_APPLICATION"),
+            hook.Require("VM_VERSION"),
+            Account.Find(hook.Require("VM_USER").Split(':')[0]),
+            hook.Require("VM_PATH"),
+            state,
+            hook.Require("VM_HOST_STATE").Split(':')[0]
+        )
+        {
+            Port = hook["POSTGRES_PORT"] ?? "5432",
+            Superuser = hook["POSTGRES_USER"] ?? "postgres",
+            AuthMethod = hook["POSTGRES_HOST_AUTH_METHOD"] ?? "scram-sha-256",
+            Data = hook["PGDATA"] ?? $"{state[0]}/data",
+            Bin = hook["POSTGRES_BIN"],
+            HostSockets = hook["POSTGRES_HOST_SOCKETS"],
+            NodeConfiguration = hook["POSTGRES_NODE_CONFIG"],
+            PatroniConfiguration = hook["POSTGRES_PATRONI"],
+            Origin = Origin.Parse(hook),
+            OriginUnit = hook["VM_ORIGIN_UNIT"],
+            OriginVersion = hook["VM_ORIGIN_VERSION"],
+        };
+    }
+
+    public IEnumerable<Finding> Check() =>
+        Account.User == "root" || !Port.All(char.IsAsciiDigit) ? [UnexportableUserOrPort.Of()] : [];
+
+    /// <summary>Runs in the first state folder, whose parents may be closed to the user.</summary>
+    public Tool InState(params string[] command) => Account.Command(command) with { Folder = HostState };
+
+    public bool IsStandby() => InState("test", "-e", $"{Imported?.Data ?? $".{Relative}"}/standby.signal").TryText() is not null;
+
+    public JsonNode ReadManifest() => JsonNode.Parse(File.ReadAllText($"{Release}/../release.json"))!;
+}

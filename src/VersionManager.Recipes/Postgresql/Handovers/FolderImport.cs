@@ -1,0 +1,94 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Decides which of the host's folders an import grants.</summary>
+internal static class FolderImport
+{
+    public static readonly Rule ForeignDataLink = Rule.Refusal("{link} leads to {folder}, which does not belong to {user}.");
+    public static readonly Rule WalFolderKept = Rule.Warning(
+        "The WAL stays in {folder}, but later versions keep theirs with their data."
+    );
+    public static readonly Rule TablespaceKept = Rule.Warning(
+        "The tablespace in {folder} is kept, but a switch to another version refuses it."
+    );
+    public static readonly Rule ArchiverFolders = Rule.Warning(
+        "The archiver can write only to the shared folders.",
+        "Share any other that it needs with Set-AppFolder, and check pg_stat_archiver afterwards."
+    );
+    public static readonly Rule Syslog = Rule.Warning("A guest cannot reach syslog.", "Add stderr to log_destination.");
+    public static readonly Rule CertificateInData = Rule.Warning(
+        "Later versions do not see {file} in the data directory.",
+        $"Give their releases a copy outside {HostPaths.Home}."
+    );
+    public static readonly Rule HiddenHomeFile = Rule.Warning(
+        "The server and its archiver no longer see {file}.",
+        "The host's programs still do."
+    );
+
+    public static void Plan(ImportFacts facts, ImportDraft draft)
+    {
+        (ServerFacts server, string data, string user) = (facts.Server, facts.Process.Data, facts.Process.Account.User);
+        draft.Folders.Add(new(FolderKind.State, data));
+        foreach ((string link, string target, string? owner) in facts.Links)
+        {
+            draft.Findings.AddRange(HostRules.Plain(target));
+            draft.AddIf(owner != user, ForeignDataLink, link, target, user);
+            draft.Findings.Add((Path.GetFileName(link) == "pg_wal" ? WalFolderKept : TablespaceKept).Of(target));
+            if (!target.IsBelow(data))
+                draft.Folders.Add(new(FolderKind.State, target));
+        }
+
+        draft.Findings.AddRange(HostRules.Plain(server.SocketFolders()));
+        foreach (SocketFolder socket in facts.Sockets)
+        {
+            draft.Findings.AddRange(socket.Check(server["unix_socket_permissions"]));
+            draft.Folders.Add(new(FolderKind.Socket, $"{socket.Path}/.s.PGSQL.{facts.Process.Port}"));
+        }
+        draft.Settings["POSTGRES_HOST_SOCKETS"] = string.Join(',', facts.Sockets.Select(socket => socket.Path));
+        draft.Folders.Add(new(FolderKind.Shared, HostPaths.VersionSockets(facts.Application), "/run/postgresql-versions"));
+
+        if (facts.Archiver is not null)
+            ShareArchives(facts, facts.Archiver, draft);
+        if (server["logging_collector"] == "off")
+            draft.Note("The server's log goes to Get-VmLog.");
+        else if (server["log_directory"] is ['/', ..] logs)
+            draft.Share("The log", logs.TrimEnd('/'));
+        draft.AddIf(server["log_destination"].Contains("syslog", StringComparison.Ordinal), Syslog);
+        foreach (string file in server.Certificates())
+        {
+            if (file[0] != '/' || file.IsBelow(data))
+                draft.Findings.Add(CertificateInData.Of(file));
+            else
+                draft.Expose(file);
+        }
+        foreach (string file in facts.HomeFiles)
+        {
+            bool isUsed = Path.GetFileName(file).Split('.') is ["", "pg_service", "conf"] or ["", "walg", _, ..];
+            draft.AddIf(isUsed || (file == ClusterImport.Pgpass && facts.Standbys == 0), HiddenHomeFile, file);
+        }
+        draft.Findings.AddRange(facts.Disk.Check(facts.Application));
+    }
+
+    private static void ShareArchives(ImportFacts facts, ArchiverFacts archiver, ImportDraft draft)
+    {
+        string data = facts.Process.Data;
+        string[] unshared = ["/tmp", "/var/tmp", "/run", "/dev", "/etc", data];
+        string[] archives =
+        [
+            .. from named in archiver.Folders
+            where !unshared.Any(facts.Real(named.Folder).IsAtOrBelow)
+            // A script may name such a folder for another reason.
+            where named.IsInCommand || !(HostPaths.Home.IsAtOrBelow(named.Folder) || data.IsAtOrBelow(named.Folder))
+            select named.Folder,
+        ];
+        draft.Expose(archiver.Scripts);
+        foreach (string folder in archives)
+            draft.Share("The WAL archive", folder);
+        foreach (string folder in facts.HomeFolders.Where(folder => Path.GetFileName(folder) is ".ssh" or ".aws" or ".config"))
+            draft.Share("A key", folder, isReadOnly: true);
+        draft.AddIf(archives is [] || archiver.IsIndirect, ArchiverFolders);
+    }
+}

@@ -1,0 +1,144 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Everything on which an import's plan depends.</summary>
+internal sealed record ImportFacts(string Application, ServerProcess Process, ServerFacts Server, DataDisk Disk)
+{
+    /// <summary>How many standbys are imported with the primary.</summary>
+    public int Standbys { get; init; }
+
+    /// <summary>On a standby, its primary's IMPORT_SHARED.</summary>
+    public string Primary { get; init; } = "";
+
+    public string? NodeAddress { get; init; }
+
+    /// <summary>The host's IPv4 addresses, except loopback, at which the port is open.</summary>
+    public string[] Served { get; init; } = [];
+    public string[] Unserved { get; init; } = [];
+    public string? ConfigurationError { get; init; }
+
+    /// <summary>pg_hba.conf, with absolute paths in its includes.</summary>
+    public string Rules { get; init; } = "";
+
+    /// <summary>Likewise, pg_ident.conf.</summary>
+    public string Maps { get; init; } = "";
+    public DataLink[] Links { get; init; } = [];
+    public SocketFolder[] Sockets { get; init; } = [];
+    public ArchiverFacts? Archiver { get; init; }
+
+    /// <summary>The paths in <see cref="HostPaths.Home"/> whose names start with a period.</summary>
+    public string[] HomeFolders { get; init; } = [];
+    public string[] HomeFiles { get; init; } = [];
+
+    /// <summary>The existing files that primary_conninfo names.</summary>
+    public string[] Credentials { get; init; } = [];
+
+    /// <summary>The text of .pgpass, if libpq would read it.</summary>
+    public string? Passwords { get; init; }
+    public bool HasClusterBackups { get; init; }
+    public bool HasUnloggedTables { get; init; }
+
+    /// <summary>Where the other facts' paths and their parents lead, if they have links.</summary>
+    public Dictionary<string, string> RealPaths { get; init; } = [];
+
+    public string Major => $"{Server.Version / 10000}";
+
+    /// <inheritdoc cref="Origin.Cluster"/>
+    public string? Cluster =>
+        Server["config_file"].Split('/') is ["", "etc", "postgresql", var major, [_, ..] name, "postgresql.conf"]
+        && major == Major
+        && name.All(c => char.IsAsciiLetterOrDigit(c) || "-._".Contains(c))
+            ? $"{major}/{name}"
+            : null;
+
+    public static ImportFacts Observe(Hook hook, ServerProcess process, ServerFacts server)
+    {
+        (Account account, string data) = (process.Account, process.Data);
+        Listener[] listeners = [.. Listener.All().Where(listener => $"{listener.Port}" == process.Port)];
+        ILookup<bool, string> addresses = Listener.HostAddresses().ToLookup(address => listeners.Any(l => l.Serves(address)));
+        string[] hidden = HostPaths.Entries(HostPaths.Home, ".*");
+        ImportFacts facts = new(hook.Require("VM_APPLICATION"), process, server, DataDisk.Observe(data))
+        {
+            Standbys = int.TryParse(hook["IMPORT_REPLICAS"], out int standbys) ? standbys : 0,
+            Primary = hook["IMPORT_PRIMARY"] ?? "",
+            NodeAddress = hook["VM_ADDRESS"],
+            Served = [.. addresses[true]],
+            Unserved = [.. addresses[false]],
+            ConfigurationError = HostService.ConfigurationError(
+                account,
+                process.Bin,
+                "-D",
+                data,
+                $"--config-file={server["config_file"]}"
+            ),
+            Rules = ReadRules(server["hba_file"]),
+            Maps = ReadRules(server["ident_file"]),
+            Links =
+            [
+                .. from link in HostPaths.Entries($"{data}/pg_tblspc").Prepend($"{data}/pg_wal")
+                where new FileInfo(link).LinkTarget is not null
+                let target = Libc.Resolve(link)
+                select new DataLink(link, target, Host.Command("stat", "-c", "%U", target).TryText()),
+            ],
+            Sockets = [.. server.SocketFolders().Where(Path.IsPathRooted).Select(Libc.Resolve).Select(SocketFolder.Observe)],
+            Archiver = server["archive_mode"] == "off" ? null : ArchiverFacts.Observe(account, server.Archiver()),
+            HomeFolders = [.. hidden.Where(Directory.Exists)],
+            HomeFiles = [.. hidden.Where(File.Exists)],
+            Credentials =
+            [
+                .. from option in server.Connection()
+                where option is ("passfile" or "sslcert" or "sslkey" or "sslrootcert" or "sslcrl", ['/', ..])
+                where Path.Exists(option.Value)
+                select option.Value,
+            ],
+            // libpq ignores a file that others can read.
+            Passwords =
+                standbys > 0 && Host.Command("stat", "-Lc", "%a", ClusterImport.Pgpass).TryText() is [_, '0', '0']
+                    ? Read(ClusterImport.Pgpass)
+                    : null,
+            HasUnloggedTables = process.Patroni is not null && HostService.HasUnloggedTables(data),
+        };
+        return facts with
+        {
+            HasClusterBackups =
+                facts.Cluster is { } cluster && Directory.Exists($"/var/backups/postgresql/{cluster.Replace('/', '-')}"),
+            RealPaths = facts
+                .NamedPaths()
+                .SelectMany(path => (string[])[path, HostPaths.Parent(path)])
+                .Where(Path.IsPathRooted)
+                .Distinct()
+                .Where(path => Libc.Resolve(path) != path)
+                .ToDictionary(path => path, Libc.Resolve),
+        };
+
+        string Read(string file) => account.Can("-r", file) ? RawText.Decode(account.Read(file)).TrimEnd('\n') : "";
+
+        string ReadRules(string file) => RuleText.Anchor(Read(file), HostPaths.Parent(file));
+    }
+
+    public string Real(string path) => RealPaths.GetValueOrDefault(path, path);
+
+    /// <summary>Whether a guest's own folders would hide a file.</summary>
+    public bool IsHidden(string file) =>
+        file.IsBelow(HostPaths.Home) || ((string[])[Real(HostPaths.Home), "/run", "/tmp"]).Any(Real(file).IsBelow);
+
+    private IEnumerable<string> NamedPaths() =>
+        [
+            HostPaths.Home,
+            Server["log_directory"].TrimEnd('/'),
+            .. Server.Certificates(),
+            .. HomeFolders,
+            .. Credentials,
+            .. RuleText.Includes($"{Rules}\n{Maps}"),
+            .. Archiver?.Scripts ?? [],
+            .. Archiver?.Folders.Select(named => named.Folder) ?? [],
+            Process.Patroni?.Program ?? "",
+            .. Process.Patroni?.Configuration.Files ?? [],
+        ];
+}
+
+/// <summary>The link to a WAL folder or a tablespace, and who owns its target.</summary>
+internal sealed record DataLink(string Path, string Target, string? Owner);

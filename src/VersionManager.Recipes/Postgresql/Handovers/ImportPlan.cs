@@ -1,0 +1,151 @@
+using System.Text.RegularExpressions;
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Decides whether and how a server is imported.</summary>
+internal static partial class ImportPlan
+{
+    public static readonly Rule TooOldToImport = Rule.Refusal(
+        "Cannot import this server: the recipe needs PostgreSQL 12 or newer."
+    );
+    public static readonly Rule NotTheCreator = Rule.Refusal(
+        "Cannot import this server: POSTGRES_USER must be {role}, who created it."
+    );
+    public static readonly Rule NoTcpPort = Rule.Refusal("Cannot import this server: it has no TCP port.");
+    public static readonly Rule OtherFailoverManager = Rule.Refusal(
+        "Cannot import this server: repmgr or pg_auto_failover manages it."
+    );
+    public static readonly Rule CannotRestart = Rule.Refusal("The server could not restart with its configuration: {error}");
+    public static readonly Rule NoServiceManager = Rule.Refusal(
+        "Without systemd, only a cluster of Debian's pg_createcluster is supported."
+    );
+    public static readonly Rule VariablesLostAtImport = Rule.Warning("The server loses these variables: {names}.");
+    public static readonly Rule LocalSubscription = Rule.Warning(
+        "A subscription cannot reach another program of this host.",
+        "Check pg_stat_subscription."
+    );
+    public static readonly Rule ClusterBackups = Rule.Warning(
+        "pg_backupcluster works until a switch to another major version.",
+        $"Its config.tar.gz gets lines marked '{ServerLock.Tag}', which you must undo before pg_restorecluster."
+    );
+    public static readonly Rule PasswordInRelease = Rule.Warning(
+        "The configuration seems to hold a password, which the release's files will show."
+    );
+
+    public static IEnumerable<Finding> CheckVersion(ServerFacts server) => server.Version < 120000 ? [TooOldToImport.Of()] : [];
+
+    public static (HostPlan Plan, List<Finding> Findings) Decide(ImportFacts facts)
+    {
+        (ServerProcess process, ServerFacts server, ImportDraft draft) = (facts.Process, facts.Server, new(facts));
+        draft.Variables["IMPORT_ROLE"] = server.IsStandby ? "replica" : "primary";
+        draft.Variables["IMPORT_SYSTEM"] = server.System;
+        draft.Environment["POSTGRES_BIN"] = process.Bin;
+        draft.Environment["PGDATA"] = process.Data;
+        draft.Settings["POSTGRES_PORT"] = process.Port;
+        draft.Settings["POSTGRES_USER"] = server.User;
+        draft.Settings["POSTGRES_INITDB_ARGS"] = server.Initdb;
+        SortVariables(process.Environment, draft);
+        string configuration = ParameterImport.Plan(facts, draft);
+        CheckService(facts, draft);
+        FolderImport.Plan(facts, draft);
+        string rules = AccessImport.Plan(facts, draft);
+        if (process.Patroni is not null)
+            PatroniImport.Plan(facts, process.Patroni, draft);
+        ClusterImport.Plan(facts, draft);
+        draft.AddIf(Password().IsMatch($"{rules}\n{configuration}"), PasswordInRelease);
+        draft.Note(
+            "The release's postgresql.conf, pg_hba.conf and pg_ident.conf replace the host's, whose edits have no effect.",
+            "A renewed certificate, a new user of the host and other replaced files take effect after Restart-AppVersion.",
+            "The server has its own /tmp and loopback, so COPY to a file and links to other programs of this host may fail."
+        );
+        if (process.Patroni is null && (process.Port, process.Account.User) != ("5432", "postgres"))
+            draft.Note($"Later releases need -Port tcp/{process.Port} and -User {process.Account.User}.");
+
+        HostPlan plan = HostService.Of(draft.Origin, process.Unit).Plan(process.Account, process.Socket, process.Port) with
+        {
+            Version = new(server.Version / 10000, server.Version % 10000),
+            User = process.Account.User,
+            Ports = draft.Ports,
+            HostPorts = draft.HostPorts,
+            StopTimeoutSeconds = 3600,
+            Variables = draft.Variables.Concat(draft.Origin.ToVariables()).ToDictionary(),
+            Environment = draft.Environment,
+            Settings = draft.Settings,
+            Secrets = draft.Secrets,
+            Files = new Dictionary<string, string>
+            {
+                ["postgresql.conf"] = configuration + "\n",
+                ["pg_hba.conf"] = rules + "\n",
+                ["pg_ident.conf"] = facts.Maps + "\n",
+            },
+            State = [HostPaths.Home, .. from grant in draft.Folders where grant.Kind == FolderKind.State select grant.HostPath],
+            Folders = draft.Folders,
+        };
+        return (plan, draft.Findings);
+    }
+
+    private static void CheckService(ImportFacts facts, ImportDraft draft)
+    {
+        ServerFacts server = facts.Server;
+        draft.AddIf(server.User != server.Creator, NotTheCreator, server.Creator);
+        draft.AddIf(server["listen_addresses"] == "", NoTcpPort);
+        draft.AddIf(
+            ((string[])["repmgr", "pgautofailover"]).Any(server["shared_preload_libraries"].Contains),
+            OtherFailoverManager
+        );
+        // A failed import must be able to start the server again.
+        draft.AddIf(facts.ConfigurationError is not null, CannotRestart, facts.ConfigurationError);
+        draft.AddIf(facts.Process.Unit is null && facts.Cluster is null, NoServiceManager);
+        draft.AddIf(server.HasSubscriptions, LocalSubscription);
+        draft.AddIf(facts.HasClusterBackups, ClusterBackups);
+        draft.Note(
+            facts.Cluster is null
+                ? $"Until it is exported, a line in {server["config_file"]} keeps pg_ctl from starting the server."
+                : $"Until it is exported, the cluster {facts.Cluster} is disabled in start.conf. Debian's tools get a "
+                    + "placeholder as its data directory, so that pg_dropcluster and a purge delete no data."
+        );
+    }
+
+    // The server's variables, from its unit or from Debian's file "environment", become settings of the application.
+    private static void SortVariables(string[] environment, ImportDraft draft)
+    {
+        (List<string> kept, List<string> lost) = ([], []);
+        foreach (string entry in environment)
+        {
+            if (entry.Split('=', 2) is not [string name, [_, ..] value] || !OperatorsName().IsMatch(name))
+                continue;
+            bool Starts(params string[] prefixes) => prefixes.Any(prefix => name.StartsWith(prefix, StringComparison.Ordinal));
+            // The loader's suit only this version's programs. The next ones would mislead the hooks.
+            if (Starts("LD_"))
+                draft.Environment[name] = value;
+            else if (Starts("PG", "POSTGRES_", "VM_") && !Starts("PG_", "PGBACKREST_"))
+                lost.Add(name);
+            else
+            {
+                bool isSecret =
+                    Secret().IsMatch(entry) && value is not ([_] or "true" or "false" or "yes" or "no" or "on" or "off");
+                (isSecret ? draft.Secrets : draft.Settings)[name] = value;
+                if (isSecret || !Starts("LANG", "LC_"))
+                    kept.Add(name);
+            }
+        }
+        draft.AddIf(lost.Count > 0, VariablesLostAtImport, string.Join(' ', lost));
+        draft.Origin = draft.Origin with { Variables = string.Join(' ', kept) };
+    }
+
+    // A valid name that PostgreSQL, systemd and the shell do not set themselves.
+    [GeneratedRegex(
+        "^(?!(PG(_OOM_.*|_GRANDPARENT_PID|DATA|PORT|LOCALEDIR|SYSCONFDIR)|INVOCATION_ID|JOURNAL_STREAM|SYSTEMD_.*|(OLD)?PWD|PATH"
+            + "|HOME|USER|LOGNAME|SHELL|SHLVL|_|NOTIFY_SOCKET|.*_DIRECTORY|MEMORY_PRESSURE_.*|MAINPID|PIDFILE|WATCHDOG_.*)$)"
+            + @"[A-Za-z_][A-Za-z0-9_]*\z"
+    )]
+    private static partial Regex OperatorsName();
+
+    [GeneratedRegex("PASS|SECRET|KEY|TOKEN|CREDENTIAL|AUTH|://[^/]*@")]
+    private static partial Regex Secret();
+
+    [GeneratedRegex(@"^[^#\n]*(ldapbindpasswd|radiussecret|password=)", RegexOptions.IgnoreCase | RegexOptions.Multiline)]
+    private static partial Regex Password();
+}

@@ -1,0 +1,51 @@
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>The server that an export creates. Nodes store these variables, so their names and formats must not change.</summary>
+/// <remarks>Folder has its configuration. Scope is null without Patroni, and Cluster for a server that is not Debian's.</remarks>
+internal sealed record NewServer(
+    string Data,
+    string Bin,
+    string Major,
+    string Sockets,
+    string Folder,
+    string? Unit,
+    string? Cluster = null,
+    string? Scope = null
+)
+{
+    /// <summary>While this file exists, the folder and the unit belong to an unfinished export.</summary>
+    public string Marker => $"{Folder}/.exporting";
+
+    /// <summary>The unit, if the export writes it.</summary>
+    public string? OwnUnit => Cluster is null ? Unit : null;
+
+    /// <summary>Returns null if the plan returns the version to the imported server.</summary>
+    public static NewServer? Parse(Hook hook) =>
+        hook["EXPORTED_CONF"] is string folder
+            ? new(
+                hook.Require("EXPORTED_DATA"),
+                hook.Require("EXPORTED_BIN"),
+                hook.Require("EXPORTED_MAJOR"),
+                hook.Require("EXPORTED_SOCKETS"),
+                folder,
+                hook["EXPORTED_UNIT"],
+                hook["EXPORTED_CLUSTER"],
+                hook["EXPORTED_SCOPE"]
+            )
+            : null;
+
+    public Dictionary<string, string> ToVariables() =>
+        new()
+        {
+            ["EXPORTED_DATA"] = Data,
+            ["EXPORTED_BIN"] = Bin,
+            ["EXPORTED_MAJOR"] = Major,
+            ["EXPORTED_SOCKETS"] = Sockets,
+            ["EXPORTED_CONF"] = Folder,
+            ["EXPORTED_UNIT"] = Unit ?? "",
+            ["EXPORTED_CLUSTER"] = Cluster ?? "",
+            ["EXPORTED_SCOPE"] = Scope ?? "",
+        };
+}

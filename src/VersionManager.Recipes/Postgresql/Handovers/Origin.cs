@@ -1,0 +1,66 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>The imported server. Nodes store these variables, so their names and formats must not change.</summary>
+internal sealed record Origin(string Data, string User, string Bin, string Socket, string Port, string Config, string Major)
+{
+    /// <summary>Such as "15/main"; null for a server that is not Debian's.</summary>
+    public string? Cluster { get; init; }
+
+    /// <summary>The names of the server's variables that became settings, separated by spaces.</summary>
+    public string? Variables { get; init; }
+
+    /// <summary>On a cluster's primary, the number of its standbys.</summary>
+    public int? Streams { get; init; }
+
+    /// <summary>In a cluster, a line NAME=VALUE for each limit that a standby must match.</summary>
+    public string? Limits { get; init; }
+
+    public PatroniOrigin? Patroni { get; init; }
+
+    /// <summary>Returns null if the application was not imported.</summary>
+    public static Origin? Parse(Hook hook)
+    {
+        string Text(string name) => hook[$"IMPORTED_{name}"] ?? "";
+        if (Text("DATA") == "")
+            return null;
+        return new(Text("DATA"), Text("USER"), Text("BIN"), Text("SOCKET"), Text("PORT"), Text("CONFIG"), Text("MAJOR"))
+        {
+            Cluster = hook["IMPORTED_CLUSTER"],
+            Variables = hook["IMPORTED_VARIABLES"],
+            Streams = int.TryParse(Text("STREAMS"), out int streams) ? streams : null,
+            Limits = hook["IMPORTED_LIMITS"],
+            Patroni = Text("PATRONI") == "" ? null : new(Text("PATRONI"), Text("PATRONI_START"), Text("PATRONI_LIMITS")),
+        };
+    }
+
+    public Dictionary<string, string> ToVariables() =>
+        new Dictionary<string, object?>
+        {
+            ["CLUSTER"] = Cluster ?? "",
+            ["DATA"] = Data,
+            ["USER"] = User,
+            ["BIN"] = Bin,
+            ["SOCKET"] = Socket,
+            ["PORT"] = Port,
+            ["CONFIG"] = Config,
+            ["MAJOR"] = Major,
+            ["VARIABLES"] = Variables ?? "",
+            ["STREAMS"] = Streams,
+            ["LIMITS"] = Limits,
+            ["PATRONI"] = Patroni?.Program,
+            ["PATRONI_START"] = Patroni?.Start,
+            ["PATRONI_LIMITS"] = Patroni?.Limits,
+        }
+            .Where(pair => pair.Value is not null)
+            .ToDictionary(pair => $"IMPORTED_{pair.Key}", pair => $"{pair.Value}");
+
+    /// <summary>A setting as the host's server would have it, or null if its configuration is invalid.</summary>
+    public string? Setting(Account account, string name) =>
+        account.Command($"{Bin}/postgres", "-C", name, "-D", Data, $"--config-file={Config}").TryText();
+}
+
+/// <summary>Patroni's program, its unit's command, and words NAME=VALUE for its dynamic configuration.</summary>
+internal sealed record PatroniOrigin(string Program, string Start, string Limits);

@@ -1,0 +1,139 @@
+using System.Globalization;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Instance;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Decides on the imported release's postgresql.conf, and on the limits that upgrades need.</summary>
+internal static class ParameterImport
+{
+    public static readonly Rule ReplicasKept = Rule.Warning(
+        "Replicas and slots are kept, but a switch refuses them unless you import the standbys in this command.",
+        "Suspend automatic failover during a handover."
+    );
+    public static readonly Rule HugePages = Rule.Warning("With huge_pages = on, vm.nr_hugepages must suffice for two versions.");
+    public static readonly Rule ManyConnections = Rule.Warning(
+        "A guest has at most 4096 processes, which limits max_connections."
+    );
+    public static readonly Rule LimitKeptByAlterSystem = Rule.Warning(
+        "ALTER SYSTEM keeps {name} at {value}. A switch may need {needed}."
+    );
+    public static readonly Rule PendingEdit = Rule.Warning("The edited setting {name} takes effect.");
+
+    /// <summary>The values of defaults.conf and the start hook.</summary>
+    public static readonly Dictionary<string, string> Defaults = new()
+    {
+        ["wal_level"] = "logical",
+        ["max_replication_slots"] = "32",
+        ["max_wal_senders"] = "32",
+        ["max_worker_processes"] = "40",
+        ["max_logical_replication_workers"] = "32",
+        ["max_active_replication_origins"] = "32",
+        ["wal_retrieve_retry_interval"] = "500ms",
+    };
+
+    /// <summary>The paths that the recipe sets itself.</summary>
+    public static readonly string[] Paths =
+    [
+        "data_directory",
+        "stats_temp_directory",
+        "config_file",
+        "hba_file",
+        "ident_file",
+        "external_pid_file",
+        "unix_socket_directories",
+    ];
+
+    /// <summary>What each node of a cluster keeps for itself.</summary>
+    public static readonly string[] PerNode = ["cluster_name", "primary_conninfo", "primary_slot_name"];
+
+    /// <summary>A standby stops if its primary has a higher value.</summary>
+    public static bool BindsStandbys(Parameter parameter) => parameter.Name is "max_wal_senders" or "max_worker_processes";
+
+    /// <summary>The parameters that get the recipe's default.</summary>
+    public static IEnumerable<Parameter> Raised(ImportFacts facts) =>
+        facts.Server.Parameters.Where(p => IsLow(p) && !Stays(facts, p));
+
+    public static string Line(string name, string value) =>
+        $"{name} = {RawText.Decode(Configuration.Quote(value)).Replace("\n", "\\n")}";
+
+    /// <summary>Returns the file's text.</summary>
+    public static string Plan(ImportFacts facts, ImportDraft draft)
+    {
+        ServerFacts server = facts.Server;
+        draft.AddIf(HasOtherReplicas(facts), ReplicasKept);
+        draft.AddIf(server["huge_pages"] == "on", HugePages);
+        draft.AddIf(Number(server["max_connections"]) > 3900, ManyConnections);
+        draft.Findings.AddRange(
+            from p in Raised(facts)
+            where p.IsSystem
+            select LimitKeptByAlterSystem.Of(p.Name, p.Value, Defaults[p.Name])
+        );
+        draft.Findings.AddRange(from entry in server.Entries where entry.HasError select PendingEdit.Of(entry.Name));
+        string[] changes =
+        [
+            .. from p in Raised(facts)
+            where !p.IsSystem
+            select $"{p.Name} changes from {p.Value} to {Defaults[p.Name]}"
+                + (BindsStandbys(p) ? ", which a standby needs too" : ""),
+        ];
+        if (changes is not [])
+            draft.Note($"For upgrades, {string.Join("; ", changes)}.");
+
+        // Later ones override earlier ones.
+        (string Name, string Value)[] entries =
+        [
+            .. from p in server.Parameters
+            where
+                p.Source == "environment variable"
+                || p.Name is "listen_addresses" or "unix_socket_permissions"
+                || (IsLow(p) && Stays(facts, p))
+            select (p.Name, p.Value),
+            // A switch copies the other ALTER SYSTEM settings.
+            .. from entry in server.Entries
+            where entry.IsServerText || Path.GetFileName(entry.File) != "postgresql.auto.conf"
+            select (entry.Name, entry.Value),
+            .. from p in server.Parameters where p.Source == "command line" select (p.Name, p.Value),
+        ];
+        string[] omitted =
+        [
+            "port",
+            .. Paths,
+            .. Raised(facts).Select(p => p.Name),
+            .. facts.Standbys > 0 ? PerNode : [],
+            // Patroni keeps applying its own, so that they can still be removed there.
+            .. from entry in server.Entries
+            where facts.Process.Patroni is not null && entry.File == server["config_file"]
+            select entry.Name,
+        ];
+        return string.Join(
+            '\n',
+            Enumerable
+                .Reverse(entries)
+                .ExceptBy(omitted, entry => entry.Name, StringComparer.OrdinalIgnoreCase)
+                .OrderBy(entry => entry.Name.ToLowerInvariant(), StringComparer.Ordinal)
+                .Select(entry => Line(entry.Name, entry.Value))
+        );
+    }
+
+    private static bool IsLow(Parameter parameter) =>
+        Defaults.TryGetValue(parameter.Name, out string? needed)
+        && parameter.Name switch
+        {
+            "wal_level" => parameter.Value != needed,
+            "wal_retrieve_retry_interval" => parameter.Source == "default",
+            _ => Number(parameter.Value) < Number(needed),
+        };
+
+    // A standby that reads only the archive cannot be seen from here, so a limit that suffices stays too.
+    private static bool Stays(ImportFacts facts, Parameter parameter) =>
+        BindsStandbys(parameter)
+        && (HasOtherReplicas(facts) || Number(parameter.Value) >= facts.Server.Databases + 4 + facts.Standbys);
+
+    // Replicas that are imported with the server get its new limits first.
+    private static bool HasOtherReplicas(ImportFacts facts) =>
+        facts.Standbys == 0 && (facts.Server.HasSendersOrSlots || facts.Server["synchronous_standby_names"] != "");
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+}

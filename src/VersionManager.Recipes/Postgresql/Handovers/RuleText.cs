@@ -1,0 +1,54 @@
+using System.Text.RegularExpressions;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Rewrites the text of pg_hba.conf and pg_ident.conf.</summary>
+internal static partial class RuleText
+{
+    /// <summary>Makes the paths of included files absolute, since those files stay where they are.</summary>
+    public static string Anchor(string text, string folder) =>
+        string.Join('\n', text.Split('\n').Select(line => RelativePath().Replace(line, start => $"{start.Value}{folder}/")));
+
+    public static IEnumerable<string> Includes(string text) =>
+        from line in text.Split('\n')
+        from match in IncludedPath().Matches(line.Split('#')[0].Replace("\"", ""))
+        select match.Groups["path"].Value;
+
+    /// <summary>The lines without comments and layout.</summary>
+    public static IEnumerable<string> Normalize(IEnumerable<string> lines) =>
+        from line in lines
+        let words = Comment().Replace(line, "$1").Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries)
+        where words.Length > 0
+        select string.Join(' ', words);
+
+    /// <summary>The host's clients of its own addresses appear as 169.254.77.1, so the rules in these lines get a copy.</summary>
+    public static string AdmitOwnClients(string text, int[] lines) =>
+        string.Join(
+            '\n',
+            text.Split('\n')
+                .Select(
+                    (line, index) =>
+                        lines.Contains(index + 1) && !line.TrimEnd('\r').EndsWith('\\')
+                            ? $"{line}\n{Address().Replace(line, $"169.254.77.1/32${{rest}} {ServerLock.Tag}", 1)}"
+                            : line
+                )
+        );
+
+    /// <summary>After an export, the host's clients no longer appear as 169.254.77.1.</summary>
+    public static string UseLoopback(string text) => GuestNetwork().Replace(text, "${1}127.0.0.1/32");
+
+    [GeneratedRegex("""^\s*include\w*\s+(?="?[^/"\s]\S*\s*(#|$))|@(?<=^[^#"]*[\s,]@)(?="?[^/"])""")]
+    private static partial Regex RelativePath();
+
+    [GeneratedRegex(@"(^\s*include\w*\s+|[\s,]@)(?<path>/[^\s,]+)")]
+    private static partial Regex IncludedPath();
+
+    [GeneratedRegex("""^((?:[^#"]|"[^"]*")*)#.*""")]
+    private static partial Regex Comment();
+
+    [GeneratedRegex(@"(?<=\s)([0-9]+\.[0-9.]+(/[0-9]+|\s+[0-9.]+)|samehost|samenet)(?<rest>\s[^\r]*)\r?")]
+    private static partial Regex Address();
+
+    [GeneratedRegex(@"^(.*?[ \t])169\.254\.(77\.[01]|0\.0)(/[0-9]+|[ \t]+255[0-9.]+)", RegexOptions.Multiline)]
+    private static partial Regex GuestNetwork();
+}

@@ -1,0 +1,169 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>What a server of the host says about itself. One that is too old has only a version.</summary>
+internal sealed record ServerFacts(
+    int Version,
+    string User,
+    string Creator,
+    string System,
+    string Initdb,
+    bool IsStandby,
+    int Databases,
+    bool HasSubscriptions,
+    bool HasSendersOrSlots,
+    int Streams,
+    int PhysicalSlots,
+    WalReceiver? Receiver,
+    Parameter[] Parameters,
+    FileEntry[] Entries,
+    HbaRule[] Rules
+)
+{
+    public const string CountStreams = """
+        SELECT count(*) FROM pg_stat_replication r JOIN pg_stat_activity a USING (pid)
+        WHERE a.datid IS NULL AND r.state IN ('catchup', 'streaming')
+        """;
+
+    private const string Query = $"""
+        SELECT v AS version, v < 120000 AS is_old FROM CAST(current_setting('server_version_num') AS int) v \gset
+        \if :is_old
+            SELECT json_build_object('Version', :version);
+            \quit
+        \endif
+        SELECT json_build_object('Version', :version, 'User', current_user, 'Creator', pg_get_userbyid(10),
+            'System', (SELECT system_identifier::text FROM pg_control_system()),
+            'Initdb', (SELECT concat_ws(' ', '--encoding=' || pg_encoding_to_char(encoding), '--lc-collate=' || datcollate,
+                    '--lc-ctype=' || datctype, CASE j ->> 'datlocprovider'
+                        WHEN 'i' THEN '--locale-provider=icu --icu-locale=' || locale
+                        WHEN 'b' THEN '--locale-provider=builtin --builtin-locale=' || locale END,
+                    CASE WHEN current_setting('data_checksums')::bool THEN '--data-checksums' END,
+                    '--wal-segsize=' || nullif(pg_size_bytes(current_setting('wal_segment_size')) / 1048576, 16))
+                FROM pg_database d, to_jsonb(d) j, coalesce(j ->> 'datlocale', j ->> 'daticulocale') locale
+                WHERE datname = 'template0'),
+            'IsStandby', pg_is_in_recovery(),
+            'Databases', (SELECT count(*) FROM pg_database WHERE NOT datistemplate),
+            'HasSubscriptions', EXISTS (TABLE pg_subscription),
+            'HasSendersOrSlots', EXISTS (TABLE pg_stat_replication) OR EXISTS (TABLE pg_replication_slots),
+            'Streams', ({CountStreams}),
+            'PhysicalSlots', (SELECT count(*) FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary),
+            'Receiver', (SELECT json_build_object('Status', status, 'Host', sender_host, 'Port', sender_port::text)
+                FROM pg_stat_wal_receiver),
+            'Parameters', ARRAY(SELECT json_build_object('Name', name, 'Value', current_setting(name), 'Source', source,
+                    'Changed', nullif(reset_val, boot_val), 'IsSystem', sourcefile ~ '/postgresql\.auto\.conf$' IS TRUE)
+                FROM pg_settings WHERE source <> 'default' OR name ~ '(?x) \.archive_directory$ | ^(archive_(mode|command)
+                    | huge_pages | listen_addresses | log_(destination|directory) | logging_collector | port | primary_conninfo
+                    | max_(connections|wal_senders|worker_processes|.*replication_.*) | restore_command | ssl(_.*_(file|dir))?
+                    | shared_preload_libraries | synchronous_standby_names | unix_socket_(directories|permissions)
+                    | wal_(level|retrieve_retry_interval))$'),
+            'Entries', ARRAY(SELECT json_build_object('Name', f.name, 'Value', coalesce(f.setting, ''), 'File', f.sourcefile,
+                    'HasError', error IS NOT NULL, 'Custom', CASE WHEN f.name ~ '\.' THEN current_setting(f.name, true) END,
+                    'IsServerText', (vartype = 'string' AND context IN ('postmaster', 'sighup')) IS TRUE)
+                FROM pg_file_settings f LEFT JOIN pg_settings s ON lower(s.name) = lower(f.name)
+                WHERE f.name IS NOT NULL ORDER BY seqno),
+            'Rules', ARRAY(SELECT json_build_object('Line', line_number, 'Clients', concat_ws(' ', type, database, user_name),
+                    'Address', address, 'Netmask', netmask, 'Method', auth_method, 'Options', options::text,
+                    'HasError', error IS NOT NULL,
+                    'IsIncluded', (to_jsonb(r) ->> 'file_name' <> current_setting('hba_file')) IS TRUE)
+                FROM pg_hba_file_rules r));
+        """;
+
+    /// <summary>A parameter that the query names, or that is always set.</summary>
+    public string this[string name] => Parameters.First(parameter => parameter.Name == name).Value;
+
+    /// <summary>Logs in as the hooks will. Peer authentication needs a process of the server's user, so this is psql.</summary>
+    public static Tool Psql(Hook hook, Account account, string bin, string socket, string port) =>
+        (account.Command($"{bin}/psql", "-XAtqw", "-v", "ON_ERROR_STOP=1") with { Explain = ToolMessages.Explain })
+            .With("-h", socket, "-p", port, "-U", hook["POSTGRES_USER"] ?? account.User, "-d", "postgres")
+            .WithVariable("PGPASSWORD", hook["POSTGRES_PASSWORD"] ?? "")
+            .WithVariable("PGPASSFILE", "/nonexistent")
+            .WithVariable("PGCLIENTENCODING", "SQL_ASCII")
+            .WithVariable("PGCONNECT_TIMEOUT", "10")
+            .WithVariable("PGOPTIONS", "--search_path=pg_catalog --role=none --standard_conforming_strings=on");
+
+    public static ServerFacts Observe(Hook hook, ServerProcess process)
+    {
+        try
+        {
+            string raw = Psql(hook, process.Account, process.Bin, process.Socket, process.Port).Run(Query);
+            return JsonSerializer.Deserialize(RawText.Decode(raw), HandoverJson.Default.ServerFacts)!;
+        }
+        catch (HookException error)
+        {
+            throw new HookException(
+                $"Cannot query the server on its socket as {process.Account.User}: {error.Message}. If it needs another "
+                    + "superuser or a password, set POSTGRES_USER or POSTGRES_PASSWORD with Set-AppSetting."
+            );
+        }
+    }
+
+    /// <summary>The archiver's command and folder, a line each.</summary>
+    public string Archiver() =>
+        string.Join(
+            '\n',
+            from p in Parameters
+            where p.Name.Split('.') is ["archive_command"] or [_, .., "archive_directory"]
+            select p.Value
+        );
+
+    public IEnumerable<string> Certificates() =>
+        from p in Parameters
+        where p.Name.Split('_') is ["ssl", _, .., "file" or "dir"] && p.Value != "" && this["ssl"] == "on"
+        select p.Value;
+
+    public string[] SocketFolders() => this["unix_socket_directories"].Split(',', StringSplitOptions.TrimEntries);
+
+    /// <summary>The options of primary_conninfo. A primary does not use them, so they may be invalid.</summary>
+    public List<(string Name, string Value)> Connection()
+    {
+        try
+        {
+            return ConnectionInfo.Parse(this["primary_conninfo"]);
+        }
+        catch (FormatException)
+        {
+            return [];
+        }
+    }
+}
+
+/// <summary>A row of pg_settings. Changed is its reset_val, unless that is the built-in one. IsSystem means ALTER SYSTEM.</summary>
+internal sealed record Parameter(string Name, string Value, string Source, string? Changed = null, bool IsSystem = false);
+
+/// <summary>
+/// A row of pg_file_settings. Custom is the current value of a name with a period. IsServerText marks a string that no session
+/// can set.
+/// </summary>
+internal sealed record FileEntry(
+    string Name,
+    string Value,
+    string? File,
+    bool HasError = false,
+    string? Custom = null,
+    bool IsServerText = false
+);
+
+/// <summary>A row of pg_hba_file_rules. Clients has its type, databases and users.</summary>
+internal sealed record HbaRule(
+    int Line,
+    string Clients,
+    string? Address,
+    string? Netmask,
+    string? Method,
+    string? Options = null,
+    bool HasError = false,
+    bool IsIncluded = false
+);
+
+internal sealed record WalReceiver(string? Status, string? Host, string? Port);
+
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(ServerFacts))]
+[JsonSerializable(typeof(PatroniConfiguration))]
+internal sealed partial class HandoverJson : JsonSerializerContext;
