@@ -37,6 +37,7 @@ public static class Parsers
             ["datagram-header"] = ReadDatagramHeader,
             ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
+            ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-wal"] = RecipeParsers.ReadWal,
             ["elf"] = ReadElf,
             ["etcd"] = EtcdParsers.Read,

@@ -1,5 +1,6 @@
 using System.Text;
 using VersionManager.Recipes.Postgresql.Dumps;
+using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
@@ -32,6 +33,20 @@ internal static class RecipeParsers
             return;
         if (Path.GetFileName(program) != "pgbackrest" || options.Any(option => option is not ['-', '-', ..]))
             throw new InvalidOperationException("Another program or command would run.");
+    }
+
+    public static void EditRules(byte[] input)
+    {
+        string text = Encoding.Latin1.GetString(input);
+        string anchored = RuleText.Anchor(text, "/etc");
+        if (RuleText.Includes(anchored).Concat(ArchiverFacts.Paths(text)).Any(path => path[0] != '/'))
+            throw new InvalidOperationException("A path is not absolute.");
+        _ = RuleText.Normalize(RuleText.UseLoopback(RuleText.AdmitOwnClients(anchored, [1, 2])).Split('\n')).Count();
+        string own = ServerLock.WithLines(text + "\n", "");
+        if (ServerLock.WithLines(ServerLock.WithLines(own, $"a = 1 {ServerLock.Tag}\n"), "") != own)
+            throw new InvalidOperationException("An export would not restore postgresql.conf.");
+        if (ServerLock.Enable(ServerLock.Disable(text)) != ServerLock.Enable(text))
+            throw new InvalidOperationException("An export would not restore start.conf.");
     }
 
     public static void ReadWal(byte[] input)

@@ -133,7 +133,7 @@ internal sealed record ServerFacts(
     }
 }
 
-/// <summary>A row of pg_settings. Changed is its reset_val, unless that is the built-in one. IsSystem means ALTER SYSTEM.</summary>
+/// <summary>A row of pg_settings. Changed is its reset_val, unless that is built in. IsSystem means ALTER SYSTEM.</summary>
 internal sealed record Parameter(string Name, string Value, string Source, string? Changed = null, bool IsSystem = false);
 
 /// <summary>

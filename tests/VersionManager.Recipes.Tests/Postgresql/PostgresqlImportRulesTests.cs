@@ -1,0 +1,138 @@
+using VersionManager.Recipes.Postgresql.Handovers;
+using static VersionManager.Recipes.Tests.ImportCases;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class PostgresqlImportRulesTests
+{
+    private static readonly (string Ids, ImportFacts Facts)[] Cases =
+    [
+        ("", Debian),
+        ("OtherProgram", Debian.WithProcess(p => p with { Program = "/usr/sbin/pgbouncer" })),
+        ("DataContainsHome", Debian.WithProcess(p => p with { Data = Home })),
+        ("SpecialPath", Debian.WithProcess(p => p with { Data = "/my data" })),
+        ("NoUnixSocket", Debian.WithProcess(p => p with { Socket = "@abstract" })),
+        ("NoOwnUnit", Debian.WithProcess(p => p with { HasSystemd = true })),
+        ("PatroniOutsideUnit", Debian.WithProcess(p => p with { HasPatroniFile = true })),
+        ("TooOldToImport NoServiceManager", Debian.WithServer(s => s with { Version = 110022 })),
+        ("NotTheCreator", Debian.WithServer(s => s with { User = "admin" })),
+        ("NoTcpPort", Debian.Set("listen_addresses", "")),
+        ("OtherFailoverManager", Debian.Set("shared_preload_libraries", "auto_explain, repmgr")),
+        ("CannotRestart", Debian with { ConfigurationError = "invalid value" }),
+        ("NoServiceManager", Debian.Set("config_file", $"{Data}/postgresql.conf")),
+        ("VariablesLostAtImport", Debian.WithVariables("PGHOST=n1")),
+        ("LocalSubscription", Debian.WithServer(s => s with { HasSubscriptions = true })),
+        ("ClusterBackups", Debian with { HasClusterBackups = true }),
+        ("PasswordInRelease", Debian with { Rules = "host all all all ldap ldapBindPasswd=x" }),
+        ("", Debian with { Rules = "# ldapbindpasswd=x" }),
+        // Parameters
+        ("ReplicasKept", Primary with { Standbys = 0 }),
+        ("ReplicasKept", Debian.Set("synchronous_standby_names", "n2")),
+        ("HugePages", Debian.Set("huge_pages", "on")),
+        ("ManyConnections", Debian.Set("max_connections", "3901")),
+        ("LimitKeptByAlterSystem", Debian.Set("wal_level", "replica", isSystem: true)),
+        ("PendingEdit", Debian.WithEntry(new("shared_buffers", "1GB", MainFile, HasError: true))),
+        // Access
+        ("InvalidHbaLine", Debian.WithRule(new(1, "", null, null, null, HasError: true))),
+        ("PamLogin", Debian.WithRule(new(1, "host", "all", null, "pam"))),
+        ("LocalLoginServer", Debian.WithRule(new(1, "host", "all", null, "ident"))),
+        ("LocalLoginServer", Debian.WithRule(new(1, "host", "all", null, "ldap", "{ldapserver=localhost}"))),
+        ("Ipv6LoopbackRule", Debian.WithRule(new(1, "host {all} {all}", "::1", "ffff::", "trust"))),
+        ("UnreadableHbaFile", Debian with { Rules = "" }),
+        ("HiddenInclude", Debian with { Rules = $"local all a,@{Data}/users peer" }),
+        (
+            "HiddenInclude",
+            Debian with
+            {
+                Maps = "include \"/etc/maps\"",
+                RealPaths = new() { ["/etc/maps"] = "/run/maps" },
+            }
+        ),
+        ("", Debian with { Rules = "include /etc/rules # @/tmp/users" }),
+        ("NodeAddressNotServed PortOpensWider", Debian with { Served = ["192.0.2.2"] }),
+        ("PortOpensWider", Networked with { Unserved = ["192.0.2.2"] }),
+        // Folders
+        ("WalFolderKept", Debian with { Links = [new($"{Data}/pg_wal", "/wal", "postgres")] }),
+        ("ForeignDataLink TablespaceKept", Debian with { Links = [new($"{Data}/pg_tblspc/1", "/srv", "root")] }),
+        ("SocketGuardedByFolder", Debian with { Sockets = [new("/run/private", false)] }),
+        ("SpecialPath", Debian.Set("unix_socket_directories", "/tmp, @abstract")),
+        ("", Debian with { Archiver = new([], [new("/wal", true)], false) }),
+        ("ArchiverFolders", Debian with { Archiver = new([], [new("/wal", true)], true) }),
+        ("ArchiverFolders", Debian with { Archiver = new([], [new("/tmp", true), new(Home, false)], false) }),
+        ("FolderOverlapsData", Debian with { Archiver = new([], [new(Home, true)], false) }),
+        ("FolderOverlapsData", Debian.Set("logging_collector", "on").Set("log_directory", $"{Home}/15")),
+        ("", Debian.Set("logging_collector", "on")),
+        ("Syslog", Debian.Set("log_destination", "csvlog,syslog")),
+        ("CertificateInData", Debian.Set("ssl_key_file", "server.key")),
+        ("", Debian.Set("ssl_key_file", "server.key").Set("ssl", "off")),
+        ("HiddenFile", Debian.Set("ssl_crl_dir", "/run/lists")),
+        ("HiddenHomeFile", Debian with { HomeFiles = [$"{Home}/.pgpass"] }),
+        ("HiddenHomeFile", Primary with { HomeFiles = [$"{Home}/.walg.json"] }),
+        ("", Primary with { HomeFiles = [$"{Home}/.pgpass", $"{Home}/.profile"] }),
+        ("OtherDisk", Debian with { Disk = new("/srv", "/") }),
+        // Standbys
+        ("", Standby.Set("cluster_name", "n2") with { Rules = Standby.Rules.Replace("  ", "\t") + " # a comment" }),
+        ("DisconnectedStandby", Standby.WithServer(s => s with { Receiver = null })),
+        (
+            "PrimaryOnOtherPort PrimaryOnSameHost",
+            Standby.WithServer(s => s with { Receiver = new("streaming", "127.0.0.1", "1") })
+        ),
+        ("StandbyWithReplicas", Standby.WithServer(s => s with { Streams = 1 })),
+        ("StandbyDiffers", Standby.Set("work_mem", "5MB")),
+        ("StandbyDiffers", Standby.Set("max_wal_senders", "10", "default", isSystem: true)),
+        ("StandbyDiffers", Standby.WithEntry(new("app.mode", "a", MainFile, Custom: "a"))),
+        ("StandbyDiffers", Standby with { Rules = Standby.Rules + "\nhost all nobody all reject" }),
+        ("SynchronousNamesAdopted", Standby.Set("synchronous_standby_names", "n1")),
+        ("OwnRulesAdopted", Standby.WithRule(new(97, "host", "samehost", null, "md5"))),
+        ("ReplicasLeftOut", Primary.WithServer(s => s with { PhysicalSlots = 2 })),
+        ("ReplicasWouldStop", Primary.WithServer(s => s with { Streams = 2, Databases = 4 })),
+        ("ConnectionFromService", Standby.Set("primary_conninfo", "service=primary")),
+        ("VariablesLostAtImport ConnectionFromVariables", Standby.WithVariables("PGPASSWORD=secret")),
+        ("", Primary.Set("primary_conninfo", "unused") with { Credentials = [$"{Home}/.pgpass"] }),
+        ("CredentialInData", Standby with { Credentials = [$"{Data}/key"] }),
+        ("RestoreCommandFolder", Primary.Set("restore_command", "cp /wal/%f %p")),
+        // Patroni
+        ("", Member.Set("listen_addresses", "n2").Set("recovery_target_timeline", "2").Set("synchronous_standby_names", "*")),
+        ("PatroniRulesIgnored PatroniSlotsAtImport", Leader.Configured(c => c with { Slots = ["audit"] })),
+        ("PatroniRulesIgnored HandoverEmptiesUnlogged", Leader with { HasUnloggedTables = true }),
+        ("PatroniPausedAtImport", Member.Configured(c => c with { IsPaused = true })),
+        ("PatroniTopology PatroniStore", Member.Configured(c => c with { Keys = ["local.citus", "local.raft"] })),
+        ("PatroniConsulService", Member.Configured(c => c with { RegistersService = true })),
+        ("PatroniStartTimeout", Member.Configured(c => c with { StartTimeout = "0" })),
+        ("PatroniScriptAtImport", Member.Configured(c => c with { Keys = ["postgresql.callbacks"] })),
+        ("PatroniWatchdog", Member.Configured(c => c with { WatchdogMode = "required" })),
+        ("PatroniWatchdog", Member.WithPatroni(p => p with { HasWatchdog = true })),
+        ("PatroniLogin", Member.Configured(c => c with { TcpUser = "admin" })),
+        ("PatroniPrograms", Member.WithPatroni(p => p with { Program = null })),
+        ("PatroniPrograms", Member.WithPatroni(p => p with { Program = $"{Home}/bin/patroni" })),
+        ("PatroniCommand", Member.WithPatroni(p => p with { Start = "/bin/sh -c patroni /etc/patroni.yml" })),
+        ("PatroniMembersLeftOut", Member.Configured(c => c with { Members = 3 })),
+    ];
+
+    public static TheoryData<int, string> Rows => [.. Cases.Select((row, index) => (index, row.Ids))];
+
+    [Theory]
+    [MemberData(nameof(Rows))]
+    public void Import_Finds(int row, string ids)
+    {
+        ImportFacts facts = Cases[row].Facts;
+        Assert.Equal(
+            ids,
+            Recorded.Ids([
+                .. facts.Process.Check(),
+                .. ImportPlan.CheckVersion(facts.Server),
+                .. ImportPlan.Decide(facts).Findings,
+            ])
+        );
+    }
+
+    [Theory]
+    [InlineData(null, false, 1, false, "")]
+    [InlineData(null, false, 0, false, "NoServerOnPort")]
+    [InlineData(null, false, 2, false, "SecondServerOnPort")]
+    [InlineData(null, false, 1, true, "ServerInContainer")]
+    [InlineData("postgresql.service", false, 0, false, "NoServerInUnit")]
+    [InlineData("patroni.service", true, 0, false, "NoServerInPatroni")]
+    public void Search_NeedsOneServerOfTheHost(string? unit, bool hasPatroni, int found, bool isContained, string ids) =>
+        Assert.Equal(ids, ServerProcess.CheckSearch(unit, "5432", hasPatroni, found, isContained).Ids());
+}
