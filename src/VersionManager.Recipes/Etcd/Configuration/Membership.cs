@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Configuration;
 
@@ -10,6 +11,9 @@ namespace VersionManager.Recipes.Etcd.Configuration;
 /// </summary>
 internal sealed class Membership
 {
+    public static readonly Rule NotAMember = Rule.Refusal("This node, {address}, is not among the etcd members: {members}.");
+    public static readonly Rule UnresolvedMember = Rule.Refusal("The etcd member '{member}' has no IPv4 address.");
+
     private readonly Options _options;
     private readonly SortedDictionary<string, string> _hosts = new(StringComparer.Ordinal);
 
@@ -28,7 +32,7 @@ internal sealed class Membership
     public string OwnUrl =>
         _hosts.TryGetValue(_options.OwnAddress, out string? host)
             ? _options.PeerUrl(host)
-            : throw new HookException($"This node, {_options.OwnAddress}, is not among the etcd members: {this}.");
+            : throw new HookException($"{NotAMember.Of(_options.OwnAddress, this)}");
 
     /// <summary>The flags with which etcd or a restore creates this node's member.</summary>
     public string[] Flags =>
@@ -54,7 +58,7 @@ internal sealed class Membership
         Uri.TryCreate(url, UriKind.Absolute, out Uri? uri) ? uri.Host : throw new HookException($"'{url}' is not a peer URL.");
 
     public static string AddressOf(Options options, string host) =>
-        Resolve(host) is not [IPAddress address, ..] ? throw new HookException($"The etcd member '{host}' has no IPv4 address.")
+        Resolve(host) is not [IPAddress address, ..] ? throw new HookException($"{UnresolvedMember.Of(host)}")
         : IPAddress.IsLoopback(address) ? options.OwnAddress
         : address.ToString();
 

@@ -1,6 +1,7 @@
 using System.Text;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Configuration;
 
@@ -10,7 +11,12 @@ internal sealed class Options(Hook hook, Settings settings)
     public const string Loopback = "127.0.0.1";
 
     /// <summary>The variables with which the recipe logs in.</summary>
-    public static readonly string[] Credentials = ["ETCD_ROOT_PASSWORD", "ETCD_ROOT_CERT_FILE", "ETCD_ROOT_KEY_FILE"];
+    public static readonly Option[] Credentials = [Variable.RootPassword, Variable.RootCertificate, Variable.RootKey];
+
+    public static readonly Rule NoStateFolder = Rule.Refusal(
+        "The etcd recipe needs a state folder: all other files of a guest are lost when it stops.",
+        "Set -State."
+    );
 
     public Hook Hook => hook;
 
@@ -20,12 +26,12 @@ internal sealed class Options(Hook hook, Settings settings)
 
     public bool IsShadow => hook["VM_SHADOW"] is not null;
 
-    public int ClientPort => hook.Number("ETCD_CLIENT_PORT", 2379);
+    public int ClientPort => Variable.ClientPort.Number(hook);
 
-    public int PeerPort => hook.Number("ETCD_PEER_PORT", 2380);
+    public int PeerPort => Variable.PeerPort.Number(hook);
 
     /// <summary>The bytes per second that a rehearsal reads from the source to compare them; 0 for no limit.</summary>
-    public long VerifyRate => (long)hook.Number("ETCD_VERIFY_RATE_MB", 50) << 20;
+    public long VerifyRate => (long)Variable.VerifyRate.Number(hook) << 20;
 
     public bool HasClientTls => settings.HasTls("client");
 
@@ -60,7 +66,7 @@ internal sealed class Options(Hook hook, Settings settings)
         var defaults = Settings.FromHelp(help);
         // The help omits the first, and the recipe changes the second.
         defaults.Set("unsafe-no-fsync", Settings.Default, "false");
-        defaults.Set("heartbeat-interval", Settings.Default, "50");
+        defaults.Set("heartbeat-interval", Settings.Default, Variable.Heartbeat.Default!);
         return new(hook, AddVariables(hook, defaults, [.. defaults.Names]).AddFlags(arguments));
     }
 
@@ -73,21 +79,18 @@ internal sealed class Options(Hook hook, Settings settings)
 
     /// <summary>One word for each credential. They may have been set after the supervisor started.</summary>
     public string[] EncodeCredentials() =>
-        [.. Credentials.Select(name => Convert.ToBase64String(Encoding.UTF8.GetBytes(hook[name] ?? "")))];
+        [.. Credentials.Select(option => Convert.ToBase64String(Encoding.UTF8.GetBytes(option.Text(hook) ?? "")))];
 
     public Options WithCredentials(string[] words)
     {
         Hook changed = hook;
-        foreach ((string name, string word) in Credentials.Zip(words))
-            changed = changed.With(name, Encoding.UTF8.GetString(Convert.FromBase64String(word)));
+        foreach ((Option option, string word) in Credentials.Zip(words))
+            changed = changed.With(option.Name, Encoding.UTF8.GetString(Convert.FromBase64String(word)));
         return new(changed, settings);
     }
 
     private static string StateOf(Hook hook) =>
-        hook["VM_STATE"]?.Split(':')[0]
-        ?? throw new HookException(
-            "The etcd recipe needs a state folder: all other files of a guest are lost when it stops. Set -State."
-        );
+        hook["VM_STATE"]?.Split(':')[0] ?? throw new HookException($"{NoStateFolder.Of()}");
 
     // Variables that name no flag may be secrets.
     private static Settings AddVariables(Hook hook, Settings settings, string[] flags)

@@ -2,35 +2,37 @@ using System.Collections.Immutable;
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Configuration;
 
 /// <summary>Finds etcd's programs and those of the system. They start with an empty environment.</summary>
 internal sealed class Programs(Hook hook)
 {
-    public Tool Etcd => Find("etcd", hook["ETCD_BIN"]);
+    public static readonly Rule UnsupportedVersion = Rule.Refusal(
+        "The etcd recipe supports etcd 3.3 to 3.5, not etcd {version}."
+    );
 
-    public Tool Etcdctl => Find("etcdctl", hook["ETCD_BIN"]).WithVariable("ETCDCTL_API", "3");
+    public Tool Etcd => Find("etcd", Variable.Bin.Text(hook));
 
-    public static void RequireSupported(string version)
-    {
-        if (version is not ['3', '.', '3' or '4' or '5', '.', ..])
-            throw new HookException($"The etcd recipe supports etcd 3.3 to 3.5, not etcd {version}.");
-    }
+    public Tool Etcdctl => Find("etcdctl", Variable.Bin.Text(hook)).WithVariable("ETCDCTL_API", "3");
+
+    public static IEnumerable<Finding> CheckVersion(string version) =>
+        version is ['3', '.', '3' or '4' or '5', '.', ..] ? [] : [UnsupportedVersion.Of(version)];
 
     public Tool System(string name) => Find(name, $"/usr/bin:/bin:{hook["PATH"]}");
 
-    public string ReadVersion()
+    public static string ReadVersion(Tool etcd)
     {
         const string Label = "etcd Version: ";
-        string[] lines = Etcd.With("--version").Run().Split('\n');
+        string[] lines = etcd.With("--version").Run().Split('\n');
         return lines.FirstOrDefault(line => line.StartsWith(Label, StringComparison.Ordinal))?[Label.Length..] ?? "(unknown)";
     }
 
     /// <summary>The stream and the exit status depend on etcd's version.</summary>
-    public string ReadHelp()
+    public static string ReadHelp(Tool etcd)
     {
-        using Process process = Etcd.With("--help").Spawn(hasPipes: true);
+        using Process process = etcd.With("--help").Spawn(hasPipes: true);
         Task<string> errors = process.StandardError.ReadToEndAsync();
         return process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
     }

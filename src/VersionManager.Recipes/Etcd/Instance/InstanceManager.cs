@@ -4,6 +4,7 @@ using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Instance;
 
@@ -25,10 +26,10 @@ internal sealed class InstanceManager : IDisposable
     public InstanceManager(Hook hook, string[] arguments)
     {
         var programs = new Programs(_hook = hook);
-        Programs.RequireSupported(_version = programs.ReadVersion());
+        Programs.CheckVersion(_version = Programs.ReadVersion(programs.Etcd)).Require();
         _ = programs.Etcdctl;
-        _options = Options.OfStart(hook, programs.ReadHelp(), arguments);
-        StartChecks.RequireOptions(_options, arguments);
+        _options = Options.OfStart(hook, Programs.ReadHelp(programs.Etcd), arguments);
+        StartChecks.DecideOptions(_options, arguments).Require();
         _state = new(_options.State);
         _etcd = new(_options, _state, arguments, Wake);
     }

@@ -6,6 +6,7 @@ using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Instance;
 
@@ -15,20 +16,25 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
     public const int Kill = 9;
     public const int Terminate = 15;
 
+    public static readonly Rule NoMembers = Rule.Refusal(
+        "Set ETCD_MEMBERS to the addresses of all etcd members, such as '{address}' for a single one.",
+        "{cause}"
+    );
+
     // etcd logs unknown variables with their values, and refuses a variable whose flag is given.
-    private static readonly string[] Hidden =
+    private static readonly Option[] Hidden =
     [
         .. Options.Credentials,
-        "ETCD_SERVER_CA_FILE",
-        "ETCD_BIN",
-        "ETCD_MEMBERS",
-        "ETCD_CLIENT_PORT",
-        "ETCD_PEER_PORT",
-        "ETCD_VERIFY_RATE_MB",
-        "ETCD_NAME",
-        "ETCD_LISTEN_CLIENT_URLS",
-        "ETCD_LISTEN_PEER_URLS",
-        "ETCD_ADVERTISE_CLIENT_URLS",
+        Variable.ServerAuthority,
+        Variable.Bin,
+        Variable.Members,
+        Variable.ClientPort,
+        Variable.PeerPort,
+        Variable.VerifyRate,
+        Variable.Name,
+        Variable.ClientUrls,
+        Variable.PeerUrls,
+        Variable.AdvertisedUrls,
     ];
 
     private readonly Hook _hook = options.Hook;
@@ -43,7 +49,7 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
     {
         Hook hook = options.Hook;
         string file = $"{hook["VM_PATH"]}/hosts";
-        if (Membership.Split(hook["ETCD_MEMBERS"] ?? (File.Exists(file) ? RawText.ReadFile(file) : "")) is [_, ..] hosts)
+        if (Membership.Split(Variable.Members.Text(hook) ?? (File.Exists(file) ? RawText.ReadFile(file) : "")) is [_, ..] hosts)
             return new(options, hosts);
         // A shadow does not reach the older version yet. It gets the members with the copy.
         if (options.IsShadow)
@@ -56,9 +62,7 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
             Attempt.Until(() => (cause = Attempt.Failure(() => members = older.ReadMembership())) is null, stored is [] ? 10 : 0);
         if (members is not null || stored is not [])
             return members ?? new(options, stored);
-        throw new HookException(
-            $"Set ETCD_MEMBERS to the addresses of all etcd members, such as '{options.OwnAddress}' for a single one. {cause}"
-        );
+        throw new HookException($"{NoMembers.Of(options.OwnAddress, cause)}");
     }
 
     /// <summary>Does nothing if etcd runs.</summary>
@@ -74,10 +78,14 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
             .With(Listener("listen-client-urls", options.ClientUrl), Listener("listen-peer-urls", options.PeerUrl))
             .With("--advertise-client-urls", options["advertise-client-urls"] ?? options.ClientUrl(options.OwnAddress))
             // Members that restart together vote after two heartbeats, at the earliest.
-            .With(options["heartbeat-interval"] is null ? ["--heartbeat-interval=50", .. arguments] : arguments);
+            .With(options["heartbeat-interval"] is null ? [$"--heartbeat-interval={Variable.Heartbeat.Default}"] : [])
+            .With(arguments);
         _heldPorts.ForEach(port => port.Dispose());
         _heldPorts.Clear();
-        etcd = etcd with { Variables = _hook.Variables.ToImmutableDictionary().RemoveRange(Hidden) };
+        etcd = etcd with
+        {
+            Variables = _hook.Variables.ToImmutableDictionary().RemoveRange(Hidden.Select(option => option.Name)),
+        };
         _process = (isRestored ? DeferCorruptionCheck(etcd) : etcd).Spawn(hasPipes: false);
         _process.Exited += (_, _) => onExit();
         _process.EnableRaisingEvents = true;

@@ -3,18 +3,42 @@ using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Instance;
 
 /// <summary>Refuses options that the recipe cannot honour, and data that etcd would lose or ignore.</summary>
 internal static class StartChecks
 {
-    public static void RequireOptions(Options options, string[] arguments)
+    public static readonly Rule AutoTls = Rule.Refusal(
+        "The etcd recipe does not support TLS with {autoTls}.",
+        "Use certificate files."
+    );
+    public static readonly Rule ReservedOption = Rule.Refusal(
+        "Remove etcd's option --{flag}: the recipe sets the members, URLs and directories."
+    );
+    public static readonly Rule LocalhostNotListed = Rule.Refusal(
+        "Add localhost to --host-whitelist: the recipe's hooks use it."
+    );
+    public static readonly Rule UnsupportedListener = Rule.Refusal(
+        "Remove etcd's option --{flag}: the recipe listens on {all}, or with -LoopbackClients on {local}."
+    );
+    public static readonly Rule DataOutsideState = Rule.Refusal(
+        "{path} leads to {target}, outside the state folders, where writes are lost when the guest stops.",
+        "Copy the data instead of linking it."
+    );
+    public static readonly Rule IgnoredData = Rule.Refusal(
+        "etcd would start empty and ignore {file}.",
+        "Let the start script put a whole data directory at {folder}, for example with 'etcdctl snapshot restore', "
+            + "or remove the file."
+    );
+
+    public static IEnumerable<Finding> DecideOptions(Options options, string[] arguments)
     {
         foreach (string flag in new[] { "auto-tls", "peer-auto-tls" })
         {
             if (options[flag] is not (null or ['0' or 'f' or 'F', ..]))
-                throw new HookException($"The etcd recipe does not support TLS with --{flag}. Use certificate files.");
+                yield return AutoTls.Of($"--{flag}");
         }
         Settings flags = new Settings().AddFlags(arguments);
         string[] variablesOnly = ["name", "listen-client-urls", "advertise-client-urls"];
@@ -35,12 +59,31 @@ internal static class StartChecks
             reserved.FirstOrDefault(flag => options[flag] is not null)
             ?? variablesOnly.FirstOrDefault(flag => flags[flag] is not null);
         if (conflict is not null)
-            throw new HookException($"Remove etcd's option --{conflict}: the recipe sets the members, URLs and directories.");
+            yield return ReservedOption.Of(conflict);
         if (options["host-whitelist"] is not "*" and string hosts && !hosts.Split(',').Contains("localhost"))
-            throw new HookException("Add localhost to --host-whitelist: the recipe's hooks use it.");
-        RequireListener(options, "listen-client-urls", options.ClientUrl);
-        RequireListener(options, "listen-peer-urls", options.PeerUrl);
+            yield return LocalhostNotListed.Of();
+        (string, Func<string, string>)[] listeners =
+        [
+            ("listen-client-urls", options.ClientUrl),
+            ("listen-peer-urls", options.PeerUrl),
+        ];
+        foreach ((string flag, Func<string, string> url) in listeners)
+        {
+            (string all, string local) = (url("0.0.0.0"), url(Options.Loopback));
+            // The other version reaches 127.0.0.1 only in a release with loopbackClients.
+            if ((options[flag] ?? all) != all && (options[flag] != local || options.Hook["VM_LOOPBACK_CLIENTS"] is null))
+                yield return UnsupportedListener.Of(flag, all, local);
+        }
     }
+
+    /// <summary>The real path and the state folders have no links.</summary>
+    public static IEnumerable<Finding> DecidePath(string path, string real, string[] folders) =>
+        folders.Any(folder => $"{real}/".StartsWith($"{folder}/", StringComparison.Ordinal))
+            ? []
+            : [DataOutsideState.Of(path, real)];
+
+    public static IEnumerable<Finding> DecideEmptyStart(string? database, string data) =>
+        database is null ? [] : [IgnoredData.Of(database, data)];
 
     public static void RequireDataInState(Hook hook, StateFolder state)
     {
@@ -48,15 +91,7 @@ internal static class StartChecks
         string member = $"{state.Data}/member";
         string[] paths = [state.Data, member, $"{member}/wal", .. state.Logs, $"{member}/snap", state.Database];
         foreach (string path in paths)
-        {
-            string real = Libc.Resolve(path);
-            if (folders.Any(folder => $"{real}/".StartsWith($"{folder}/", StringComparison.Ordinal)))
-                continue;
-            throw new HookException(
-                $"{path} leads to {real}, outside the state folders, where writes are lost when the guest stops. "
-                    + "Copy the data instead of linking it."
-            );
-        }
+            DecidePath(path, Libc.Resolve(path), folders).Require();
     }
 
     /// <summary>Runs once, before etcd creates an empty database.</summary>
@@ -68,30 +103,14 @@ internal static class StartChecks
         // A later version gets its data from the cutover.
         if ((hook["VM_PREDECESSOR_ADDRESS"] ?? hook["VM_SHADOW"]) is null)
             folders.Add(hook.Require("VM_PATH"));
-        if (state.Logs is [] && folders.SelectMany(folder => FindDatabases(folder, [])).FirstOrDefault() is string file)
-        {
-            throw new HookException(
-                $"etcd would start empty and ignore {file}. Let the start script put a whole data directory at "
-                    + $"{state["data"]}, for example with 'etcdctl snapshot restore', or remove the file."
-            );
-        }
+        if (state.Logs is [])
+            DecideEmptyStart(folders.SelectMany(folder => FindDatabases(folder, [])).FirstOrDefault(), state["data"]).Require();
         // Data that a start script has copied in is not on disk yet.
         new Programs(hook)
             .System("sync")
             .With("-f", state.Root)
             .Run();
         state.Write("initialized", "");
-    }
-
-    // The other version reaches 127.0.0.1 only in a release with loopbackClients.
-    private static void RequireListener(Options options, string flag, Func<string, string> url)
-    {
-        (string all, string local) = (url("0.0.0.0"), url(Options.Loopback));
-        if ((options[flag] ?? all) == all || (options[flag] == local && options.Hook["VM_LOOPBACK_CLIENTS"] is not null))
-            return;
-        throw new HookException(
-            $"Remove etcd's option --{flag}: the recipe listens on {all}, or with -LoopbackClients on {local}."
-        );
     }
 
     private static IEnumerable<string> FindDatabases(string path, HashSet<string> seen)

@@ -16,7 +16,7 @@ internal sealed class FinalCopy(VersionPair pair)
             return;
         Membership members = SourceCheck.Run(pair);
         string cluster = $"{_source.ReadStatus().Header.ClusterId}";
-        int limit = (pair.Hook.Number("VM_MAX_PAUSE_MS", 0) / 1000) + 1;
+        int limit = int.TryParse(pair.Hook["VM_MAX_PAUSE_MS"], out int milliseconds) ? (milliseconds / 1000) + 1 : 1;
         pair.Hook.Progress(0, "restoring a snapshot");
         // The snapshot carries the alarm, so the target also rejects writes until it is activated.
         if (pair.SourceState.ManagesWrites)

@@ -14,7 +14,7 @@ internal sealed class Server : IDisposable
     {
         (_options, _host) = (options, host);
         (Clients, Peers) = (new(options, host, isPeer: false), new(options, host, isPeer: true));
-        Session = new(Clients, options.Hook["ETCD_ROOT_PASSWORD"]);
+        Session = new(Clients, Variable.RootPassword.Text(options.Hook));
     }
 
     public Port Clients { get; }

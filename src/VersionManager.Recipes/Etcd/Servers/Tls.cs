@@ -19,28 +19,44 @@ internal static partial class Tls
     /// </summary>
     public static SslClientAuthenticationOptions For(Options options, string host, bool isPeer)
     {
-        // .NET would parse the system's roots in every hook of the pause, although the policy below ignores them.
-        _ = SetVariable("SSL_CERT_FILE", "/dev/null", 1) + SetVariable("SSL_CERT_DIR", "/dev/null", 1);
+        IgnoreSystemRoots();
         bool isLocal = host == options.OtherGuest || IPAddress.IsLoopback(IPAddress.Parse(host));
+        string?[] authorities =
+        [
+            Variable.ServerAuthority.Text(options.Hook),
+            options["trusted-ca-file"],
+            options["peer-trusted-ca-file"],
+        ];
+        return Create(
+            FindIdentity(options, isPeer),
+            isLocal ? [] : authorities.OfType<string>(),
+            (certificate, errors) => isLocal || Verify(host, certificate, errors)
+        );
+    }
+
+    /// <summary>.NET would parse them in every hook of the pause, although the policy below ignores them.</summary>
+    public static void IgnoreSystemRoots() =>
+        _ = SetVariable("SSL_CERT_FILE", "/dev/null", 1) + SetVariable("SSL_CERT_DIR", "/dev/null", 1);
+
+    public static SslClientAuthenticationOptions Create(
+        SslStreamCertificateContext? identity,
+        IEnumerable<string> authorities,
+        Func<X509Certificate?, SslPolicyErrors, bool> accepts
+    )
+    {
         var policy = new X509ChainPolicy
         {
             TrustMode = X509ChainTrustMode.CustomRootTrust,
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        string?[] authorities =
-        [
-            options.Hook["ETCD_SERVER_CA_FILE"],
-            options["trusted-ca-file"],
-            options["peer-trusted-ca-file"],
-        ];
-        foreach (string file in isLocal ? [] : authorities.OfType<string>())
+        foreach (string file in authorities)
             policy.CustomTrustStore.AddRange(Read(file));
         return new()
         {
             CertificateChainPolicy = policy,
-            ClientCertificateContext = FindIdentity(options, isPeer),
-            RemoteCertificateValidationCallback = (_, certificate, _, errors) => isLocal || Verify(host, certificate, errors),
+            ClientCertificateContext = identity,
+            RemoteCertificateValidationCallback = (_, certificate, _, errors) => accepts(certificate, errors),
         };
     }
 
@@ -74,8 +90,8 @@ internal static partial class Tls
 
     private static SslStreamCertificateContext? FindIdentity(Options options, bool isPeer)
     {
-        if (!isPeer && options.Hook["ETCD_ROOT_CERT_FILE"] is string root)
-            return Load(root, options.Hook["ETCD_ROOT_KEY_FILE"]);
+        if (!isPeer && Variable.RootCertificate.Text(options.Hook) is string root)
+            return Load(root, Variable.RootKey.Text(options.Hook));
         string[] prefixes = isPeer ? ["peer-client-", "peer-"] : ["client-", "", "peer-client-", "peer-"];
         foreach (string prefix in prefixes)
         {

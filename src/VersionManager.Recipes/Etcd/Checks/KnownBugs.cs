@@ -1,8 +1,16 @@
-namespace VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Etcd.Checks;
 
 /// <summary>The bugs in etcd's changelogs for 3.3 to 3.5 that lose writes, or leave members with different data.</summary>
 internal static class KnownBugs
 {
+    public static readonly Rule BugInTarget = Rule.Warning("etcd {target} {bug} ({link}).", "The fix is in {versions}.");
+    public static readonly Rule BugInSource = Rule.Warning(
+        "etcd {source} {bug} ({link}).",
+        "The switch stops if members differ: see 'etcdctl endpoint hashkv --cluster'."
+    );
+
     // Where etcd names no first version, all supported ones are assumed to have the bug.
     private static readonly Bug[] All =
     [
@@ -26,16 +34,16 @@ internal static class KnownBugs
     }
 
     /// <summary>Names the bugs that a switch introduces, and common ones that may have damaged a member of the source.</summary>
-    public static IEnumerable<string> Warnings(string source, string target, int members, bool hasAuthentication)
+    public static IEnumerable<Finding> Warnings(string source, string target, int members, bool hasAuthentication)
     {
         When facts = (members > 1 ? When.Cluster : When.SingleMember) | (hasAuthentication ? When.Authentication : When.Always);
         foreach (Bug bug in All.Where(bug => facts.HasFlag(bug.Condition)))
         {
-            string text = $"{bug.Effect} (https://github.com/etcd-io/etcd/pull/{bug.PullRequest}).";
+            string link = $"https://github.com/etcd-io/etcd/pull/{bug.PullRequest}";
             if (bug.Affects(target) && !bug.Affects(source))
-                yield return $"etcd {target} {text} The fix is in {bug.Fixes.Replace(" ", ", ")}.";
+                yield return BugInTarget.Of(target, bug.Effect, link, bug.Fixes.Split(' '));
             if (bug.IsCommon && members > 1 && bug.Affects(source))
-                yield return $"etcd {source} {text} The switch stops if members differ: see 'etcdctl endpoint hashkv --cluster'.";
+                yield return BugInSource.Of(source, bug.Effect, link);
         }
     }
 

@@ -1,4 +1,4 @@
-using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Verification;
 
 namespace VersionManager.Recipes.Tests;
@@ -25,7 +25,10 @@ public sealed class EtcdFindingsTests
             bugs,
             string.Join(
                 ", ",
-                KnownBugs.Warnings(from, to, members, auth).Select(text => $"{text.Split(' ')[1]} {text.Split("pull/")[1][..5]}")
+                KnownBugs
+                    .Warnings(from, to, members, auth)
+                    .Select(bug => bug.Message)
+                    .Select(text => $"{text.Split(' ')[1]} {text.Split("pull/")[1][..5]}")
             )
         );
 

@@ -55,40 +55,51 @@ public sealed class EtcdStartTests : IDisposable
     [Fact]
     public void Start_WithoutMembersOrASupportedProgram_NamesTheCause()
     {
-        AssertRefused("ETCD_MEMBERS", () => Launcher.FindMembers(Options.OfStart(Hook, Help, [])));
-        AssertRefused("ETCD_BIN", () => new Programs(Hook.With("ETCD_BIN", _folder)).ReadVersion());
-        AssertRefused("etcd 3.6.0", () => Programs.RequireSupported("3.6.0"));
+        AssertRefused("NoMembers", () => Launcher.FindMembers(Options.OfStart(Hook, Help, [])));
+        AssertRefused("ETCD_BIN", () => new Programs(Hook.With("ETCD_BIN", _folder)).Etcd.With());
+        AssertRefused("NoStateFolder", () => Options.OfHook(Hook));
+        AssertRefused("NotAMember", () => _ = new Membership(Options.OfStart(Hook, Help, []), ["192.0.2.2"]).OwnUrl);
+        Assert.Equal("UnsupportedVersion", Programs.CheckVersion("3.6.0").Ids());
     }
 
     [Theory]
-    [InlineData("auto-tls", "true", "certificate files")]
-    [InlineData("wal-dir", "/wal", "--wal-dir")]
-    [InlineData("host-whitelist", "example.org", "localhost")]
-    [InlineData("listen-peer-urls", "http://127.0.0.1:2380", "-LoopbackClients")]
-    public void RequireOptions_AsAFlagOrVariable_NamesTheCause(string flag, string value, string cause)
+    [InlineData("auto-tls", "true", "AutoTls")]
+    [InlineData("auto-tls", "false", "")]
+    [InlineData("wal-dir", "/wal", "ReservedOption")]
+    [InlineData("host-whitelist", "example.org", "LocalhostNotListed")]
+    [InlineData("listen-peer-urls", "http://127.0.0.1:2380", "UnsupportedListener")]
+    [InlineData("listen-peer-urls", "http://0.0.0.0:2380", "")]
+    public void DecideOptions_AsAFlagOrVariable_NamesTheCause(string flag, string value, string cause)
     {
         string[] flags = [$"--{flag}", value];
         Hook hook = Hook.With(Settings.VariableOf(flag), value);
 
-        AssertRefused(cause, () => StartChecks.RequireOptions(Options.OfStart(Hook, Help, flags), flags));
-        AssertRefused(cause, () => StartChecks.RequireOptions(Options.OfStart(hook, Help, []), []));
+        Assert.Equal(cause, StartChecks.DecideOptions(Options.OfStart(Hook, Help, flags), flags).Ids());
+        Assert.Equal(cause, StartChecks.DecideOptions(Options.OfStart(hook, Help, []), []).Ids());
+    }
+
+    [Fact]
+    public void DecideOptions_LocalClientPort_IsAcceptedOnlyAsAVariable()
+    {
+        Hook hook = Hook.With("VM_LOOPBACK_CLIENTS", "1").With("ETCD_LISTEN_CLIENT_URLS", "http://127.0.0.1:2379");
+        var options = Options.OfStart(hook, Help, []);
+
+        Assert.Empty(StartChecks.DecideOptions(options, []));
+        Assert.Equal("ReservedOption", StartChecks.DecideOptions(options, ["--listen-client-urls=http://127.0.0.1:2379"]).Ids());
     }
 
     [Theory]
-    [InlineData("client-cert-auth", "false", "1")]
-    [InlineData("peer-cert-allowed-cn", "", "etcd")]
-    [InlineData("client-crl-file", "", "/revoked")]
-    [InlineData("auth-token-ttl", "300", "60")]
-    [InlineData("enable-v2", "true", "False")]
-    [InlineData("experimental-corrupt-check-time", "0s", "5m")]
-    public void Comparison_OfADroppedProtection_RefusesItUnlessStated(string flag, string standard, string strict)
-    {
-        Hook hook = Hook.With("VM_MIGRATE_FROM", "1.0").With("VM_MIGRATE_TO", "2.0");
-        Settings With(params string[] flags) => Settings.FromHelp($"  --{flag} '{standard}'").AddFlags(flags);
+    [InlineData("/state", "")]
+    [InlineData("/second/data", "")]
+    [InlineData("/state2/data", "DataOutsideState")]
+    public void DecidePath_OfALink_NeedsATargetInAStateFolder(string real, string ids) =>
+        Assert.Equal(ids, StartChecks.DecidePath("/state/data", real, ["/state", "/second"]).Ids());
 
-        AssertRefused(Settings.VariableOf(flag), () => SettingsComparison.Run(hook, With($"--{flag}", strict), With()));
-        SettingsComparison.Run(hook, With($"--{flag}", strict), With($"--{flag}={standard}"));
-    }
+    [Theory]
+    [InlineData(null, "")]
+    [InlineData("/app/backup", "IgnoredData")]
+    public void DecideEmptyStart_BesideADatabase_IsRefused(string? database, string ids) =>
+        Assert.Equal(ids, StartChecks.DecideEmptyStart(database, "/state/data").Ids());
 
     private static void AssertRefused(string cause, Action action) =>
         Assert.Contains(cause, Assert.Throws<HookException>(action).Message);

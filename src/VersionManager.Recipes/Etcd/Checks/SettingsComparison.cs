@@ -1,34 +1,58 @@
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Rules;
 
-namespace VersionManager.Recipes.Etcd.Configuration;
+namespace VersionManager.Recipes.Etcd.Checks;
 
 /// <summary>Warns of each setting that differs, and refuses unstated changes that drop a protection.</summary>
 internal static partial class SettingsComparison
 {
-    public static void Run(Hook hook, Settings source, Settings target)
+    public static readonly Rule SettingDiffers = Rule.Warning(
+        "--{flag} is {before} in version {source} and {after} in version {target}."
+    );
+    public static readonly Rule ProtectionDropped = Rule.Refusal(
+        "The switch would weaken access or durability, or change the meaning of data.",
+        "{changes}"
+    );
+    public static readonly Rule ListenerOpened = Rule.Refusal(
+        "Version {source} listens only at {urls}, but version {target} admits other hosts.",
+        "State {variable}."
+    );
+    public static readonly Rule ListenerOpenedByRollback = Rule.Warning(ListenerOpened.Text);
+
+    public static IEnumerable<Finding> Decide(ReleaseFacts releases, Settings source, Settings target)
     {
-        var cutover = new Cutover(hook);
+        (string from, string to) = (releases.Source.Version, releases.Target.Version);
+        string[] listeners = ["listen-client-urls", "listen-peer-urls"];
+        foreach (string flag in listeners.Where(flag => IsLocal(source, flag) && target.OriginOf(flag) != Settings.Stated))
+        {
+            yield return releases.IsForward
+                ? ListenerOpened.Of(from, source[flag], to, Settings.VariableOf(flag))
+                : ListenerOpenedByRollback.Of(from, source[flag], to);
+        }
         string refused = "";
         foreach (string name in source.Names.Union(target.Names))
         {
             if (SetByRecipe().IsMatch(name) || !Differs(source, target, name))
                 continue;
-            string change =
-                $"--{name} is {Show(source, name)} in version {cutover.From} and {Show(target, name)} in version {cutover.To}.";
-            hook.Warn(change);
+            Finding change = SettingDiffers.Of(name, Show(source, name), from, Show(target, name), to);
+            yield return change;
             if (IsUnsafe(source, target, name))
             {
                 refused += target[name] is null
-                    ? $" {change} Restart version {cutover.From} without it first."
-                    : $" {change} Start version {cutover.To} with {Settings.VariableOf(name)} set to the value that you want.";
+                    ? $" {change.Message} Restart version {from} without it first."
+                    : $" {change.Message} Start version {to} with {Settings.VariableOf(name)} set to the value that you want.";
             }
-            else if (cutover.IsForward && IsUnsafe(target, source, name))
-                hook.Warn($"The way back will be refused, because version {cutover.From} does not state --{name}.");
+            else if (releases.IsForward && IsUnsafe(target, source, name))
+                yield return ReleaseFacts.NoWayBack.Of(from, $"does not state --{name}");
         }
         if (refused != "")
-            throw new HookException($"The switch would weaken access or durability, or change the meaning of data.{refused}");
+            yield return ProtectionDropped.Of(refused[1..]);
     }
+
+    private static bool IsLocal(Settings side, string flag) =>
+        side.OriginOf(flag) == Settings.Stated
+        && side[flag]!.Split(',').All(url => Uri.TryCreate(url, UriKind.Absolute, out Uri? parsed) && parsed.IsLoopback);
 
     private static string? Normal(Settings side, string name) =>
         (name, side[name]) switch
