@@ -1,5 +1,7 @@
 using System.Text;
+using VersionManager.Recipes.Etcd.Checks;
 using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Handovers;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 
@@ -7,7 +9,7 @@ namespace VersionManager.Fuzzing;
 
 #pragma warning disable CA1416 // These use nothing of Linux.
 
-/// <summary>The parsers of the etcd recipe: settings, help, flags, members, the database's header and metrics.</summary>
+/// <summary>The parsers of the etcd recipe: settings, help, flags, YAML, members, the database's header and metrics.</summary>
 internal static class EtcdParsers
 {
     public static void Read(byte[] input)
@@ -21,6 +23,10 @@ internal static class EtcdParsers
             throw new InvalidOperationException("Members are not read as they were written.");
         if (Snapshots.ParseHeader(input) is { } header && header.Bytes < 2L * header.PageBytes)
             throw new InvalidOperationException("A database is smaller than its meta pages.");
+        string[] options = MemberOptions.Parse(MemberOptions.VariablesIn(text.Split('\0'))).Lines;
+        if (!MemberOptions.Parse(string.Join('\n', options).Split('\n')).Lines.SequenceEqual(options))
+            throw new InvalidOperationException("Options are not read as they were written.");
+        _ = (Endpoint.OfUrl(text), StartRecord.Parse(text), Attempt.Succeeds(() => ConfigFile.Parse(text, "etcd.yml")));
         try
         {
             var metrics = new Metrics(text);

@@ -1,7 +1,9 @@
 using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Handovers;
 using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Phases;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 
 namespace VersionManager.Recipes.Etcd;
 
@@ -11,6 +13,8 @@ internal static class EtcdRecipe
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
+        if (command == HostPhases.Command)
+            return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
         if (command == "start")
         {
             using var manager = new InstanceManager(hook, arguments);

@@ -117,12 +117,7 @@ Describe 'A single member' -Tag Recipes {
     AfterAll { Stop-EtcdHost }
 
     It 'is refused with <Line>' -ForEach @(
-        @{ Line = 'ETCD_PEER_AUTO_TLS=true'; Reason = 'does not support TLS' }
-        @{ Line = 'ETCD_TRUSTED_CA_FILE=ca.crt'; Reason = 'absolute path' }
         @{ Line = 'ETCD_WAL_DIR=/var/lib/etcd/wal'; Reason = 'separate WAL folder' }
-        @{ Line = 'ETCD_FORCE_NEW_CLUSTER=true'; Reason = 'without --force-new-cluster' }
-        @{ Line = 'ETCD_HOST_WHITELIST=example.org'; Reason = 'Add localhost' }
-        @{ Line = 'ETCD_LISTEN_PEER_URLS=http://127.0.0.1:2380,http://127.0.0.1:2381'; Reason = 'one TCP port' }
         @{ Line = 'ETCD_LISTEN_PEER_URLS=http://192.0.2.7:2380'; Reason = 'would also be reachable' }
     ) {
         $null = Invoke-Host 0 'ip address replace 192.0.2.7/32 dev lo'

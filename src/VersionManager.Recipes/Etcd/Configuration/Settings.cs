@@ -76,5 +76,5 @@ internal sealed class Settings
     public override string ToString() =>
         string.Concat(_entries.Select(entry => $"{entry.Key}\t{entry.Value.Origin}\t{entry.Value.Value}\n"));
 
-    private static string OneField(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
+    public static string OneField(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
 }

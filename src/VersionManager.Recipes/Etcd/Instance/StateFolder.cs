@@ -21,6 +21,14 @@ internal sealed class StateFolder(string root)
 {
     private static readonly string[] Leftovers = ["trash", "incoming", "incoming.db", "incoming.db.part"];
 
+    /// <summary>What the hooks keep beside etcd's data. The marker is last, so that a removal can be repeated.</summary>
+    public static string[] RecipeFiles =>
+        [
+            .. "control active initialized members restored bootstrap-cluster auth-changes join previous".Split(' '),
+            .. Leftovers,
+            "imported",
+        ];
+
     public string Root => root;
 
     public ControlPipe Control { get; } = new($"{root}/control");

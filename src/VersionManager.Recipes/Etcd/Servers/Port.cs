@@ -9,20 +9,31 @@ using VersionManager.Recipes.Hooks;
 namespace VersionManager.Recipes.Etcd.Servers;
 
 /// <summary>HTTP connections to a member's client port or peer port.</summary>
-internal sealed class Port(Options options, string host, bool isPeer) : IDisposable
+internal sealed class Port : IDisposable
 {
     public const int TimeoutSeconds = 5;
 
+    private readonly Action<SocketsHttpHandler> _configure;
+    private readonly bool _isPeer;
     private HttpClient? _client;
 
-    public string Url => isPeer ? options.PeerUrl(host) : options.ClientUrl(host);
+    /// <summary>For a process in a guest.</summary>
+    public Port(Options options, string host, bool isPeer)
+    {
+        (Url, _isPeer) = (isPeer ? options.PeerUrl(host) : options.ClientUrl(host), isPeer);
+        _configure = handler => AddTls(handler, options, host);
+    }
+
+    public Port(string url, Action<SocketsHttpHandler> configure) => (Url, _configure) = (url, configure);
+
+    public string Url { get; }
 
     public HttpClient Client => _client ??= CreateClient();
 
     /// <summary>How often the server has presented its certificate.</summary>
     public int Handshakes { get; private set; }
 
-    private bool HasTls => isPeer ? options.HasPeerTls : options.HasClientTls;
+    private bool HasTls => Url.StartsWith("https:", StringComparison.Ordinal);
 
     public static string BodyOf(HttpResponseMessage response) => response.Content.ReadAsStringAsync().GetAwaiter().GetResult();
 
@@ -51,11 +62,7 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
         using var late = new CancellationTokenSource(timeout);
         try
         {
-            ConnectAsync(IPAddress.Any, new DnsEndPoint(host, new Uri(Url).Port), late.Token)
-                .AsTask()
-                .GetAwaiter()
-                .GetResult()
-                .Dispose();
+            ConnectAsync(IPAddress.Any, late.Token).AsTask().GetAwaiter().GetResult().Dispose();
         }
         catch (Exception error) when (error is OperationCanceledException or SocketException)
         {
@@ -92,20 +99,27 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
         Exception cause = error.GetBaseException();
         string advice =
             !HasTls || Handshakes == 0 || cause is HookException ? ""
-            : isPeer ? " The peer certificate must be valid for clients, and for this node's address."
+            : _isPeer ? " The peer certificate must be valid for clients, and for this node's address."
             : " If etcd rejects the recipe's certificate, set ETCD_ROOT_CERT_FILE and ETCD_ROOT_KEY_FILE.";
         return new($"{Url}: {cause.Message.TrimEnd('.')}.{advice}");
     }
 
     public void Dispose() => _client?.Dispose();
 
-    private static async ValueTask<Stream> ConnectAsync(IPAddress from, DnsEndPoint to, CancellationToken cancellation)
+    /// <summary>Takes ownership of the socket.</summary>
+    public static async ValueTask<Stream> ConnectAsync(
+        Socket socket,
+        IPAddress? from,
+        IPEndPoint to,
+        CancellationToken cancellation
+    )
     {
-        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         try
         {
-            socket.Bind(new IPEndPoint(from, 0));
-            await socket.ConnectAsync(IPAddress.Parse(to.Host), to.Port, cancellation);
+            socket.NoDelay = true;
+            if (from is not null)
+                socket.Bind(new IPEndPoint(from, 0));
+            await socket.ConnectAsync(to, cancellation);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch
@@ -115,6 +129,14 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
         }
     }
 
+    private ValueTask<Stream> ConnectAsync(IPAddress from, CancellationToken cancellation) =>
+        ConnectAsync(
+            new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp),
+            from,
+            IPEndPoint.Parse(Url.Split('/')[2]),
+            cancellation
+        );
+
     private HttpClient CreateClient()
     {
         var handler = new SocketsHttpHandler
@@ -123,26 +145,27 @@ internal sealed class Port(Options options, string host, bool isPeer) : IDisposa
             AllowAutoRedirect = false,
             ConnectTimeout = TimeSpan.FromSeconds(TimeoutSeconds),
         };
-        if (HasTls)
-            AddTls(handler);
+        _configure(handler);
         return new(handler) { Timeout = Timeout.InfiniteTimeSpan };
     }
 
-    private void AddTls(SocketsHttpHandler handler)
+    private void AddTls(SocketsHttpHandler handler, Options options, string host)
     {
-        SslClientAuthenticationOptions tls = handler.SslOptions = Tls.For(options, host, isPeer);
+        if (!HasTls)
+            return;
+        SslClientAuthenticationOptions tls = handler.SslOptions = Tls.For(options, host, _isPeer);
         RemoteCertificateValidationCallback verify = tls.RemoteCertificateValidationCallback!;
         tls.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {
             Handshakes++;
             return verify(sender, certificate, chain, errors);
         };
-        if (!isPeer || !IPAddress.IsLoopback(IPAddress.Parse(host)) || tls.ClientCertificateContext is not { } identity)
+        if (!_isPeer || !IPAddress.IsLoopback(IPAddress.Parse(host)) || tls.ClientCertificateContext is not { } identity)
             return;
         // The peer port accepts a certificate only from an address that it names.
         var own = IPAddress.Parse(options.Hook.Require("VM_ADDRESS"));
         IPAddress[] candidates = [own, IPAddress.Loopback];
         IPAddress from = candidates.FirstOrDefault(address => Tls.Names(identity.TargetCertificate, address), own);
-        handler.ConnectCallback = (context, cancellation) => ConnectAsync(from, context.DnsEndPoint, cancellation);
+        handler.ConnectCallback = (_, cancellation) => ConnectAsync(from, cancellation);
     }
 }

@@ -1,0 +1,60 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Etcd.Handovers;
+
+/// <summary>A guest's member, the service that it becomes, its import, and which files of a new service exist.</summary>
+internal sealed record ExportFacts(
+    RunningMember Member,
+    HostService Service,
+    Origin? Origin,
+    string? OriginUnit,
+    bool IsImported,
+    string[] Existing
+)
+{
+    public static readonly Rule SettingsRevert = Rule.Warning(
+        "These settings have changed since the import, and get the host's values: {names}."
+    );
+    public static readonly Rule ExportWithoutSystemd = Rule.Warning(
+        "The host has no systemd, so nothing starts the member after a reboot."
+    );
+
+    /// <summary>For the imported version.</summary>
+    public (HostPlan Plan, List<Finding> Findings) DecideReturn(string state)
+    {
+        (MemberOptions now, MemberOptions before) = (Member.Options, Origin!.Options);
+        string service = Service.Unit ?? "The member";
+        List<Finding> findings =
+        [
+            Finding.Note($"{service} starts again with its own configuration, and the recipe's files in {state} are removed."),
+        ];
+        string[] changed = [.. now.Keys.Union(before.Keys).Where(name => now.Find(name) != before.Find(name))];
+        if (changed is not [])
+            findings.Add(SettingsRevert.Of(string.Join(' ', changed.Order(StringComparer.Ordinal))));
+        return (Service.Plan(Member.Client.Port, Origin.Start), findings);
+    }
+
+    public (HostPlan Plan, List<Finding> Findings) DecideNew(NewService service, ExportFolder folder)
+    {
+        (Account account, string program) = (Member.Process.Account, Member.Process.Program);
+        MemberOptions options = NewService.OptionsOf(Member, folder.Target, IsImported);
+        List<Finding> findings =
+        [
+            .. Existing.Contains(service.Marker) ? [] : Existing.Select(path => HostRules.Occupied.Of(path)),
+            .. folder.Check(account),
+            Finding.Note(
+                $"{program} runs as {account.User} with its present options, and its data in {options["ETCD_DATA_DIR"]}."
+            ),
+            Service.Unit is null
+                ? ExportWithoutSystemd.Of()
+                : Finding.Note($"The unit {Service.Unit} and {service.OptionsFile} are written, and the unit is enabled."),
+        ];
+        string blocked = OriginUnit is null ? "" : $", and {OriginUnit} stays blocked";
+        if (Origin is not null)
+            findings.Add(Finding.Note($"Stale data stays in {Origin.Data}{blocked}."));
+        string[] start = HostService.StartCommand(account, "/", $"{folder.Target}/etcd.log", [.. options.Lines, program]);
+        return (Service.Plan(Member.Client.Port, start) with { State = [folder.Target] }, findings);
+    }
+}

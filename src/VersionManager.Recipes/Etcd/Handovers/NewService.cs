@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hosts;
+
+namespace VersionManager.Recipes.Etcd.Handovers;
+
+/// <summary>The unit and the options file that an export writes for a version that was not imported.</summary>
+internal sealed partial record NewService(string Application, string Version)
+{
+    public string Name => $"{Application}-{Version}";
+
+    public string Unit => $"{Name}.service";
+
+    public string OptionsFile => $"/etc/default/{Name}";
+
+    /// <summary>Exists while the files are those of an export that has not finished.</summary>
+    public string Marker => $"{OptionsFile}.exporting";
+
+    /// <summary>In the order of their removal.</summary>
+    public string[] Paths => [Systemd.FileOf(Unit), OptionsFile, Marker];
+
+    /// <summary>With this cluster state, etcd does not start empty if its data is missing.</summary>
+    public static MemberOptions OptionsOf(RunningMember member, string state, bool isImported) =>
+        MemberOptions.Parse([
+            .. member.Options.Lines,
+            $"ETCD_DATA_DIR={state}{(isImported ? "" : "/data")}",
+            "ETCD_INITIAL_CLUSTER_STATE=existing",
+        ]);
+
+    /// <summary>As systemd's EnvironmentFile.</summary>
+    public static string Format(MemberOptions options) =>
+        string.Concat(options.Select(option => $"{option.Key}=\"{Special().Replace(option.Value, @"\$0")}\"\n"));
+
+    public string Describe(RunningMember member, string state) =>
+        Systemd.Describe(
+            $"{Application} (etcd {member.Version})",
+            member.Process.Account,
+            state,
+            "Type=notify",
+            $"EnvironmentFile={OptionsFile}",
+            $"ExecStart={member.Process.Program}",
+            "Restart=on-failure",
+            "RestartSec=5",
+            "# etcd is ready only once it has a quorum.",
+            "TimeoutStartSec=infinity",
+            "LimitNOFILE=65536"
+        );
+
+    [GeneratedRegex("""["\\`$]""")]
+    private static partial Regex Special();
+}
