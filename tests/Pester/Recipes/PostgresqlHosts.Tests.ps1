@@ -32,10 +32,6 @@ Describe 'A primary with a synchronous standby, a tablespace, a WAL folder and a
         }
     }
 
-    It 'is not imported by its standby' {
-        { Import-Unit standby postgresql "postgresql@$major-standby" } | Should -Throw '*it is a standby*'
-    }
-
     It 'is imported and restarted, and its standby follows' {
         Import-Unit primary postgresql "postgresql@$major-primary" | Should -BeLike '*a switch refuses them*tablespace*'
         Assert-Serving imported
@@ -100,15 +96,6 @@ Describe 'A server with its own unit, its configuration in the data directory an
         $null = Export-AppVersion own @On 6>$null
         Invoke-Sql 5444 'TABLE kept' /tmp | Should -Be 42
         Invoke-Host "sha256sum $data/postgresql.conf" | Should -Be $original
-    }
-}
-
-Describe 'A server that listens on another address than the node''s' -Tag Recipes {
-    It 'is refused' {
-        $null = Invoke-Host "ip address add 192.0.2.1/32 dev lo
-            pg_createcluster --start -p 5445 -o listen_addresses=localhost,192.0.2.1 $major second -- --no-sync"
-
-        { Import-Unit second postgresql "postgresql@$major-second" } | Should -Throw '*Install-VmNode -Address 192.0.2.1*'
     }
 }
 

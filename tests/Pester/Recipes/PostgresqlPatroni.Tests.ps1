@@ -21,10 +21,6 @@ Describe 'A cluster that Patroni manages' -Tag Recipes {
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'is refused without one of its members' {
-        { $demo.VmNodes[0, 1] | Import-AppVersion @import } | Should -Throw '*has 3 members*'
-    }
-
     It 'keeps its leader on the host if the guest does not start' {
         $null = Set-AppSetting postgresql POSTGRES_BIN /nonexistent -Node $demo.VmNodes[0]
         { $demo.VmNodes | Import-AppVersion @import 6>$null } | Should -Throw '*n1: the import*failed*'

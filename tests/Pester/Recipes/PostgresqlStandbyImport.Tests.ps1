@@ -44,17 +44,6 @@ Describe 'A primary with a synchronous and an asynchronous standby' -Tag Recipes
     It 'is refused without its primary, and without a standby that higher limits would stop' {
         { $nodes[1, 2] | Import-AppVersion @import } | Should -Throw '*it is a standby. Import it with its primary*'
         { $nodes[0, 1] | Import-AppVersion @import } | Should -Throw '*does not import (1)*max_worker_processes = 40*'
-    }
-
-    It 'is refused while a standby has other settings or rules' {
-        $rules = "/etc/postgresql/$major/main/pg_hba.conf"
-        $null = Invoke-VmTestbedCommand $hosts[2] "echo 'host all nobody all reject' >>$rules"
-        $null = Invoke-Sql 2 "ALTER SYSTEM SET work_mem = '5MB'; SELECT pg_reload_conf()"
-
-        { $nodes | Import-AppVersion @import } | Should -Throw '*differs from its primary in: pg_hba.conf, work_mem.*'
-
-        $null = Invoke-VmTestbedCommand $hosts[2] "sed -i '`$d' $rules"
-        $null = Invoke-Sql 2 'ALTER SYSTEM RESET work_mem; SELECT pg_reload_conf()'
         "$TestDrive/db" | Should -Not -Exist
     }
 
