@@ -81,12 +81,9 @@ internal sealed class Export : IExport
             // pg_dropcluster may delete the stale data now.
             if (_version.Origin?.Cluster is not null)
                 ServerLock.Unlock("disabled # Its data is out of date.");
+            // Keeps apt from removing the programs as unused.
             if (_new.Cluster is not null)
-            {
-                // Keeps apt from removing the programs as unused. Every user of apt reads the file that it writes.
-                Libc.SetUmask(0b000_010_010);
                 Host.Run("/usr/share/postgresql-common/pg_updateaptconfig");
-            }
             else if (_new.Unit is not null)
                 Systemd.Enable(_new.Unit);
             Files.Delete(_new.Marker);
