@@ -1,4 +1,3 @@
-using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Recipes.Tests;
@@ -237,23 +236,6 @@ public sealed class MysqlVerifierTests
         Assert.False(paused.For("3.0", "2.0").IsVerified());
         Assert.True(paused.For("2.0", "1.0").IsVerified());
         Assert.Equal((9, 5), (paused.Position!.Offset, paused.Seal!.Started));
-    }
-
-    [Theory]
-    [InlineData("8.0.31", 4, false)]
-    [InlineData("8.0.33", 3, false)]
-    [InlineData("8.0.38", 3, true)]
-    [InlineData("8.0.42", 1, false)]
-    [InlineData("8.4.1", 4, true)]
-    [InlineData("8.4.2", 3, true)]
-    [InlineData("8.4.3", 2, true)]
-    public void Find_WhereEveryConditionHolds_NamesTheVersionsIssues(string version, int count, bool isFatal)
-    {
-        (bool IsFatal, string Message)[] found = [.. KnownIssues.Find([Version.Parse(version)], _ => ["a.t"])];
-
-        Assert.Equal((count, isFatal), (found.Length, found.Any(issue => issue.IsFatal)));
-        Assert.All(found, issue => Assert.Contains(": a.t. See https://", issue.Message));
-        Assert.Empty(KnownIssues.Find([Version.Parse(version)], _ => []));
     }
 
     [Theory]

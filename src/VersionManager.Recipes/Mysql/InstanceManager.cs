@@ -5,6 +5,7 @@ using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Phases;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Mysql;
@@ -12,6 +13,8 @@ namespace VersionManager.Recipes.Mysql;
 /// <summary>The guest's main process. It runs the server, replaces its data, and keeps connections open for the pause.</summary>
 internal sealed class InstanceManager(Options options, Launcher launcher)
 {
+    public static readonly Rule DataReplaced = Rule.Warning("The previous data of version {version} is in {folder}.");
+
     private readonly Supervisor _supervisor = new(launcher.Start);
     private readonly StateFolder _state = options.State;
     private Session? _readyLock;
@@ -134,7 +137,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
             exchange.Discard();
         }
         if (hasData)
-            request.Warn($"The previous data of version {options.Hook["VM_VERSION"]} is in {exchange.Replaced}.");
+            request.Report([DataReplaced.Of(options.Hook["VM_VERSION"], exchange.Replaced)]);
         else
             Files.DeleteFolder(exchange.Replaced);
     }

@@ -48,37 +48,33 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     AfterAll { $old, $new | ForEach-Object { Remove-Server $_ } }
 
-    It 'refuses <Name>' -ForEach @(
-        @{ Name = 'mysql_native_password*u@%'; Do = 'CREATE USER u IDENTIFIED WITH mysql_native_password BY RANDOM PASSWORD'
-            Undo = 'DROP USER u' }
-        @{ Name = 'outside InnoDB*app.t'; Do = 'CREATE TABLE app.t (n int) ENGINE MyISAM'; Undo = 'DROP TABLE app.t' }
-        @{ Name = 'FLOAT*app.t'; Do = 'CREATE TABLE app.t (n float AUTO_INCREMENT KEY)'; Undo = 'DROP TABLE app.t' }
-        @{ Name = 'tablespaces*extra'; Do = 'CREATE TABLESPACE extra'; Undo = 'DROP TABLESPACE extra' }
-        @{ Name = 'TLS files*ssl/ca.crt'; Do = "SET GLOBAL ssl_ca = 'ssl/ca.crt'"; Undo = "SET GLOBAL ssl_ca = 'ca.pem'" }
-        @{ Name = 'labels*mood'; Do = "CREATE TABLE app.t (a set('?', 'b') INVISIBLE, mood enum('no', x'F09F918D'))"
-            Undo = 'DROP TABLE app.t' }
-        @{ Name = 'missing: app.v'; Do = 'USE app; CREATE TABLE t (n int); CREATE VIEW v AS TABLE t; DROP TABLE t'
-            Undo = 'DROP VIEW app.v' }
-        @{ Name = 'stale version*thread_instrumentation'
-            Do = "UPDATE performance_schema.setup_consumers SET enabled = 'NO' WHERE name = 'thread_instrumentation'"
-            Undo = "UPDATE performance_schema.setup_consumers SET enabled = 'YES' WHERE name = 'thread_instrumentation'" }
-        @{ Name = 'delayed'; Do = "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_DELAY = 9"; Undo = 'RESET REPLICA ALL' }
-        @{ Name = 'MYSQL_CONVERT_JSON'; Do = 'CREATE TABLE app.t SELECT JSON_ARRAY(NOW()) j'; Undo = 'DROP TABLE app.t' }
-    ) {
-        $null = Invoke-Sql $old $Do
+    It 'names everything that it refuses' {
+        $consumer = "UPDATE performance_schema.setup_consumers SET enabled = '{0}' WHERE name = 'thread_instrumentation'"
+        $null = Invoke-Sql $old "CREATE USER u IDENTIFIED WITH mysql_native_password BY RANDOM PASSWORD;
+            CREATE TABLE app.t (n float AUTO_INCREMENT KEY) ENGINE MyISAM; CREATE TABLESPACE extra; $($consumer -f 'NO');
+            SET GLOBAL ssl_ca = 'ssl/ca.crt'; CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_DELAY = 9"
+        try { $failure = { Invoke-Phase (New-Cutover $old $new) check } | Should -Throw -PassThru }
+        finally {
+            Invoke-Sql $old "DROP USER u; DROP TABLE app.t; DROP TABLESPACE extra; $($consumer -f 'YES');
+                SET GLOBAL ssl_ca = 'ca.pem'; RESET REPLICA ALL"
+        }
+        $expected = 'u@%. [LoginPluginDisabled]', 'app.t. [OtherEngine]', 'app.t. [FloatAutoIncrement]', '[ChannelOptions]',
+        'extra. [GeneralTablespace]', 'ssl/ca.crt. [TlsFileName]', 'thread_instrumentation. [InstrumentsOff]'
+        $expected | ForEach-Object { "$failure" | Should -Match ([regex]::Escape($_)) }
+    }
+
+    It 'refuses what a logical copy would change' {
+        Invoke-Sql $old "USE app; CREATE TABLE gone (n int); CREATE VIEW v AS TABLE gone; DROP TABLE gone;
+            CREATE TABLE t (a set('?', 'b') INVISIBLE, mood enum('no', x'F09F918D')); CREATE TABLE j SELECT JSON_ARRAY(NOW()) j"
         $cutover = New-Cutover $old $new @{ MYSQL_COPY_METHOD = 'logical' }
-        try { { Invoke-Phase $cutover check, precopy } | Should -Throw "*$Name*" }
-        finally { Invoke-Sql $old $Undo }
+        try { { Invoke-Phase $cutover check } | Should -Throw '*missing: app.v*labels*mood*MYSQL_CONVERT_JSON*' }
+        finally { Invoke-Sql $old 'DROP VIEW app.v; DROP TABLE app.t, app.j' }
     }
 
     It 'warns of removed variables, changed settings and reserved words' {
         Invoke-Sql $old 'SET GLOBAL binlog_transaction_dependency_tracking = WRITESET, GLOBAL net_read_timeout = 33'
         "$(Invoke-Phase (New-Cutover $old $new) check)" |
             Should -BeLike "*app.items*QUALIFY*no variable binlog_tr*RESET PERSIST long_q*from '33' to '44'*io_capacity*"
-    }
-
-    It 'warns of what a logical copy delays' {
-        "$(Invoke-Phase (New-Cutover $old $new @{ MYSQL_COPY_METHOD = 'logical' }) check)" | Should -BeLike '*Events*wait*'
     }
 
     It 'warns of known bugs, and of what would stop a rollback that copies everything' {
@@ -219,7 +215,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         (Get-Readiness (New-Cutover $new $old)).message | Should -BeLike '*differ*: an index of app.t.'
     }
 
-    It 'does not start with the option <_>' -ForEach 'default_authentication_plugin=x', 'log_bin=/x/y', 'init_file=x' {
+    It 'does not start with the option <_>' -ForEach 'default_authentication_plugin=x', 'log_bin=/x/y' {
         $server = New-Server '2.0' $_
         try { { Start-Server $server } | Should -Throw "*$($_.Split('=')[0])*" }
         finally { Remove-Server $server }

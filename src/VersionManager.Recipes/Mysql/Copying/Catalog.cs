@@ -6,6 +6,7 @@ namespace VersionManager.Recipes.Mysql.Copying;
 /// <summary>Lists a server's tables.</summary>
 internal static class Catalog
 {
+    public const string TableName = "CONCAT(table_schema, '.', table_name)";
     public const string OfUsers = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
     public const string UserTables = $"{Tables} AND table_schema {OfUsers}";
 

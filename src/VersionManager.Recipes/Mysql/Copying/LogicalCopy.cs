@@ -21,7 +21,7 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
         string id = _source.Value("SELECT CONNECTION_ID()");
         using CancellationTokenRegistration kill = killed.Register(() => EndSnapshot(id));
         string gtids = TakeSnapshot();
-        long rate = (long)request.Number("MYSQL_COPY_RATE_MB", 0) << 20;
+        long rate = (long)Options.CopyRate.Number(request) << 20;
         var meter = new CopyMeter(
             progress,
             Catalog.Size(_source),
@@ -104,7 +104,7 @@ internal sealed class LogicalCopy(Options options, Hook request, Server from, Se
         {
             request.Activity = $"Table {Session.Identifier(table)}";
             var copy = new TableCopy(_source, _target, table[0], table[1]);
-            if (request["MYSQL_CONVERT_JSON"] != "yes" && copy.FindTypedJson() is string column)
+            if (Options.ConvertJson.Text(request) != "yes" && copy.FindTypedJson() is string column)
             {
                 throw new HookException(
                     $"{column} has JSON values that a logical copy changes: dates become strings, decimals become doubles, "

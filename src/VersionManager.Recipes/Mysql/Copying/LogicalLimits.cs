@@ -4,8 +4,8 @@ using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Copying;
 
-/// <summary>Finds what would stop a logical copy, and so also a rollback that must copy everything.</summary>
-internal static class LogicalLimits
+/// <summary>What would stop a logical copy, and so also a rollback that must copy everything.</summary>
+internal sealed record LogicalLimits(List<string> Views, List<string> SystemTables, List<string> Labels, List<string> Json)
 {
     // The comment is the error of a view that cannot be read.
     private const string BrokenViews = """
@@ -31,11 +31,11 @@ internal static class LogicalLimits
         WHERE data_type = 'json' AND (table_schema, table_name) IN ({Catalog.UserTables})
         """;
 
-    /// <summary>Each with its objects and a remedy. Of JSON columns, it reads only the first rows.</summary>
-    public static IEnumerable<string> Find(Session source, Hook hook)
+    /// <summary>Of JSON columns, it reads only the first rows.</summary>
+    public static LogicalLimits Observe(Session source, Hook hook)
     {
         List<string> json =
-            hook["MYSQL_CONVERT_JSON"] == "yes"
+            Options.ConvertJson.Text(hook) == "yes"
                 ? []
                 :
                 [
@@ -44,16 +44,25 @@ internal static class LogicalLimits
                         .Select(row => new TableCopy(source, source, row[0], row[1]).FindTypedJson(10_000))
                         .OfType<string>(),
                 ];
+        return new(FindBrokenViews(source), source.Column(ForeignTables), ColumnProbe.FindFourBytes(source), json);
+    }
+
+    /// <summary>Each limit with its objects and a remedy.</summary>
+    public string[] Describe()
+    {
         (string What, List<string> Objects, string Remedy)[] limits =
         [
-            ("views whose tables, columns, functions or definers are missing", FindBrokenViews(source), "Drop or repair them"),
-            ("your own tables in a system schema", source.Column(ForeignTables), "Move them with RENAME TABLE"),
-            ("four-byte characters in labels or defaults", ColumnProbe.FindFourBytes(source), "Remove those characters"),
-            ("JSON values such as dates and decimals", json, "Set MYSQL_CONVERT_JSON to yes to convert them"),
+            ("views whose tables, columns, functions or definers are missing", Views, "Drop or repair them"),
+            ("your own tables in a system schema", SystemTables, "Move them with RENAME TABLE"),
+            ("four-byte characters in labels or defaults", Labels, "Remove those characters"),
+            ("JSON values such as dates and decimals", Json, "Set MYSQL_CONVERT_JSON to yes to convert them"),
         ];
-        return from limit in limits
+        return
+        [
+            .. from limit in limits
             where limit.Objects.Count > 0
-            select $"{limit.What}: {Names.List(limit.Objects)}. {limit.Remedy}.";
+            select $"{limit.What}: {Names.List(limit.Objects)}. {limit.Remedy}.",
+        ];
     }
 
     // Dropping a definer leaves the comment as it is, but stops the dump of a view that calls a function.

@@ -39,23 +39,11 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
 
     /// <summary>Why the copy must be logical, or null.</summary>
     /// <exception cref="HookException">The operator has asked for a physical upgrade, which is not possible.</exception>
-    public static string? FindObstacle(ServerPair servers)
-    {
-        string method = servers.Hook.Choice("MYSQL_COPY_METHOD", "auto", "auto", "physical", "logical");
-        if (!servers.Cutover.IsForward)
-            return "it goes to an older release";
-        string? obstacle =
-            method == "logical" ? "MYSQL_COPY_METHOD asks for that"
-            : servers.Target.Version < servers.Source.Version ? "the target's MySQL is older"
-            : servers.Source.Value("SHOW VARIABLES LIKE 'clone_block_ddl'") == "" ? "the source has no clone plugin"
-            : servers.Source.Value(Layout) != servers.Target.Value(Layout) ? "InnoDB's page size or system tablespace differs"
-            : servers.Source.Value(CannotClone) == "1" ? "of encryption, system tables outside InnoDB, or max_allowed_packet"
-            : !HasSourceProgram(servers) ? "the target's guest lacks the source's mysqld"
-            : null;
-        return obstacle is not null && method == "physical"
-            ? throw new HookException($"A physical copy is not possible, because {obstacle}.")
-            : obstacle;
-    }
+    public static string? FindObstacle(ServerPair servers) =>
+        CloneFacts.FindObstacle(Options.CopyMethod.Text(servers.Hook), servers.Cutover.IsForward, () => Observe(servers));
+
+    /// <summary>Whether a clone can go on for two more intervals, each of which adds that many bytes.</summary>
+    public static bool HasSpace(long free, long added) => free >= Reserve + 2 * added;
 
     public void Run(DataExchange exchange)
     {
@@ -98,7 +86,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
         Version running = servers.Source.Version;
         try
         {
-            return Launcher.ParseVersion(SourceProgram(servers).With("--version").Run()) == running;
+            return StartRules.ParseVersion(SourceProgram(servers).With("--version").Run()) == running;
         }
         catch (HookException)
         {
@@ -140,12 +128,21 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
             servers.Source.TryExecute(MySqlErrorCode.NoSuchThread, $"KILL {id}");
     }
 
+    private static CloneFacts Observe(ServerPair servers) =>
+        new(
+            IsDowngrade: servers.Target.Version < servers.Source.Version,
+            HasPlugin: servers.Source.Value("SHOW VARIABLES LIKE 'clone_block_ddl'") != "",
+            HasSameLayout: servers.Source.Value(Layout) == servers.Target.Value(Layout),
+            IsClonable: servers.Source.Value(CannotClone) != "1",
+            HasProgram: HasSourceProgram(servers)
+        );
+
     private void Clone(Server recipient, string folder)
     {
         Server donor = servers.SourceForTarget;
         using Session session = recipient.Open();
         using Session observer = recipient.Open();
-        int rate = progress.Number("MYSQL_COPY_RATE_MB", 0);
+        int rate = Options.CopyRate.Number(progress);
         session.Execute(
             $"SET GLOBAL clone_valid_donor_list = ?, GLOBAL clone_max_data_bandwidth = {rate}",
             $"{donor.Address}:{donor.Port}"
@@ -167,7 +164,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook p
                 if (added > 0)
                     meter.Add(added);
                 counted = bytes;
-                if (Files.FreeBytes(servers.TargetState.Data) >= Reserve + 2 * added)
+                if (HasSpace(Files.FreeBytes(servers.TargetState.Data), added))
                     continue;
                 observer.Execute($"KILL QUERY {id}");
                 throw new HookException("The disk is nearly full. Free some space, or grant another disk with Set-AppFolder.");

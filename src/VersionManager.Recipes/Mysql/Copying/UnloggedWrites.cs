@@ -21,7 +21,7 @@ internal sealed class UnloggedWrites(ServerPair servers)
         """;
 
     private readonly StateFolder _state = new Options(servers.Hook).State;
-    private readonly bool _isIgnored = servers.Hook.Choice("MYSQL_IGNORE_UNLOGGED", "no", "yes", "no") == "yes";
+    private readonly bool _isIgnored = Options.IgnoreUnlogged.Text(servers.Hook) == "yes";
 
     /// <summary>Runs a full copy, after which earlier writes no longer matter.</summary>
     public void Reset(Action copy)

@@ -1,12 +1,25 @@
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Instance;
 
 /// <summary>The server's option file: the recipe's defaults, the release's my.cnf and the node's lines.</summary>
 internal static class Configuration
 {
+    public const string Defaults = """
+        [mysqld]
+        gtid_mode = ON
+        enforce_gtid_consistency = ON
+        relay_log = relay-bin
+        loose_mysqlx = OFF
+        """;
+
+    public static readonly Rule OptionNamesFolder = Rule.Refusal(
+        "The option {name} must not name a folder: each version keeps those files in its data directory."
+    );
+    public static readonly Rule InitFile = Rule.Refusal("The option init_file is not supported, because the recipe uses it.");
+
     // Each copy of the data needs its own files, so these must be plain names in the data directory.
     private static readonly string[] FileNames =
     [
@@ -34,21 +47,18 @@ internal static class Configuration
         File.WriteAllText(
             Options.Temporary("vmproxy.cnf"),
             $"""
-            [mysqld]
-            gtid_mode = ON
-            enforce_gtid_consistency = ON
-            relay_log = relay-bin
-            loose_mysqlx = OFF
+            {Defaults}
             tmpdir = "{options.State["tmp"]}"
             {(File.Exists(release) ? File.ReadAllText(release).ReplaceLineEndings("\n") : "")}
             [mysqld]
-            {options.Hook["MYSQL_NODE_CONFIG"]}
+            {Options.NodeConfig.Text(options.Hook)}
 
             """
         );
         string printed = options.Program("my_print_defaults", Argument, "--show", "mysqld", "server", $"mysqld-{series}").Run();
         Dictionary<string, string> stated = Parse(RawText.Decode(printed).Split('\n'));
-        return FindUnsupported(stated).FirstOrDefault() is string problem ? throw new HookException(problem) : stated;
+        Check(stated).Require();
+        return stated;
     }
 
     /// <summary>Returns the last value of each option such as --loose-some-name=value, by the name of its variable.</summary>
@@ -64,11 +74,9 @@ internal static class Configuration
         return options;
     }
 
-    public static IEnumerable<string> FindUnsupported(Dictionary<string, string> options) =>
+    public static IEnumerable<Finding> Check(Dictionary<string, string> options) =>
         FileNames
             .Where(name => options.GetValueOrDefault(name, "").Contains('/'))
-            .Select(name => $"The option {name} must not name a folder: each version keeps those files in its data directory.")
-            .Concat(
-                options.ContainsKey("init_file") ? ["The option init_file is not supported, because the recipe uses it."] : []
-            );
+            .Select(name => OptionNamesFolder.Of(name))
+            .Concat(options.ContainsKey("init_file") ? [InitFile.Of()] : []);
 }

@@ -4,6 +4,7 @@ using MySqlConnector;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Instance;
 
@@ -47,10 +48,6 @@ internal sealed class Launcher(Options options)
     /// <summary>This release's server, with its options.</summary>
     public Tool Program => options.Program("mysqld", Configuration.Argument);
 
-    /// <summary>Reads the output of mysqld --version.</summary>
-    public static Version? ParseVersion(string text) =>
-        Version.TryParse(text.Split(" Ver ")[^1].Split(' ', '-')[0], out Version? number) ? number : null;
-
     /// <summary>Waits for as long as recovery takes. If the server exits, so does the guest.</summary>
     public static void AwaitReady(Server server)
     {
@@ -72,16 +69,10 @@ internal sealed class Launcher(Options options)
     public void Prepare()
     {
         string version = options.Program("mysqld", "--no-defaults", "--version").Run().Trim();
-        if (version.Contains("MariaDB", StringComparison.OrdinalIgnoreCase))
-            throw new HookException($"MariaDB is not supported: {version}");
-        string series =
-            ParseVersion(version) is Version number && number is { Major: 8, Minor: 4 } or { Major: 8, Minor: 0, Build: >= 30 }
-                ? number.ToString(2)
-                : throw new HookException($"The recipe needs MySQL 8.0.30 or a later 8.0, or 8.4: {version}");
-        Dictionary<string, string> stated = Configuration.Write(options, series);
+        StartRules.CheckVersion(version).Require();
+        Dictionary<string, string> stated = Configuration.Write(options, StartRules.ParseVersion(version)!.ToString(2));
         string port = stated.GetValueOrDefault("port", "3306");
-        if (!options.Hook.Require("VM_PORTS").Split(' ').Contains($"tcp/{port}"))
-            throw new HookException($"The server's port is {port}, so the release needs -Port tcp/{port}.");
+        StartRules.CheckPort(port, options.Hook.Require("VM_PORTS")).Require();
         Directory.CreateDirectory(_state["tmp"]);
         Files.Sync(_state.Data);
         StateFolder.Save(_state.Stated, stated);
@@ -101,9 +92,10 @@ internal sealed class Launcher(Options options)
         exchange.Recover();
         if (!File.Exists(Path.Join(_state.Data, "mysql.ibd")))
         {
-            if (exchange.Entries is [string file, ..])
-                throw new HookException($"{_state.Data} is neither empty nor a data directory of MySQL 8: it has {file}.");
-            Initialize(Program, exchange.Build, RootAccounts());
+            bool isFirst = options.Hook["VM_PREDECESSOR_VERSION"] is null;
+            string? root = Options.RootPassword.Text(options.Hook);
+            StartRules.CheckNew(_state.Data, exchange.Entries, isFirst, root is not null).Require();
+            Initialize(Program, exchange.Build, isFirst ? RootAccounts(root!) : "ALTER USER root@localhost ACCOUNT LOCK;");
             exchange.Install();
         }
         if (!File.Exists(_state.Lineage))
@@ -163,26 +155,20 @@ internal sealed class Launcher(Options options)
     // Persisted variables override the command line, so the fence is repeated here, before the first client.
     private string OwnAccount(bool isFenced)
     {
-        string[] accounts = [$"{Server.Account}@localhost", $"{Server.Account}@'127.0.0.1'", $"{Server.Account}@'169.254.77.1'"];
         string login = $"IDENTIFIED WITH caching_sha2_password BY '{options.Server.Password}'";
         return $"""
             {(isFenced ? "SET GLOBAL event_scheduler = OFF;" : "")}
             SET @was = @@super_read_only, GLOBAL super_read_only = OFF;
-            DROP USER IF EXISTS {string.Join(", ", accounts)};
-            CREATE USER {string.Join(", ", accounts.Select(account => $"{account} {login}"))}
+            DROP USER IF EXISTS {string.Join(", ", Server.Accounts)};
+            CREATE USER {string.Join(", ", Server.Accounts.Select(account => $"{account} {login}"))}
                 PASSWORD EXPIRE NEVER COMMENT 'VersionManager';
-            GRANT ALL ON *.* TO {string.Join(", ", accounts)};
+            GRANT ALL ON *.* TO {string.Join(", ", Server.Accounts)};
             SET GLOBAL super_read_only = {(isFenced ? "ON" : "@was")};
             """;
     }
 
-    private string RootAccounts()
+    private static string RootAccounts(string password)
     {
-        if (options.Hook["VM_PREDECESSOR_VERSION"] is not null)
-            return "ALTER USER root@localhost ACCOUNT LOCK;";
-        string password =
-            options.Hook["MYSQL_ROOT_PASSWORD"]
-            ?? throw new HookException("A new server needs the secret MYSQL_ROOT_PASSWORD. Set it with Set-AppSetting.");
         string login = $"IDENTIFIED BY {Session.Literal(password).Replace("\n", "\\n")}";
         return $"""
             SET NAMES utf8mb4;

@@ -58,10 +58,11 @@ internal sealed class Follow(ServerPair servers)
         }
         channel.AssertRunning();
         using var verifier = new Verifier(servers, channel);
+        int rate = Options.VerifyRate.Number(hook);
         if (hook.ComparesEverything)
-            verifier.Complete(isFromScratch: true, hook.Number("MYSQL_VERIFY_RATE_MB", 0));
+            verifier.Complete(isFromScratch: true, hook[Options.VerifyRate.Name] is null ? 0 : rate);
         else
-            verifier.Continue(hook.Number("MYSQL_VERIFY_RATE_MB", 16));
+            verifier.Continue(rate);
         Evidence evidence = verifier.Evidence;
         hook.Report(evidence);
         string state = isInSync ? "replicating" : "replicating, more than a second behind";

@@ -17,7 +17,7 @@ internal sealed class Precopy(ServerPair servers)
 
     /// <summary>Why everything must be copied, or null if replication and a comparison come first.</summary>
     public static string? FindReasonToCopy(ServerPair servers) =>
-        servers.Hook.Choice("MYSQL_FULL_COPY", "no", "yes", "no") == "yes" && !File.Exists(Done(servers))
+        Options.FullCopy.Text(servers.Hook) == "yes" && !File.Exists(Done(servers))
             ? "MYSQL_FULL_COPY is set."
             : servers.FindGap()
                 ?? new UnloggedWrites(servers).Find()
@@ -94,7 +94,7 @@ internal sealed class Precopy(ServerPair servers)
             CatchUp(channel);
             _hook.Begin(0.8, "Comparing");
             using var verifier = new Verifier(servers, channel);
-            verifier.Complete(comparesEverything, _hook.Number("MYSQL_COPY_RATE_MB", 0));
+            verifier.Complete(comparesEverything, Options.CopyRate.Number(_hook));
             if (verifier.Problem is not null)
                 _hook.Report(verifier.Evidence);
             verifier.AssertRestFits();
@@ -133,7 +133,7 @@ internal sealed class Precopy(ServerPair servers)
             long start = Stopwatch.GetTimestamp();
             channel.Await(servers.Source.Executed);
             double lag = Stopwatch.GetElapsedTime(start).TotalMilliseconds;
-            if (lag < 50 || servers.Cutover.IsShadow || (lag >= previous && lag < _hook.Number("VM_MAX_PAUSE_MS", 5000) / 4d))
+            if (lag < 50 || servers.Cutover.IsShadow || (lag >= previous && lag < servers.MaxPauseMilliseconds / 4d))
                 return;
             _hook.Progress(0.9, $"Catching up: {lag:0} ms behind");
             previous = lag;

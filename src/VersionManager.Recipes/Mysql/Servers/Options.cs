@@ -7,11 +7,53 @@ namespace VersionManager.Recipes.Mysql.Servers;
 /// <summary>The recipe's options, paths and programs in this guest. See docs/recipes/mysql.md.</summary>
 internal sealed class Options(Hook hook)
 {
+    public static readonly Option Bin = new(
+        "MYSQL_BIN",
+        null,
+        "the folder with MySQL's programs, instead of `PATH`; `mysqld` may be in `../sbin`"
+    );
+    public static readonly Option RootPassword = new(
+        "MYSQL_ROOT_PASSWORD",
+        null,
+        "secret; sets a new server's `root` password, or logs in for an import"
+    );
+    public static readonly Option RootUser = new("MYSQL_ROOT_USER", "root", "the account that an import uses");
+    public static readonly Option NodeConfig = new(
+        "MYSQL_NODE_CONFIG",
+        null,
+        "further lines of `my.cnf` for one node, such as `server_id`"
+    );
+    public static readonly Option SocketPath = new("MYSQL_SOCKET", null, "the socket in the guest, instead of `/tmp/mysql.sock`");
+    public static readonly Option CopyMethod = new(
+        "MYSQL_COPY_METHOD",
+        "auto",
+        "`physical` or `logical` forces a [method](#the-copy) for upgrades",
+        "auto",
+        "physical",
+        "logical"
+    );
+    public static readonly Option CopyRate = new(
+        "MYSQL_COPY_RATE_MB",
+        "0",
+        "megabytes per second of a full copy, and of its comparison; `0` for no limit"
+    );
+    public static readonly Option VerifyRate = new(
+        "MYSQL_VERIFY_RATE_MB",
+        "16",
+        "megabytes per second of [comparisons](#verification) in the background; `0` for no limit"
+    );
+    public static readonly Option FullCopy = Switch("MYSQL_FULL_COPY", "copies everything, even if replication could catch up");
+    public static readonly Option ConvertJson = Switch("MYSQL_CONVERT_JSON", "accepts what a logical copy changes in JSON");
+    public static readonly Option IgnoreUnlogged = Switch(
+        "MYSQL_IGNORE_UNLOGGED",
+        "leaves [unlogged writes](#unlogged-writes) to the comparison"
+    );
+
     public Hook Hook => hook;
 
     public StateFolder State => new(hook.Require("VM_STATE").Split(':')[0]);
 
-    public string Socket => hook["MYSQL_SOCKET"] ?? Temporary("mysql.sock");
+    public string Socket => SocketPath.Text(hook) ?? Temporary("mysql.sock");
 
     public Server Server => State.ServerAt($"Version {hook["VM_VERSION"]}", Server.Loopback);
 
@@ -42,12 +84,14 @@ internal sealed class Options(Hook hook)
             )
             .WithVariable("MYSQL_PWD", server.Password);
 
+    private static Option Switch(string name, string effect) => new(name, "no", $"`yes` {effect}", "yes", "no");
+
     private static bool IsError(string line) =>
         line.StartsWith("ERROR", StringComparison.Ordinal) || line.Contains("[ERROR]", StringComparison.Ordinal);
 
     // Packages have the server in sbin, and the clients in bin.
     private string Locate(string name) =>
-        hook["MYSQL_BIN"] is string folder && !File.Exists($"{folder}/{name}") && File.Exists($"{folder}/../sbin/{name}")
+        Bin.Text(hook) is string folder && !File.Exists($"{folder}/{name}") && File.Exists($"{folder}/../sbin/{name}")
             ? Path.GetFullPath($"{folder}/../sbin/{name}")
-            : Path.Join(hook["MYSQL_BIN"], name);
+            : Path.Join(Bin.Text(hook), name);
 }

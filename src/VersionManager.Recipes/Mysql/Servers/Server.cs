@@ -13,6 +13,9 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
     public const string Account = "vmproxy";
     public const string Loopback = "127.0.0.1";
 
+    /// <summary>For the socket, the guest itself and the other version.</summary>
+    public static readonly string[] Accounts = [$"{Account}@localhost", $"{Account}@'127.0.0.1'", $"{Account}@'169.254.77.1'"];
+
     /// <summary>Whether connections stay open in this process, so that the pause has no handshakes.</summary>
     public bool IsPooled { get; init; }
 

@@ -13,6 +13,8 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
 
     public Cutover Cutover { get; } = new(hook);
 
+    public int MaxPauseMilliseconds => new Option("VM_MAX_PAUSE_MS", "5000", "set by the daemon").Number(hook);
+
     public StateFolder SourceState => State(isOwn: !Cutover.RunsInTarget);
 
     public StateFolder TargetState => State(isOwn: Cutover.RunsInTarget);

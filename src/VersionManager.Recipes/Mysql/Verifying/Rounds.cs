@@ -122,7 +122,7 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
 
     private void CompareCatalog(LogPosition end)
     {
-        ledger.Update(Structures.Read(servers.Source, servers.Hook["MYSQL_CONVERT_JSON"] == "yes"));
+        ledger.Update(Structures.Read(servers.Source, Options.ConvertJson.Text(servers.Hook) == "yes"));
         List<string> different = Definitions.Compare(servers.Source, servers.Target);
         // An object that a client is changing differs for a moment.
         ledger.IsCatalogCompared = different.Count == 0 || !ReadSince(end, withRows: false).MayChangeCatalog;

@@ -48,7 +48,7 @@ internal sealed class Verifier : IDisposable
         );
 
     // A quarter of the pause, at 50 MB/s.
-    private long PauseBudget => _servers.Hook.Number("VM_MAX_PAUSE_MS", 5000) * 50L * Megabyte / 4000;
+    private long PauseBudget => _servers.MaxPauseMilliseconds * 50L * Megabyte / 4000;
 
     public static string? Describe(List<string> differences) =>
         differences.Count == 0 ? null : $"These differ between the versions: {Names.List(differences)}.";

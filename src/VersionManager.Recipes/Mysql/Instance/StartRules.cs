@@ -1,0 +1,40 @@
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Instance;
+
+/// <summary>What keeps a server from starting, apart from its <see cref="Configuration"/>.</summary>
+internal static class StartRules
+{
+    public static readonly Rule MariaDb = Rule.Refusal("MariaDB is not supported: {program}");
+    public static readonly Rule UnsupportedVersion = Rule.Refusal(
+        "The recipe needs MySQL 8.0.30 or a later 8.0, or 8.4: {version}"
+    );
+    public static readonly Rule UnmanagedPort = Rule.Refusal(
+        "The server's port is {port}, so the release needs -Port tcp/{port}."
+    );
+    public static readonly Rule ForeignData = Rule.Refusal(
+        "{folder} is neither empty nor a data directory of MySQL 8: it has {file}."
+    );
+    public static readonly Rule NoRootPassword = Rule.Refusal(
+        "A new server needs the secret MYSQL_ROOT_PASSWORD.",
+        "Set it with Set-AppSetting."
+    );
+
+    /// <summary>Reads the output of mysqld --version.</summary>
+    public static Version? ParseVersion(string text) =>
+        Version.TryParse(text.Split(" Ver ")[^1].Split(' ', '-')[0], out Version? number) ? number : null;
+
+    public static Finding[] CheckVersion(string text) =>
+        text.Contains("MariaDB", StringComparison.OrdinalIgnoreCase) ? [MariaDb.Of(text)]
+        : ParseVersion(text) is { Major: 8, Minor: 4 } or { Major: 8, Minor: 0, Build: >= 30 } ? []
+        : [UnsupportedVersion.Of(text)];
+
+    public static Finding[] CheckPort(string port, string managed) =>
+        managed.Split(' ').Contains($"tcp/{port}") ? [] : [UnmanagedPort.Of(port)];
+
+    /// <summary>For a folder without MySQL's data. A later version gets its accounts with the copy.</summary>
+    public static Finding[] CheckNew(string folder, IReadOnlyList<string> entries, bool isFirst, bool hasPassword) =>
+        entries is [string file, ..] ? [ForeignData.Of(folder, file)]
+        : isFirst && !hasPassword ? [NoRootPassword.Of()]
+        : [];
+}

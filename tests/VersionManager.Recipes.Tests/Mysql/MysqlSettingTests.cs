@@ -1,0 +1,95 @@
+using VersionManager.Recipes.Mysql;
+using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Instance;
+using static VersionManager.Recipes.Tests.MysqlFixtures;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class MysqlSettingTests
+{
+    // The source has a persisted wait_timeout, and 8.4 lacks expire_logs_days.
+    private static readonly SettingFacts Upgrade = Recorded.Facts<SettingFacts>("Mysql/settings.json");
+
+    [Theory]
+    [InlineData("", "", true, "", "")]
+    [InlineData("max_connections=9", "", true, "max_connections", "")]
+    [InlineData("max_connections=9", "max_connections=8", true, "", "SettingChanges")]
+    [InlineData("max_connections=9", "max_connections=8", false, "max_connections", "")]
+    [InlineData("", "sort_buffer_size=8", true, "", "SettingChanges")]
+    [InlineData("", "wait_timeout=8", true, "", "PersistedOverride")]
+    [InlineData("expire_logs_days=9", "", true, "", "RemovedVariable")]
+    [InlineData("validate_password.length=9 audit_log_policy=ALL", "", true, "", "")]
+    [InlineData("read_only=OFF", "read_only=ON", true, "", "RoleOptionDiffers")]
+    public void Variables_AreCarriedOrNamed(string setGlobal, string release, bool isForward, string carried, string ids)
+    {
+        (Variables source, Variables target, _) = Upgrade;
+        var facts = new SettingFacts(
+            source with
+            {
+                Now = Set(source.Now, setGlobal),
+            },
+            Start(target, release) with
+            {
+                Stated = Set(target.Stated, release),
+            },
+            isForward
+        );
+
+        Assert.Equal(["wait_timeout", .. Words(carried)], facts.Carried());
+        Assert.Equal(ids, facts.Check(["AUDIT_LOG"]).Ids());
+    }
+
+    [Theory]
+    [InlineData(1, " from '151' to '9'")]
+    [InlineData(80, "")]
+    public void Defaults_ShowShortValues(int digits, string change)
+    {
+        SettingFacts facts = Upgrade with { Target = Start(Upgrade.Target, "max_connections=" + new string('9', digits)) };
+
+        Assert.Equal($"Defaults change: max_connections{change}. [DefaultsChange]", $"{facts.Check([]).Single()}");
+    }
+
+    [Theory]
+    [InlineData("--log-bin=binlog", "")]
+    [InlineData("--loose-log-bin=/x/y", "OptionNamesFolder")]
+    [InlineData("--init-file=x", "InitFile")]
+    public void Start_RefusesOptions(string option, string ids) =>
+        Assert.Equal(ids, Configuration.Check(Configuration.Parse([option])).Ids());
+
+    [Theory]
+    [InlineData("8.0.30-0ubuntu0.22.04.1", "")]
+    [InlineData("8.4.2", "")]
+    [InlineData("8.0.29", "UnsupportedVersion")]
+    [InlineData("8.3.0", "UnsupportedVersion")]
+    [InlineData("9.4.0", "UnsupportedVersion")]
+    [InlineData("unknown", "UnsupportedVersion")]
+    [InlineData("10.11.6-MariaDB-0+deb12u1", "MariaDb")]
+    public void Start_NeedsASupportedVersion(string version, string ids) =>
+        Assert.Equal(ids, StartRules.CheckVersion($"/usr/sbin/mysqld  Ver {version} for Linux on x86_64").Ids());
+
+    [Theory]
+    [InlineData("tcp/80 tcp/3306", "")]
+    [InlineData("tcp/33060", "UnmanagedPort")]
+    public void Start_NeedsItsPort(string ports, string ids) => Assert.Equal(ids, StartRules.CheckPort("3306", ports).Ids());
+
+    [Theory]
+    [InlineData("", true, true, "")]
+    [InlineData("", false, false, "")]
+    [InlineData("", true, false, "NoRootPassword")]
+    [InlineData("ibdata1", true, true, "ForeignData")]
+    public void Start_CreatesDataOnlyInAnEmptyFolder(string files, bool isFirst, bool hasPassword, string ids) =>
+        Assert.Equal(ids, StartRules.CheckNew("/data", Words(files), isFirst, hasPassword).Ids());
+
+    [Fact]
+    public void DataReplaced_NamesTheFolder()
+    {
+        Assert.EndsWith("1.0 is in /old.", InstanceManager.DataReplaced.Of("1.0", "/old").Message);
+    }
+
+    private static Variables Start(Variables server, string values) =>
+        server with
+        {
+            Now = Set(server.Now, values),
+            Started = Set(server.Started, values),
+        };
+}
