@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Recipes.Mysql.Handovers;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Verifying;
 
@@ -21,6 +22,17 @@ internal static class MysqlParsers
         {
             // No event starts where the previous one ends.
         }
+    }
+
+    public static void ReadHostOutput(byte[] input)
+    {
+        string text = Encoding.UTF8.GetString(input);
+        _ = HostClient.Parse(text);
+        _ = HostOptions.ParseHelp(text).ToList();
+        _ = GuestFiles.ParseConfigured(text, text);
+        string[] options = text.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        if (HostOptions.Check(options).Length == 0)
+            _ = HostOptions.ToLines(options).ToList();
     }
 
     public static void ReadOptions(byte[] input)

@@ -50,6 +50,7 @@ public static class Parsers
             ["journal-damage"] = Journals.ReadDamaged,
             ["journal-lines"] = Journals.ReadLines,
             ["mysql-binlog"] = MysqlParsers.ReadBinaryLog,
+            ["mysql-host"] = MysqlParsers.ReadHostOutput,
             ["mysql-options"] = MysqlParsers.ReadOptions,
             ["redis-log"] = RedisParsers.ReadLog,
             ["redis-response"] = RedisParsers.ReadResponses,

@@ -1,4 +1,6 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Handovers;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Phases;
 using VersionManager.Recipes.Mysql.Servers;
@@ -11,6 +13,8 @@ internal static class MysqlRecipe
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
+        if (command == HostPhases.Command)
+            return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
         if (arguments.Length > 0)
             throw new HookException("The mysql recipe takes no arguments. Put options into the release's my.cnf.");
         var options = new Options(hook);

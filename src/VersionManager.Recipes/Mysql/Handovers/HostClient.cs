@@ -1,0 +1,56 @@
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
+
+namespace VersionManager.Recipes.Mysql.Handovers;
+
+/// <summary>
+/// Runs statements with MySQL's own client. Unlike MySqlConnector, it has every way to log in on a socket, and can talk to a
+/// guest without being root.
+/// </summary>
+internal sealed partial class HostClient(Tool mysql, string password)
+{
+    /// <summary>As root, so that auth_socket works.</summary>
+    public static HostClient Administrator(Hook hook, string programs, string socket) =>
+        new(
+            Host.Command($"{programs}/mysql", "--no-defaults", $"--socket={socket}", $"--user={Options.RootUser.Text(hook)}"),
+            Options.RootPassword.Text(hook) ?? ""
+        );
+
+    public static HostClient OfRecipe(HostServer server, bool usesSocket = false)
+    {
+        string[] address = usesSocket
+            ? ["--host=localhost", "--protocol=socket", $"--socket={server.Socket}"]
+            : [$"--host={Server.Loopback}", $"--port={server.Port}"];
+        Tool mysql = server.Account.Command($"{server.Programs}/mysql", "--no-defaults", $"--user={Server.Account}");
+        return new(mysql.With(address).With("--get-server-public-key"), GuestFiles.ReadPassword(new(server.Data)));
+    }
+
+    /// <summary>Reads the output of --batch.</summary>
+    public static List<string[]> Parse(string output) =>
+        [.. output.Split('\n')[..^1].Select(line => line.Split('\t').Select(Unescape).ToArray())];
+
+    public List<string[]> Rows(string sql)
+    {
+        Tool client = mysql
+            .With("--binary-mode", "--batch", "--skip-column-names", "--default-character-set=utf8mb4")
+            .WithVariable("MYSQL_PWD", password)
+            .WithVariable("MYSQL_TEST_LOGIN_FILE", "/nonexistent");
+        return Parse(RawText.Decode(client.Run(RawText.From(sql + "\n"), TimeSpan.FromSeconds(60))));
+    }
+
+    public void Execute(string sql) => Rows(sql);
+
+    public List<string> Column(string sql) => [.. Rows(sql).Select(row => row[0])];
+
+    /// <summary>A switch is 0 or 1, and a variable without a value is NULL.</summary>
+    public Dictionary<string, string> Globals(params string[] names) =>
+        names.Zip(Rows($"SELECT {string.Join(", ", names.Select(name => $"@@GLOBAL.{name}"))}")[0]).ToDictionary();
+
+    private static string Unescape(string field) => Escape().Replace(field, match => Regex.Unescape(match.Value));
+
+    [GeneratedRegex(@"\\[0nt\\]")]
+    private static partial Regex Escape();
+}

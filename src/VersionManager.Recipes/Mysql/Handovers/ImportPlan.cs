@@ -1,0 +1,102 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Handovers;
+
+/// <summary>The release, settings and folders for a server that has passed the <see cref="ImportRules"/>.</summary>
+internal static class ImportPlan
+{
+    private const string GuestSocket = "/run/mysqld/mysqld.sock";
+
+    public static readonly Rule ReplicaDisconnected = Rule.Refusal(
+        "The replica is not connected to its primary.",
+        "Start it, or on a primary run RESET REPLICA ALL."
+    );
+    public static readonly Rule SkipReplicaStart = Rule.Refusal(
+        "With skip_replica_start, the import would stop replication.",
+        "Remove it."
+    );
+    public static readonly Rule ReplicaDiffers = Rule.Refusal("The replica differs from its primary in: {options}");
+
+    /// <summary>The last argument is the primary's IMPORT_SHARED, once that is known.</summary>
+    public static HostPlan Decide(ImportFacts facts, RestartFacts restart, bool isClustered, string? ofPrimary)
+    {
+        HostServer server = facts.Server;
+        (string data, string user, bool isReplica) = (server.Data, server.Account.Name, restart.ConnectRetry is not null);
+        // Each version has its own data directory, so paths in it become relative.
+        string[] lines = [.. HostOptions.ToLines(facts.Options).Select(line => line.Replace($"\"{data}/", "\""))];
+        string[] config = [.. lines.Where(line => !HostOptions.IsOfNode(line))];
+        string[] node =
+        [
+            .. lines.Where(HostOptions.IsOfNode),
+            // Their default names depend on the host's name.
+            .. facts.Logs.Select(log => $"{log.Variable.Replace("_basename", "")} = {Path.GetFileName(log.Path)}"),
+        ];
+        string[] shared =
+        [
+            $"version {facts.Version}",
+            $"programs {server.Programs}",
+            $"datadir {data}",
+            $"user {user}",
+            .. config,
+        ];
+        var plan = new HostPlan(
+            Unit: facts.Unit,
+            Ready: server.Ping(),
+            Version: facts.Version,
+            User: user,
+            Ports: [$"tcp/{server.Port}"],
+            State: [data],
+            Files: new Dictionary<string, string> { ["my.cnf"] = $"[mysqld]\n{string.Join('\n', config)}\n" },
+            Folders: [new(FolderKind.State, data), new(FolderKind.Socket, server.Socket, GuestSocket), .. OtherFolders(facts)],
+            Environment: new Dictionary<string, string> { [Options.Bin.Name] = server.Programs },
+            Settings: new Dictionary<string, string>
+            {
+                [Options.SocketPath.Name] = GuestSocket,
+                [Options.NodeConfig.Name] = string.Join('\n', node),
+            },
+            Variables: new Dictionary<string, string>(server.AsOrigin())
+            {
+                ["IMPORT_ROLE"] = restart.Role,
+                ["IMPORT_SYSTEM"] = facts.PrimaryUuid ?? facts.Globals["server_uuid"],
+                ["IMPORT_SHARED"] = string.Join('\n', shared.Order(StringComparer.Ordinal)),
+                ["IMPORT_SERVER"] = facts.Program,
+                ["IMPORT_OPTIONS"] = string.Join('\n', lines),
+            }
+        );
+        string[] notes =
+        [
+            "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",
+            $"The recipe adds the local account vmproxy with all privileges. Its files and tmpdir are in {data}/.vmproxy.",
+            "The server loads the clone plugin, with which an upgrade copies it.",
+            $"Later releases need -Recipe mysql -User {user} -Port tcp/{server.Port}{(isClustered ? " -Clustered" : "")}.",
+        ];
+        return plan.With([
+            .. restart.Check(),
+            .. isReplica ? CheckReplica(facts, shared, ofPrimary?.Split('\n') ?? shared) : [],
+            .. notes.Select(Finding.Note),
+        ]);
+    }
+
+    private static IEnumerable<Finding> CheckReplica(ImportFacts facts, string[] own, string[] primary)
+    {
+        if (facts.PrimaryUuid is null)
+            yield return ReplicaDisconnected.Of();
+        if (facts.Globals["skip_replica_start"] != "0")
+            yield return SkipReplicaStart.Of();
+        // A repeated line can override another one.
+        string[] names =
+        [
+            .. from line in own.Union(primary) where own.Count(line) != primary.Count(line) select line.Split(' ')[0],
+        ];
+        if (names.Length > 0)
+            yield return ReplicaDiffers.Of(string.Join(' ', names.Distinct().Order(StringComparer.Ordinal)));
+    }
+
+    private static IEnumerable<FolderGrant> OtherFolders(ImportFacts facts) =>
+        from folder in facts.Folders.Distinct().Order(StringComparer.Ordinal)
+        where folder is not ("/" or "/tmp") && !$"{folder}/".StartsWith($"{facts.Server.Data}/", StringComparison.Ordinal)
+        select new FolderGrant(FolderKind.Shared, folder);
+}

@@ -1,0 +1,99 @@
+using System.Globalization;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Checking;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Handovers;
+
+/// <summary>What keeps a host's server from running in a guest as it does now.</summary>
+internal static class ImportRules
+{
+    // GuestOptions.Processes, which no setting changes.
+    private const int GuestTasks = 4096;
+
+    // An allowance for the guest's agent, hooks, and the second mysqld of a copy.
+    private const int RecipeTasks = 100;
+
+    public static readonly Rule GtidsOff = Rule.Refusal(
+        "The server needs a binary log and gtid_mode = ON.",
+        "See 'Enabling GTID Transactions Online' in MySQL's manual."
+    );
+    public static readonly Rule BindAddress = Rule.Refusal(
+        "A guest serves TCP at 127.0.0.1 or at every address of its node.",
+        "Change bind_address, and use the host's firewall."
+    );
+    public static readonly Rule SocketInData = Rule.Refusal("The socket {path} must be outside the data directory.");
+    public static readonly Rule ExternalLog = Rule.Refusal(
+        "{variable} is {path}, but each version keeps those files in its data directory."
+    );
+    public static readonly Rule ExternalPathOption = Rule.Refusal("These options are not supported: {options}.");
+    public static readonly Rule MemoryTable = Rule.Refusal("A restart would empty these MEMORY tables: {tables}.");
+    public static readonly Rule AccountTaken = Rule.Refusal("The recipe needs these account names: {accounts}.");
+    public static readonly Rule OtherPortsClose = Rule.Warning(
+        "Only port {port} stays open.",
+        "The X Protocol and the administrative port do not."
+    );
+    public static readonly Rule EnvironmentLost = Rule.Warning(
+        "The guest does not get the unit's TZ or LD_PRELOAD.",
+        "Set them with Set-AppSetting."
+    );
+    public static readonly Rule TaskLimit = Rule.Warning(
+        "max_connections is {value}, but a guest's limit of {limit} processes and threads allows about {count} connections.",
+        "The limit cannot be raised, and hooks also fail when it is reached. Lower max_connections."
+    );
+
+    public static readonly Probe[] Probes =
+    [
+        new(ServerFacts.ExternalDataFile, ServerFacts.ExternalFiles),
+        new(
+            ExternalPathOption,
+            """
+            SELECT variable_name FROM performance_schema.global_variables
+            WHERE variable_name RLIKE '^(init_file|keyring_.*|innodb_.*(_dir|_directory|_directories|_path))$'
+                AND variable_value LIKE '/%'
+            """
+        ),
+        new(ServerFacts.NamedChannel, "SELECT channel_name FROM mysql.slave_master_info WHERE channel_name <> ''"),
+        new(MemoryTable, "SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables WHERE engine = 'MEMORY'"),
+        new(
+            AccountTaken,
+            $"""
+            SELECT CONCAT(user, '@', host) FROM mysql.user
+            WHERE user = '{Server.Account}' AND NOT user_attributes->>'$.metadata.comment' <=> 'VersionManager'
+            """
+        ),
+    ];
+
+    public static Finding[] Check(ImportFacts facts, string application) =>
+        [
+            .. HostRules.Plain(facts.Server.Data, facts.Server.Programs, facts.Server.Socket),
+            .. CheckServer(facts),
+            .. Probes.SelectMany(probe => probe.Check(facts.Found)),
+            .. facts.SocketFolder.Check("777"),
+            .. facts.Disk.Check(application),
+            .. HostOptions.Check(facts.Options),
+        ];
+
+    private static IEnumerable<Finding> CheckServer(ImportFacts facts)
+    {
+        (HostServer server, Dictionary<string, string> globals) = (facts.Server, facts.Globals);
+        bool hasLog = globals["log_bin"] == "1";
+        if (!hasLog || globals["gtid_mode"] != "ON")
+            yield return GtidsOff.Of();
+        if (globals["bind_address"] is not ("*" or "::" or "0.0.0.0" or "127.0.0.1") || server.Port == "0")
+            yield return BindAddress.Of();
+        if (server.Socket.StartsWith($"{server.Data}/", StringComparison.Ordinal))
+            yield return SocketInData.Of(server.Socket);
+        foreach (LogFile log in facts.Logs.Where(log => hasLog && !log.IsInData))
+            yield return ExternalLog.Of(log.Variable, log.Path);
+        if (facts.Listeners != 1)
+            yield return OtherPortsClose.Of(server.Port);
+        if (facts.Environment.Any(name => name is "TZ" or "LD_PRELOAD"))
+            yield return EnvironmentLost.Of();
+        int wanted = int.Parse(globals["max_connections"], CultureInfo.InvariantCulture);
+        int possible = GuestTasks - RecipeTasks - facts.OwnThreads;
+        if (wanted > possible && globals["thread_handling"] == "one-thread-per-connection")
+            yield return TaskLimit.Of(wanted, GuestTasks, possible);
+    }
+}

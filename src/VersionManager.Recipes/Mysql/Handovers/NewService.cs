@@ -1,0 +1,94 @@
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Instance;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Handovers;
+
+/// <summary>The host and the running version before an export to a new unit.</summary>
+internal sealed record ExportFacts(
+    bool IsNameTaken,
+    string Version,
+    string HostBanner,
+    string TimeZone,
+    string HostTimeZone,
+    ExportFolder Folder,
+    string? OriginUnit
+);
+
+/// <summary>The unit and option file for a version that was not imported. Its name is APPLICATION-VERSION.</summary>
+internal sealed record NewService(string Name, string Program, HostServer Server)
+{
+    public static readonly Rule ExportNeedsSystemd = Rule.Refusal("The mysql recipe exports only to a host with systemd.");
+    public static readonly Rule NoHostProgram = Rule.Refusal(
+        "The host has no mysqld in {folder}.",
+        "Install it there, outside the release."
+    );
+    public static readonly Rule HostVersionDiffers = Rule.Refusal(
+        "The server runs version {version}, but the host's {program} is another one."
+    );
+    public static readonly Rule TimeZoneChanges = Rule.Warning(
+        "The system time zone changes from {zone}.",
+        "Set TZ in a drop-in of {unit} first."
+    );
+
+    public string Unit => $"{Name}.service";
+
+    public string Folder => $"/etc/{Name}";
+
+    public string OptionFile => $"{Folder}/my.cnf";
+
+    /// <summary>While this file exists, the folder and the unit belong to an unfinished export.</summary>
+    public string Marker => $"{Folder}/exporting";
+
+    public static IEnumerable<Finding> CheckHost(bool hasSystemd, string? bin, string? program, string socket) =>
+        !hasSystemd ? [ExportNeedsSystemd.Of()]
+        : program is null ? [NoHostProgram.Of(bin ?? "PATH")]
+        : HostRules.Plain(program, socket);
+
+    public IEnumerable<Finding> Check(ExportFacts facts)
+    {
+        if (facts.IsNameTaken)
+            yield return HostRules.Occupied.Of($"{Folder} or the unit {Unit}");
+        if (!facts.HostBanner.Contains($" Ver {facts.Version} ", StringComparison.Ordinal))
+            yield return HostVersionDiffers.Of(facts.Version, Program);
+        foreach (Finding finding in facts.Folder.Check(Server.Account))
+            yield return finding;
+        if (facts.TimeZone != facts.HostTimeZone)
+            yield return TimeZoneChanges.Of(facts.TimeZone, Unit);
+        yield return Finding.Note(
+            $"The new unit {Unit} runs {Program} as {Server.Account.User}, "
+                + $"with {OptionFile} and its data in {facts.Folder.Target}."
+        );
+        yield return Finding.Note("It logs to the journal, and has the default tmpdir.");
+        if (facts.OriginUnit is not null)
+            yield return Finding.Note($"Units, timers and scripts that name {facts.OriginUnit} must name the new unit.");
+    }
+
+    /// <summary>The release's file and the result are raw text. MySQL does not know byte order marks.</summary>
+    public string DescribeOptions(string release, string? node) =>
+        $"{Configuration.Defaults}\n{(release is ['\u00EF', '\u00BB', '\u00BF', .. var rest] ? rest : release)}\n"
+        + RawText.From($"[mysqld]\n{node}\ndatadir = {Server.Data}\nsocket = {Server.Socket}\n");
+
+    public string DescribeUnit(string application)
+    {
+        // systemd changes the owner of a runtime directory, so that must be MySQL's own.
+        string runtime =
+            Server.Socket.Split('/') is ["", "run", var folder, _] && folder.StartsWith("mysql", StringComparison.Ordinal)
+                ? folder
+                : "";
+        return Systemd.Describe(
+            $"{application} (MySQL)",
+            Server.Account,
+            Server.Data,
+            $"ExecStart={Program} --defaults-file={OptionFile}",
+            "Restart=on-failure",
+            "TimeoutStopSec=infinity",
+            $"RuntimeDirectory={runtime}",
+            "RuntimeDirectoryPreserve=yes",
+            "LimitNOFILE=65535",
+            "NoNewPrivileges=true",
+            "ProtectSystem=full"
+        );
+    }
+}
