@@ -23,17 +23,9 @@ public sealed class MysqlExportTests
     [Fact]
     public void Check_ComparesTheHostWithTheGuest()
     {
-        var facts = new ExportFacts(
-            false,
-            "8.4.2",
-            "mysqld  Ver 8.4.2 for Linux",
-            "UTC",
-            "UTC",
-            new("/a", "/", "/b", true),
-            null
-        );
+        var facts = new ExportFacts(false, "8.4.2", "mysqld  Ver 8.4.2 for Linux", "UTC", "UTC", new("/a", "/", "/b", true));
 
-        Assert.Equal("", Service.Check(facts with { OriginUnit = "mysql.service" }).Ids());
+        Assert.Equal("", Service.Check(facts).Ids());
         Assert.Equal("Occupied", Service.Check(facts with { IsNameTaken = true }).Ids());
         Assert.Equal("HostVersionDiffers", Service.Check(facts with { HostBanner = "mysqld  Ver 8.4.20 for Linux" }).Ids());
         Assert.Equal("TimeZoneChanges", Service.Check(facts with { HostTimeZone = "CET" }).Ids());

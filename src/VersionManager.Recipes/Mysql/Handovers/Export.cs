@@ -126,8 +126,7 @@ internal sealed class Export : IExport
             _server.Account.Command(service.Program, "--no-defaults", "--version").Text(),
             globals["system_time_zone"],
             Host.Run("date", "+%Z"),
-            ExportFolder.Observe(_server.Data, service.Name, _server.Account),
-            _hook["VM_ORIGIN_UNIT"]
+            ExportFolder.Observe(_server.Data, service.Name, _server.Account)
         );
     }
 }

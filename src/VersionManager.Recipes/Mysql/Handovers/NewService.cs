@@ -12,8 +12,7 @@ internal sealed record ExportFacts(
     string HostBanner,
     string TimeZone,
     string HostTimeZone,
-    ExportFolder Folder,
-    string? OriginUnit
+    ExportFolder Folder
 );
 
 /// <summary>The unit and option file for a version that was not imported. Its name is APPLICATION-VERSION.</summary>
@@ -61,8 +60,6 @@ internal sealed record NewService(string Name, string Program, HostServer Server
                 + $"with {OptionFile} and its data in {facts.Folder.Target}."
         );
         yield return Finding.Note("It logs to the journal, and has the default tmpdir.");
-        if (facts.OriginUnit is not null)
-            yield return Finding.Note($"Units, timers and scripts that name {facts.OriginUnit} must name the new unit.");
     }
 
     /// <summary>The release's file and the result are raw text. MySQL does not know byte order marks.</summary>
