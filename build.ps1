@@ -4,7 +4,7 @@
 .DESCRIPTION
     The tasks:
       Build    makes the daemon, the gateway, the recipes' program, the module and the samples in out/
-      Test     builds, then runs the tests, or with -Tag Unit, Integration or Demo some; the last line counts the results
+      Test     builds, then runs the unit tests, the linters and one real upgrade of each kind, or the tests of -Tag
       Safety   builds, then tests that real servers keep their data (Pester tag DataSafety), or with -Name some files of them;
                -Seed and -Count choose the seeds of the differential tests
       Coverage builds, then runs the xUnit suites, or those of -Suite and -Class, and reports line and branch coverage by project;
@@ -33,7 +33,7 @@
       Package  builds, then makes the module's .nupkg, its SBOM and checksums in out/package: for x86-64 and arm64 nodes
                with glibc 2.28 or newer, which needs micromamba, or with -HostOnly for nodes like this host
       Install  builds, then installs the module for the current user
-      Document builds the module, then writes docs/cmdlets from the comments in its source
+      Document writes docs/cmdlets, and the recipes' tables of options and findings, from the source
       Format   formats the C# (CSharpier)
       Clean    removes the output of the other tasks
     Build, Demo, Test, Safety, Faults and Coverage compile the native programs without optimization, unless -Optimized is given.
@@ -94,10 +94,10 @@ function Invoke-Build {
 
 function Invoke-Test {
     param(
-        # The tests to run: Unit, Integration (on a testbed's hosts), Demo (the demos), or several, separated by commas. The
-        # default is all.
+        # The tests to run: Unit, Integration (on a testbed's hosts), Demo (one real upgrade of each kind), or several,
+        # separated by commas.
         [ValidatePattern('^(Unit|Integration|Demo)(,(Unit|Integration|Demo))*$')]
-        [string[]] $Tag = 'Unit,Integration,Demo'
+        [string[]] $Tag = 'Unit,Demo'
     )
     # From a command line, several tags come as one word.
     $Tag = $Tag -split ','
@@ -293,6 +293,9 @@ function Invoke-Install {
 function Invoke-Document {
     Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
     Write-CmdletHelp -Target (Join-Path $PSScriptRoot 'docs/cmdlets')
+    Invoke-Step "Writing the recipes' tables" {
+        dotnet run --project tests/VersionManager.Recipes.Tests -c Release -e VM_UPDATE_DOCS=1 '--' -class '*.ManualTests'
+    }
 }
 
 function Invoke-Format {

@@ -24,7 +24,7 @@ AfterAll {
     Get-AppVersion staged-site -Node $nodes | Where-Object State -NE Obsolete | Stop-AppVersion -Force -DrainSec 0
 }
 
-Describe 'Invoke-AppUpgrade' -Tag Integration {
+Describe 'Invoke-AppUpgrade' -Tag Demo {
     It 'stops a first deployment that fails, and deploys it when run again' {
         $release = New-Site '1.0'
         { Invoke-AppUpgrade $release @quick -Gate { $false } } | Should -Throw -ErrorId 'RolloutFailed,*'
@@ -80,7 +80,7 @@ Describe 'Invoke-AppUpgrade' -Tag Integration {
     }
 }
 
-Describe 'Invoke-FleetUpgrade.ps1' -Tag Integration {
+Describe 'Invoke-FleetUpgrade.ps1' -Tag Demo {
     BeforeAll {
         $rows = $fleet.Hosts | Select-Object Name, Address, UserName, KeyFile, KnownHostsPath, Tag, Port
         $rows[2].Tag = 'early'
