@@ -2,6 +2,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Copying;
 
@@ -11,6 +12,11 @@ namespace VersionManager.Recipes.Redis.Copying;
 /// </summary>
 internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopyMethod
 {
+    public static readonly Rule ExpiryNotRestored = Rule.Warning("Some keys of {target} may not expire: {error}");
+    public static readonly Rule FullCopyInPause = Rule.Warning(
+        "Recent writes cannot be replayed ({reason}), so all data is copied during the pause."
+    );
+
     private const string Rewritten = "the source rewrote its append-only file";
     private static readonly TimeSpan[] Margins = [TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(5)];
 
@@ -40,7 +46,7 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
         }
         catch (ReplayException error)
         {
-            target.Options.Hook.Warn($"Some keys of {target.Label} may not expire: {error.Message}");
+            target.Options.Hook.Report([ExpiryNotRestored.Of(target.Label, error.Message)]);
         }
     }
 
@@ -65,7 +71,7 @@ internal sealed class LogicalCopy(ServerPair servers, Topology topology) : ICopy
                 $"Recent writes cannot be replayed on {_target.Label}: {_problem}. "
                     + $"A full copy needs -MaxPause of about {needed} ms."
             );
-        servers.Hook.Warn($"Recent writes cannot be replayed ({_problem}), so all data is copied during the pause.");
+        servers.Hook.Report([FullCopyInPause.Of(_problem)]);
     }
 
     public bool Advance()

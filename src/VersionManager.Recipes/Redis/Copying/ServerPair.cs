@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Copying;
@@ -13,7 +14,7 @@ internal sealed record ServerPair(Server Source, Server Target)
 
     public bool IsShadow => Options.IsShadow;
 
-    public int MaxPause => Hook.Number("VM_MAX_PAUSE_MS", 10_000);
+    public int MaxPause => (int)Words.Number(Hook["VM_MAX_PAUSE_MS"] ?? "10000");
 
     /// <summary>Each program reads the snapshots of its earlier versions. Valkey was forked from Redis 7.2.</summary>
     public bool TargetReadsSnapshot =>
@@ -43,7 +44,7 @@ internal sealed record ServerPair(Server Source, Server Target)
     /// offer it to clients. A Cluster node cannot replicate from another cluster.
     /// </summary>
     public bool NeedsLogicalCopy(bool isReplicated) =>
-        Hook.Choice("REDIS_COPY", "auto", "auto", "logical") == "logical" || isReplicated || !TargetReadsSnapshot;
+        Variables.Copy.Text(Hook) == "logical" || isReplicated || !TargetReadsSnapshot;
 
     public void Report(double fraction, string message, long lagBytes) => Hook.Progress(fraction, message, Math.Max(0, lagBytes));
 }

@@ -3,6 +3,7 @@ using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Copying;
 
@@ -91,16 +92,21 @@ internal sealed class Topology
     /// <summary>Refuses servers that cannot switch as one application.</summary>
     public void Check()
     {
-        if (
-            (FindObstacle() ?? (IsRebuilt ? FindReplicationObstacle() ?? FindClusterObstacle() ?? FindSentinelObstacle() : null))
-            is string obstacle
-        )
-            throw new HookException(obstacle);
+        Server target = _servers.Target;
+        var facts = new TopologyFacts(
+            _source.Label,
+            target.Label,
+            _info,
+            _source.IsAttached,
+            IsRebuilt,
+            IsCluster: Nodes.Count > 0,
+            IsTargetCluster: target.Info.Has("cluster_enabled")
+                || File.Exists(target.State.Isolated)
+                || (target.IsOwn && _options.IsCluster),
+            target.Info.IsPrimary || target.IsAttached || File.Exists(target.State.Role) ? null : target.Info["master_host"]
+        );
+        (IsRebuilt ? ObserveMembers(facts) : facts).Check().Require();
     }
-
-    private static string Outside(string server) =>
-        $"{server} is not part of the application, and cannot be switched with it. Detach it, or run the application on its node "
-        + "with -Clustered and its port in -Port.";
 
     private void AssertIs(string expected)
     {
@@ -108,71 +114,35 @@ internal sealed class Topology
             throw new HookException($"The roles, replicas or slots of {_source.Label} changed during the copy. Switch again.");
     }
 
-    private string? FindObstacle()
+    private TopologyFacts ObserveMembers(TopologyFacts facts)
     {
-        Server target = _servers.Target;
-        bool isCluster =
-            target.Info.Has("cluster_enabled") || File.Exists(target.State.Isolated) || (target.IsOwn && _options.IsCluster);
-        if (_source.IsAttached)
-            return $"Only primaries can be copied, but {_source.Label} is a replica of the other version.";
-        if (isCluster != Nodes.Count > 0)
-            return $"Cluster mode must be the same in both versions, but only {(isCluster ? target : _source).Label} uses it.";
-        if (!IsRebuilt && !target.Info.IsPrimary && !target.IsAttached && !File.Exists(target.State.Role))
-            return $"The source is a primary, but {target.Label} is a replica of {target.Info["master_host"]}.";
-        return null;
-    }
-
-    private string? FindReplicationObstacle()
-    {
-        if (!_info.IsPrimary && !Members.Contain(_options, Primary.Host, Primary.Port))
-            return Outside($"The server is a replica, and its primary at {Primary.Host}:{Primary.Port}");
-        if (_replicas.Find(replica => !Members.Contain(_options, replica["ip"], replica["port"])) is Info foreign)
-            return Outside($"The replica at {foreign["ip"]}:{foreign["port"]} of {_source.Label}");
-        if (!_info.IsPrimary && _replicas.Count > 0)
-            return $"Replicas of a replica are not supported. Let {_replicas[0]["ip"]} follow the primary.";
-        if (!_info.IsPrimary && !_info.IsLinked)
-            return $"The replica of {_source.Label} is not in sync with its primary at {Primary.Host}. Wait, or see its log.";
-        if (!_info.IsPrimary && !_info.Has("slave_read_only") && Nodes.Count == 0)
-            return "The keys that clients write to a replica cannot be copied. Set 'replica-read-only yes'.";
-        if (_info["master_failover_state"] is not ("" or "no-failover"))
-            return $"A failover of {_source.Label} is in progress.";
-        return _source.State.IsSupervised && _servers.Target.State.IsSupervised && _options.MayLock
-            ? null
-            : "Replicated servers need this recipe's start script and activate hook, and the same -User, in both releases.";
-    }
-
-    private string? FindClusterObstacle()
-    {
-        foreach (ClusterNode node in Nodes.Where(node => node.Slots.Length > 0 || !Members.IsExcluded(_options, node.Host)))
+        List<ClusterNode> nodes = Nodes.FindAll(node => node.Slots.Length > 0 || !Members.IsExcluded(_options, node.Host));
+        List<(string Host, string Port)> others = _replicas.ConvertAll(replica => (replica["ip"], replica["port"]));
+        others.AddRange(nodes.Where(node => node.IsHealthy && !node.IsSelf).Select(node => (node.Host, node.Port)));
+        if (!_info.IsPrimary)
+            others.Add(Primary);
+        return facts with
         {
-            string name = $"The Cluster node {node.Host}:{node.Port}";
-            if (!node.IsHealthy)
-                return $"{name} is {string.Join(',', node.Flags)}. Start it, or run CLUSTER FORGET {node.Id} on all nodes.";
-            if (node.Slots.Contains('[', StringComparison.Ordinal))
-                return $"{name} is being resharded. Wait for that, or run redis-cli --cluster fix.";
-            if (!node.IsSelf && !Members.Contain(_options, node.Host, node.Port))
-                return Outside(name);
-            if (!Members.IsManaged(_options, node.Bus))
-                return $"{name} has the bus port {node.Bus}. Add it to the release's -Port.";
-        }
-        return Nodes.Count > 0 && _source.ClusterInfo()["cluster_state"] != "ok"
-            ? $"The cluster of {_source.Label} is down."
-            : null;
-    }
-
-    private string? FindSentinelObstacle()
-    {
-        if (SentinelState.Length == 0)
-            return null;
-        if (Sentinel.Ports(SentinelState).FirstOrDefault(port => !Members.IsManaged(_options, port)) is string missing)
-            return $"Sentinel listens on port {missing}. Add it to the release's -Port.";
-        bool agrees = ConfigFile
-            .Lines(SentinelState)
-            .Any(line =>
-                line.Name == "sentinel"
-                && Words.Split(line.Text) is ["monitor", _, string host, ..]
-                && _info.IsPrimary == Members.IsSelf(_options, host)
-            );
-        return agrees ? null : $"Sentinel and {_source.Label} disagree about the primary. Wait for the failover to end.";
+            Replicas = _replicas,
+            Nodes = nodes,
+            Outsiders =
+            [
+                .. from other in others
+                where !Members.Contain(_options, other.Host, other.Port)
+                select $"{other.Host}:{other.Port}",
+            ],
+            ManagedPorts = _options.Hook["VM_PORTS"]?.Split(' ') ?? [],
+            HasRecipe = _source.State.IsSupervised && _servers.Target.State.IsSupervised && _options.MayLock,
+            IsClusterDown = Nodes.Count > 0 && _source.ClusterInfo()["cluster_state"] != "ok",
+            SentinelPorts = SentinelState.Length > 0 ? [.. Sentinel.Ports(SentinelState)] : null,
+            MonitorsSelf =
+            [
+                .. from line in ConfigFile.Lines(SentinelState)
+                where line.Name == "sentinel"
+                let words = Words.Split(line.Text)
+                where words is ["monitor", _, _, ..]
+                select Members.IsSelf(_options, words[2]),
+            ],
+        };
     }
 }

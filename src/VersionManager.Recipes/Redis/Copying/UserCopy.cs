@@ -2,12 +2,18 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Copying;
 
 /// <summary>Copies ACL users, which neither replication nor the append-only file carries.</summary>
 internal sealed class UserCopy(ServerPair servers)
 {
+    public static readonly Rule StalePassword = Rule.Refusal(
+        "The password of the ACL user '{user}' was changed at run time, and {target} has an earlier one.",
+        "Set REDIS_PASSWORD to the current password, and restart {target}."
+    );
+
     private readonly Options _options = servers.Options;
     private readonly Server _target = servers.Target;
 
@@ -32,21 +38,16 @@ internal sealed class UserCopy(ServerPair servers)
         return !_target.IsOwn && firstRules.Length > 0 && firstRules != before;
     }
 
-    public void CheckHooksUser(string name, string rules)
-    {
-        if (name == _options.User && !DeclaredUsers.Admits(rules, _target.Password))
-            throw new HookException(
-                $"The password of the ACL user '{name}' was changed at run time, and {_target.Label} has an earlier one. "
-                    + $"Set REDIS_PASSWORD to the current password, and restart {_target.Label}."
-            );
-    }
+    /// <summary>Whether the hooks could no longer log in to the target, if it had these rules.</summary>
+    public bool BarsHooks(string name, string rules) => name == _options.User && !DeclaredUsers.Admits(rules, _target.Password);
 
     public void Run()
     {
         string unsaved = _options.Work("unsaved-users");
         foreach ((string name, string rules, _) in Differences().Where(user => IsCarried(user.Name, user.Before, user.After)))
         {
-            CheckHooksUser(name, rules);
+            if (BarsHooks(name, rules))
+                throw new HookException($"{StalePassword.Of(name, _target.Label)}");
             File.WriteAllText(unsaved, "");
             if (rules.Length == 0)
                 _target.Call("ACL", "DELUSER", name);

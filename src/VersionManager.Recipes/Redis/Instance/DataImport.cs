@@ -4,6 +4,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
@@ -13,10 +14,15 @@ namespace VersionManager.Recipes.Redis.Instance;
 /// </summary>
 internal sealed class DataImport(Options options, bool isFirstStart)
 {
+    public static readonly Rule HostConfigChanged = Rule.Refusal(
+        "{config} has just changed, perhaps in a failover.",
+        "Import the server again."
+    );
+
     private readonly DataFiles _files = new(options);
     private readonly string _imported = options.Own["imported"];
     private readonly string _refused = options.Own["import-refused"];
-    private readonly string _handedOver = options.Own["control/handed-over"];
+    private readonly string _handedOver = options.Own.HandedOver;
 
     private string[] Loadable => [_files.Snapshot, _files.OldLog, _files.Manifest];
 
@@ -27,18 +33,18 @@ internal sealed class DataImport(Options options, bool isFirstStart)
             RawText.Decode(Files.ReadOrEmpty(_handedOver)) is ['/', ..] config
             && File.GetLastWriteTimeUtc(config) > File.GetLastWriteTimeUtc(_handedOver)
         )
-            throw new HookException($"{config} has just changed, perhaps in a failover. Import the server again.");
+            throw new HookException($"{HostConfigChanged.Of(config)}");
         ForgetOutdatedSnapshotMode();
         string[] added = File.Exists(_handedOver) ? [] : [.. Loadable.Where(IsNew)];
         if (!Loadable.Any(HasData))
             CheckEmptyStart();
         else if (_files.StartsFromLog && !HasData(_files.OldLog) && !HasData(_files.Manifest))
             StartLogWithSnapshot();
-        else if (FindConflict(added) is string conflict)
+        else if (Observe(added).FindConflict() is Finding conflict)
         {
             // The script may not copy the file again, so the next start must remember that it is new.
             File.WriteAllLines(_refused, added.Select(file => $"[{file}]"));
-            throw new HookException(conflict);
+            throw new HookException($"{conflict}");
         }
         if (added.Length > 0)
             Files.Replace(_imported, Files.ReadOrEmpty(_imported) + string.Concat(added.Select(file => $"{Hash(file)}\n")));
@@ -81,27 +87,17 @@ internal sealed class DataImport(Options options, bool isFirstStart)
             && !(File.Exists(_imported) && File.ReadAllText(_imported).Contains(Hash(file), StringComparison.Ordinal));
     }
 
-    private string? FindConflict(string[] added)
-    {
-        if (added is not [string first, ..])
-            return null;
-        if (!_files.StartsFromLog)
-            return first == _files.Snapshot
-                ? null
-                : $"With 'appendonly no', the server would ignore {first}. Remove that file, or state 'appendonly yes'.";
-        // With both files, only the configuration or a folder that this recipe wrote tells which one is current.
-        if (
-            first == _files.Snapshot
-            && (added.Length == 1 || (options.Config["appendonly"] is null && !File.Exists(options.Config.AclFile)))
-        )
-            return $"The server would load its append-only file and ignore {first}. Remove one of them: the append-only file is "
-                + $"{Path.GetFileName(_files.OldLog)}, or the folder {_files.LogFolder}.";
-        return !added.Contains(_files.OldLog) ? null
-            : HasData(_files.Manifest)
-                ? $"The server would load {_files.LogFolder} and ignore {_files.OldLog}. Remove one of them."
-            : HasScripts() ? $"{_files.OldLog} has scripts. Run BGREWRITEAOF on the server that wrote it, and copy it again."
-            : null;
-    }
+    private AddedData Observe(string[] added) =>
+        new(
+            added,
+            _files.Snapshot,
+            _files.OldLog,
+            _files.LogFolder,
+            _files.StartsFromLog,
+            HasManifest: HasData(_files.Manifest),
+            IsModeKnown: options.Config["appendonly"] is not null || File.Exists(options.Config.AclFile),
+            HasScripts: added.Contains(_files.OldLog) && HasScripts()
+        );
 
     // Redis 4 and older logged scripts instead of their effects. A server that is not active would skip their writes. The file
     // may start with a snapshot, so it is read as lines.
@@ -141,22 +137,20 @@ internal sealed class DataImport(Options options, bool isFirstStart)
         string? ignored = others.FirstOrDefault(file =>
             HasData(file) && !file.StartsWith(options.Own["temp-"], StringComparison.Ordinal)
         );
-        // A server without persistence has no file of its own after a crash.
-        if (ignored is not null && (isFirstStart || _files.StartsFromLog))
-            throw new HookException(
-                $"The server would ignore {ignored} and start empty. "
-                    + "Rename it, or set dbfilename, appendfilename or appenddirname."
-            );
-
-        // Any later version gets its data from its predecessor.
         string folder = options.Config["dir"] is string stated ? Path.Combine(options.Release, RawText.Decode(stated)) : data;
-        if (!isFirstStart || options.Hook["VM_PREDECESSOR_VERSION"] is not null || !Directory.Exists(folder))
-            return;
-        string remedy = $"Copy the data to {data} in a start script, or remove 'dir' from the configuration to start empty.";
-        if (Loadable.Any(file => HasData(Path.Join(folder, Path.GetRelativePath(data, file)))))
-            throw new HookException($"'dir {folder}' has data that this version would not load. {remedy}");
-        if (!Libc.IsExecutable(folder) && Directory.GetLastWriteTimeUtc(folder) > Libc.BirthTime(folder).AddSeconds(1))
-            throw new HookException($"'dir {folder}' may have data, which the release's user cannot read. {remedy}");
+        var facts = new EmptyStart(
+            data,
+            ignored,
+            isFirstStart,
+            _files.StartsFromLog,
+            HasPredecessor: options.Hook["VM_PREDECESSOR_VERSION"] is not null,
+            folder,
+            DirHasData: Loadable.Any(file => HasData(Path.Join(folder, Path.GetRelativePath(data, file)))),
+            DirMayHaveData: Directory.Exists(folder)
+                && !Libc.IsExecutable(folder)
+                && Directory.GetLastWriteTimeUtc(folder) > Libc.BirthTime(folder).AddSeconds(1)
+        );
+        facts.Check().Require();
     }
 
     // "appendonly no" was copied from another version, and has been turned on again since. The snapshot lacks the later writes.

@@ -2,13 +2,37 @@ using System.Security.Cryptography;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
 /// <summary>Merges the users that a release declares into the server's ACL file.</summary>
 internal sealed class DeclaredUsers(Options options)
 {
+    public const string BarDefault = "To bar clients from that user, give it 'off ~* &* +@all'.";
+
+    public static readonly Rule PasswordWithNopass = Rule.Refusal(
+        "A password is set, but 'user default' has 'nopass' in the configuration.",
+        "Remove one of them."
+    );
+
     private readonly Dictionary<string, string> _unchanged = [];
+
+    /// <summary>Whether <see cref="All"/> closes the default user. This hashes nothing, and so does not load OpenSSL.</summary>
+    public bool HasPassword =>
+        options.Config.Users.TryGetValue("default", out string? rules) ? !IsOpen(rules) : options.Password != "";
+
+    public static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
+
+    public static string Unrestricted(string name, string password) =>
+        $"{name} on {(password.Length > 0 ? $"#{Hash(password)}" : "nopass")} ~* &* +@all";
+
+    /// <summary>Except for Redis 8, a server applies the default user's rules to the transactions that it loads.</summary>
+    public static bool LosesWrites(Info server, string appendOnly, string rules) =>
+        appendOnly == "yes"
+        && (server.IsValkey || server.Series < 800)
+        && rules.Split(' ') is var words
+        && (!words.Contains("~*") || !words.Contains("+@all") || words.Contains("-@write"));
 
     public static string HashOf(string declaration) => Hash($"user {declaration}\n");
 
@@ -30,16 +54,13 @@ internal sealed class DeclaredUsers(Options options)
         Dictionary<string, string> users = new(options.Config.Users);
         string required = options.User == "default" ? options.Password : options.Config["requirepass"] ?? "";
         if (required.Length > 0 && IsOpen(users.GetValueOrDefault("default", "")))
-            throw new HookException(
-                "A password is set, but 'user default' has 'nopass' in the configuration. Remove one of them."
-            );
+            throw new HookException($"{PasswordWithNopass.Of()}");
         // Creating the hooks' user must not leave a server open that looks password-protected.
         Add("default", required.Length > 0 ? required : options.Password);
         Add(options.User, options.Password);
         return users;
 
-        void Add(string name, string password) =>
-            users.TryAdd(name, $"{name} on {(password.Length > 0 ? $"#{Hash(password)}" : "nopass")} ~* &* +@all");
+        void Add(string name, string password) => users.TryAdd(name, Unrestricted(name, password));
     }
 
     /// <summary>A new or changed declaration replaces the saved user. Saved changes stay unless they bar the hooks.</summary>
@@ -73,6 +94,4 @@ internal sealed class DeclaredUsers(Options options)
                     user => _unchanged.GetValueOrDefault(user.Key) ?? $"{HashOf(user.Value)} {rules.GetValueOrDefault(user.Key)}"
                 )
         );
-
-    private static string Hash(string raw) => Convert.ToHexStringLower(SHA256.HashData(RawText.Encoding.GetBytes(raw)));
 }

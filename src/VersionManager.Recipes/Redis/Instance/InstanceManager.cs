@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Redis.Instance;
@@ -9,6 +10,8 @@ namespace VersionManager.Recipes.Redis.Instance;
 /// <summary>Runs one server of the guest, and carries out the hooks' requests one at a time.</summary>
 internal sealed class InstanceManager
 {
+    public static readonly Rule SupervisorError = Rule.Warning("A background task of the recipe failed: {error}");
+
     private readonly Options _options;
     private readonly StateFolder _state;
     private readonly DataFiles _files;
@@ -230,7 +233,7 @@ internal sealed class InstanceManager
         catch (Exception error) when (Hook.IsExpected(error))
         {
             if (!isQuiet && _process is { HasExited: false })
-                _options.Hook.Warn(error.Message);
+                _options.Hook.Report([SupervisorError.Of(error.Message)]);
         }
     }
 }

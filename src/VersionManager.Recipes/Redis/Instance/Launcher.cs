@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
@@ -26,8 +27,8 @@ internal sealed class Launcher(Options options)
         return server;
     }
 
-    // Some settings take several arguments.
-    private static IEnumerable<string> Format(string name, string value) =>
+    /// <summary>Some settings take several arguments.</summary>
+    public static IEnumerable<string> Format(string name, string value) =>
         name switch
         {
             _ when value.Length == 0 => [$"{name} \"\""],
@@ -46,7 +47,8 @@ internal sealed class Launcher(Options options)
     {
         ConfigFile config = options.Config;
         Dictionary<string, string> carried = StateFolder.ReadSettings(options.Own.Carried);
-        var bind = new Bind(options);
+        var bind = Bind.Of(options);
+        options.Hook.Report(bind.Check());
         List<string> lines = ["appendonly yes", "appendfsync always"];
         if (config["save"] is null && config.IsOn("appendonly", true))
             lines.Add("save \"\"");

@@ -2,12 +2,15 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
 /// <summary>Keeps a server's replication role through restarts. On a host, Sentinel relies on CONFIG REWRITE for that.</summary>
 internal sealed class Role(Options options)
 {
+    public static readonly Rule RoleNotSaved = Rule.Warning("Cannot save the replication role: {error}");
+
     private const string NoPrimary = "no one";
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
@@ -57,7 +60,7 @@ internal sealed class Role(Options options)
             catch (Exception error) when (Hook.IsExpected(error))
             {
                 if (reported != error.Message)
-                    options.Hook.Warn($"Cannot save the replication role: {reported = error.Message}");
+                    options.Hook.Report([RoleNotSaved.Of(reported = error.Message)]);
             }
         }
     }

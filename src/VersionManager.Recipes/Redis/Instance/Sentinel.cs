@@ -19,7 +19,7 @@ internal sealed class Sentinel(Options options)
     /// <summary>What the release gives the first version's Sentinel. Later versions take over the running one's state.</summary>
     public static string? Seed(Options options) =>
         options.Index == 0 && Path.Join(options.Release, "sentinel.conf") is var file && File.Exists(file)
-            ? $"{ConfigFile.ReadText(file)}\n{options.Raw("REDIS_SENTINEL_CONFIG")}"
+            ? $"{ConfigFile.ReadText(file)}\n{Variables.SentinelConfig.Raw(options.Hook)}"
             : null;
 
     public static IEnumerable<string> Ports(string state)

@@ -1,170 +1,166 @@
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
+/// <summary>An ACL user whose rules differ. They are empty where it is missing.</summary>
+/// <param name="Name">Raw text.</param>
+/// <param name="Before">In the source.</param>
+/// <param name="After">In the target.</param>
+/// <param name="IsCarried">Whether the target gets the source's rules.</param>
+/// <param name="IsDeclared">Whether the newer release's configuration has the user.</param>
+/// <param name="BarsHooks">Whether the source's rules would keep the hooks out of the target.</param>
+internal sealed record UserDifference(string Name, string Before, string After, bool IsCarried, bool IsDeclared, bool BarsHooks);
+
 /// <summary>Warns of differences in users and hidden commands, and refuses an upgrade that widens access unasked.</summary>
-internal sealed class AccessComparison(ServerPair servers)
+/// <param name="Source">Its commands.</param>
+/// <param name="Target">Its commands.</param>
+/// <param name="Settings">Those of both.</param>
+/// <param name="Users">Those that differ.</param>
+/// <param name="DefaultRules">Those of the source's default user.</param>
+/// <param name="Renamed">The commands for which the newer release states rename-command.</param>
+internal sealed record AccessComparison(
+    CheckedServer Source,
+    CheckedServer Target,
+    SettingsFacts Settings,
+    UserDifference[] Users,
+    string DefaultRules,
+    string[] Renamed
+)
 {
-    private readonly ConfigFile _config = servers.Options.Config;
-    private readonly Hook _hook = servers.Hook;
-    private readonly Server _source = servers.Source;
-    private readonly Server _target = servers.Target;
-    private readonly UserCopy _users = new(servers);
+    private const string Loses =
+        "At a restart, {target} would lose the writes of transactions and scripts, because the ACL user "
+        + "'default' may not make them.";
 
-    public void Run()
+    public static readonly Rule TlsDropped = Rule.Refusal(
+        "Clients need TLS for {source}, but not for {target}.",
+        "State its 'port'."
+    );
+    public static readonly Rule PasswordDropped = Rule.Refusal(
+        "Clients need a password for {source}, but would need none for {target}.",
+        "Set REDIS_PASSWORD."
+    );
+    public static readonly Rule UserUnrestricted = Rule.Refusal(
+        "The ACL user '{user}' is restricted in {source}, but would have all permissions in {target}.",
+        "Declare its rules with 'user {user}' in the configuration."
+    );
+    public static readonly Rule UnknownAclRule = Rule.Refusal(
+        "The ACL user '{user}' has the rule {rule}, which {server} lacks.",
+        "Change the rule."
+    );
+    public static readonly Rule CommandExposed = Rule.Refusal(
+        "rename-command hides {command} in {source}, but not in {target}.",
+        "Hide it there too, or state 'rename-command {command} {command}'."
+    );
+    public static readonly Rule TargetLosesTransactions = Rule.Refusal(Loses, DeclaredUsers.BarDefault);
+    public static readonly Rule BothLoseTransactions = Rule.Warning(Loses, DeclaredUsers.BarDefault);
+    public static readonly Rule PlainPortOpens = Rule.Warning("Clients can connect to {target} without TLS.");
+    public static readonly Rule UserChanges = Rule.Warning(
+        "The ACL user '{user}' changes from '{old}' to '{new}', with the passwords of {target}."
+    );
+    public static readonly Rule UserReplaced = Rule.Warning(
+        "The ACL user '{user}' differs in {target}, and becomes as in {source}."
+    );
+    public static readonly Rule UserReplacedUntilRestart = Rule.Warning(
+        "The ACL user '{user}' becomes as in {source}.",
+        "If the release of {target} declares that user, its next restart restores the earlier password and rules."
+    );
+    public static readonly Rule UsersCopied = Rule.Warning("These ACL users are copied: {users}");
+    public static readonly Rule CommandShown = Rule.Warning("The command {command} is no longer hidden.");
+    public static readonly Rule CommandHidden = Rule.Warning("rename-command hides {command} in {target}.");
+
+    public static AccessComparison Observe(ServerPair servers, CheckedServer source, CheckedServer target)
     {
-        if (_source["port"] == "0" && _target["port"] != "0")
-        {
-            if (_target.IsOwn && _config["port"] is null)
-                throw new HookException($"Clients need TLS for {_source.Label}, but not for {_target.Label}. State its 'port'.");
-            _hook.Warn($"Clients can connect to {_target.Label} without TLS.");
-        }
-        CompareUsers();
-        CheckDefaultUser();
-        CompareCommands();
+        (UserCopy copy, ConfigFile config) = (new(servers), servers.Options.Config);
+        IEnumerable<UserDifference> users =
+            from user in copy.Differences()
+            select new UserDifference(
+                user.Name,
+                user.Before,
+                user.After,
+                copy.IsCarried(user.Name, user.Before, user.After),
+                config.Users.ContainsKey(user.Name),
+                copy.BarsHooks(user.Name, user.Before)
+            );
+        IEnumerable<string> renamed =
+            from line in config.Directives
+            where line.Name == "rename-command"
+            select Words.Split(line.Text)[0].ToUpperInvariant();
+        return new(source, target, SettingsFacts.Observe(servers), [.. users], servers.Source.Users()["default"], [.. renamed]);
     }
 
-    public void CheckWayBack()
-    {
-        foreach (
-            (string name, _, string rules) in _users
-                .Differences()
-                .Where(user => user.Before == "" && _config.Users.ContainsKey(user.Name))
-        )
-            CheckRules(_source, name, rules);
-    }
+    public IEnumerable<Finding> Check() => [.. CompareTls(), .. CompareUsers(), .. CheckDefaultUser(), .. CompareCommands()];
 
-    // Those that the server was built with, including renamed ones.
-    private static List<string> Commands(Server server) =>
-        [
-            .. server
-                .Call("ACL", "CAT", "fast")
-                .Concat(server.Call("ACL", "CAT", "slow"))
-                .Select(name => name.Split('|')[0].ToUpperInvariant())
-                .Distinct()
-                .Order(StringComparer.Ordinal),
-        ];
-
-    private static List<string> Hidden(Server server)
-    {
-        List<string> names = Commands(server);
-        List<List<string>> found = server.CallAll(0, names.Select(name => new[] { "COMMAND", "INFO", name }));
-        return [.. names.Where((_, index) => found[index][0].Length == 0)];
-    }
-
-    private static void CheckRules(Server server, string name, string rules)
-    {
-        List<string> commands = Commands(server);
-        foreach (
-            string rule in rules.Split(' ').Select(word => word.Trim('(', ')')).Where(rule => rule is ['+' or '-', .. not "@all"])
-        )
-        {
-            if (
-                rule[1] == '@'
-                    ? !server.Try("ACL", "CAT", rule[2..]).IsOk
-                    : !commands.Contains(rule[1..].Split('|')[0].ToUpperInvariant())
-            )
-                throw new HookException(
-                    $"The ACL user '{name}' has the rule {rule}, which {server.Label} lacks. Change the rule."
-                );
-        }
-    }
+    public IEnumerable<Finding> CheckWayBack() =>
+        from user in Users
+        where user.Before == "" && user.IsDeclared
+        let rule = Source.FindUnknown(user.After)
+        where rule is not null
+        select UnknownAclRule.Of(user.Name, rule, Source.Label);
 
     private static string Describe(string rules) =>
         rules == "" ? "none" : string.Join(' ', rules.Split(' ').Select(rule => rule is ['#', ..] ? "(password)" : rule));
 
-    private void CompareUsers()
+    private Finding[] CompareTls() =>
+        Settings.Before.Values["port"] != "0" || Settings.After.Values["port"] == "0" ? []
+        : Settings.IsUpgrade && !Settings.After.Stated.ContainsKey("port") ? [TlsDropped.Of(Source.Label, Target.Label)]
+        : [PlainPortOpens.Of(Target.Label)];
+
+    private IEnumerable<Finding> CompareUsers()
     {
         List<string> added = [];
-        foreach ((string name, string before, string after) in _users.Differences())
+        foreach (UserDifference user in Users)
         {
-            if (!_users.IsCarried(name, before, after))
-            {
-                CheckAccess(name, before, after);
-                _hook.Warn(
-                    $"The ACL user '{name}' changes from '{Describe(before)}' to '{Describe(after)}', "
-                        + $"with the passwords of {_target.Label}."
-                );
-                continue;
-            }
-            _users.CheckHooksUser(name, before);
-            CheckRules(_target, name, before);
-            if (after.Length == 0)
-                added.Add(name);
-            else if (_target.State.IsSupervised)
-                _hook.Warn($"The ACL user '{name}' differs in {_target.Label}, and becomes as in {_source.Label}.");
+            if (!user.IsCarried)
+                yield return CheckAccess(user)
+                    ?? UserChanges.Of(user.Name, Describe(user.Before), Describe(user.After), Target.Label);
+            else if (user.BarsHooks)
+                yield return UserCopy.StalePassword.Of(user.Name, Target.Label);
+            else if (Target.FindUnknown(user.Before) is string rule)
+                yield return UnknownAclRule.Of(user.Name, rule, Target.Label);
+            else if (user.After.Length == 0)
+                added.Add(user.Name);
+            else if (Target.IsSupervised)
+                yield return UserReplaced.Of(user.Name, Target.Label, Source.Label);
             else
-                _hook.Warn(
-                    $"The ACL user '{name}' becomes as in {_source.Label}. If the release of {_target.Label} declares that "
-                        + "user, its next restart restores the earlier password and rules."
-                );
+                yield return UserReplacedUntilRestart.Of(user.Name, Source.Label, Target.Label);
         }
         if (added.Count > 0)
-            _hook.Warn($"These ACL users are copied: {string.Join(' ', added)}");
+            yield return UsersCopied.Of(string.Join(' ', added));
     }
 
-    // Except for Redis 8, a server applies that user's rules to the transactions that it loads from its append-only file.
-    private void CheckDefaultUser()
+    private Finding[] CheckDefaultUser()
     {
-        static bool LosesWrites(Server server, string log, string rules) =>
-            log == "yes"
-            && (server.Info.IsValkey || server.Info.Series < 800)
-            && rules.Split(' ') is var words
-            && (!words.Contains("~*") || !words.Contains("+@all") || words.Contains("-@write"));
-
-        (string before, string after) = (_source.Users()["default"], _target.Users()["default"]);
-        string rules = _users.IsCarried("default", before, after) ? before : after;
-        if (!LosesWrites(_target, new SettingsCopy(servers).Result("appendonly"), rules))
-            return;
-        string problem =
-            $"At a restart, {_target.Label} would lose the writes of transactions and scripts, because the ACL user "
-            + "'default' may not make them. To bar clients from that user, give it 'off ~* &* +@all'.";
-        _hook.Warn(LosesWrites(_source, _source.Original("appendonly"), before) ? problem : throw new HookException(problem));
+        string rules = Array.Find(Users, user => user is { Name: "default", IsCarried: false })?.After ?? DefaultRules;
+        bool isOld = DeclaredUsers.LosesWrites(Source.Info, Settings.Before.Values["appendonly"], DefaultRules);
+        return DeclaredUsers.LosesWrites(Target.Info, Settings.Result("appendonly"), rules)
+            ? [(isOld ? BothLoseTransactions : TargetLosesTransactions).Of(Target.Label)]
+            : [];
     }
 
     // An upgrade that only sets a password declares users with all permissions, which is no request for more access.
-    private void CheckAccess(string name, string before, string after)
+    private Finding? CheckAccess(UserDifference user)
     {
         static bool IsOn(string rules) => rules.StartsWith("on ", StringComparison.Ordinal);
         static bool IsOpen(string rules) => IsOn(rules) && DeclaredUsers.IsOpen(rules);
         static bool HasAll(string rules) => IsOn(rules) && rules.EndsWith("~* &* +@all", StringComparison.Ordinal);
 
-        if (!_target.IsOwn || before.Length == 0 || _config.Users.ContainsKey(name))
-            return;
-        if (IsOpen(after) && !IsOpen(before))
-            throw new HookException(
-                $"Clients need a password for {_source.Label}, but would need none for {_target.Label}. Set REDIS_PASSWORD."
-            );
-        if (HasAll(after) && !HasAll(before))
-            throw new HookException(
-                $"The ACL user '{name}' is restricted in {_source.Label}, but would have all permissions in {_target.Label}. "
-                    + $"Declare its rules with 'user {name}' in the configuration."
-            );
+        return !Settings.IsUpgrade || user.Before.Length == 0 || user.IsDeclared ? null
+            : IsOpen(user.After) && !IsOpen(user.Before) ? PasswordDropped.Of(Source.Label, Target.Label)
+            : HasAll(user.After) && !HasAll(user.Before) ? UserUnrestricted.Of(user.Name, Source.Label, Target.Label)
+            : null;
     }
 
-    private void CompareCommands()
-    {
-        (List<string> before, List<string> after) = (Hidden(_source), Hidden(_target));
-        string[] stated =
-        [
-            .. _config
-                .Directives.Where(line => line.Name == "rename-command")
-                .Select(line => Words.Split(line.Text)[0].ToUpperInvariant()),
-        ];
-        foreach (string name in before.Intersect(Commands(_target)).Except(after))
-        {
-            if (_target.IsOwn && !stated.Contains(name))
-                throw new HookException(
-                    $"rename-command hides {name} in {_source.Label}, but not in {_target.Label}. "
-                        + $"Hide it there too, or state 'rename-command {name} {name}'."
-                );
-            _hook.Warn($"The command {name} is no longer hidden.");
-        }
-        foreach (string name in after.Except(before))
-            _hook.Warn($"rename-command hides {name} in {_target.Label}.");
-    }
+    private IEnumerable<Finding> CompareCommands() =>
+        Source
+            .Hidden.Where(Target.Offers)
+            .Select(name =>
+                Settings.IsUpgrade && !Renamed.Contains(name)
+                    ? CommandExposed.Of(name, Source.Label, Target.Label)
+                    : CommandShown.Of(name)
+            )
+            .Concat(Target.Hidden.Except(Source.Hidden).Select(name => CommandHidden.Of(name, Target.Label)));
 }

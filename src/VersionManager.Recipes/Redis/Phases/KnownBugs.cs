@@ -1,5 +1,5 @@
-using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -21,6 +21,11 @@ internal sealed record KnownBug(Version First, Version Fixed, bool? IsLogical, s
 /// <summary>docs/recipes/redis-verification.md also lists the bugs that the verifier does find.</summary>
 internal static class KnownBugs
 {
+    public static readonly Rule ServerBug = Rule.Warning(
+        "A known bug affects {server}.",
+        "{effect} See https://github.com/{repository}/pull/{number}"
+    );
+
     private static readonly KnownBug[] All =
     [
         new(new(6, 0, 0), new(7, 0, 0), false, "", "Keys that get a TTL during the copy expire later, by the copy's lag.", 8474),
@@ -80,13 +85,7 @@ internal static class KnownBugs
             && commandStatistics.Contains($"cmdstat_{bug.Command}", StringComparison.OrdinalIgnoreCase)
         );
 
-    public static void Warn(ServerPair servers, bool isLogical)
-    {
-        string statistics = servers.Source.Call("INFO", "commandstats")[0];
-        foreach (Server server in new[] { servers.Source, servers.Target })
-        foreach (KnownBug bug in Find(server.Info, isLogical, statistics, isTarget: server == servers.Target))
-            servers.Hook.Warn(
-                $"A known bug affects {server.Label}. {bug.Effect} See https://github.com/{bug.Repository}/pull/{bug.Source}"
-            );
-    }
+    public static IEnumerable<Finding> Check(CheckedServer server, bool isLogical, string statistics, bool isTarget) =>
+        Find(server.Info, isLogical, statistics, isTarget)
+            .Select(bug => ServerBug.Of(server.Label, bug.Effect, bug.Repository, bug.Source));
 }

@@ -1,31 +1,37 @@
-using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
 /// <summary>Checks that the source's Sentinel, whose state the target gets whole, suits the target.</summary>
-internal sealed class SentinelCheck(ServerPair servers, string state)
+internal sealed class SentinelCheck(string state)
 {
+    public static readonly Rule SentinelLockedOut = Rule.Refusal(
+        "Sentinel could not log in to {target} as '{user}'.",
+        "Keep that password."
+    );
+    public static readonly Rule ExternalSentinel = Rule.Warning(
+        "Sentinel runs on other hosts.",
+        "Keep -MaxPause below its down-after-milliseconds."
+    );
+    public static readonly Rule SentinelLineIgnored = Rule.Warning(
+        "Sentinel keeps its present '{setting}', and ignores that line of the new sentinel.conf."
+    );
+
     // Sentinel does not save default values.
     private static readonly string[] Defaults = ["parallel-syncs 1", "down-after-milliseconds 30000", "failover-timeout 180000"];
 
     private readonly List<string[]> _lines = Lines(state);
 
-    public void Run()
-    {
-        if (servers.IsShadow)
-            return;
-        if (state.Length > 0)
-        {
-            CheckLogin();
-            CompareWithRelease();
-        }
-        else if (servers.Source.Try("PUBSUB", "CHANNELS", "__sentinel__:hello").Values is [_])
-            servers.Hook.Warn("Sentinel runs on other hosts. Keep -MaxPause below its down-after-milliseconds.");
-    }
+    /// <param name="access">The users of both servers.</param>
+    /// <param name="seed">The sentinel.conf of an upgrade's release, or empty.</param>
+    /// <param name="isMonitored">Whether any Sentinel is connected to the source.</param>
+    public IEnumerable<Finding> Check(AccessComparison access, string seed, bool isMonitored) =>
+        state.Length > 0 ? [.. CheckLogin(access), .. CompareWith(seed)]
+        : isMonitored ? [ExternalSentinel.Of()]
+        : [];
 
     // Each starts with the setting's name. Sentinel rewrites its primary's address, and its users' rules.
     private static List<string[]> Lines(string text) =>
@@ -47,29 +53,15 @@ internal sealed class SentinelCheck(ServerPair servers, string state)
     private string? Value(string name) => _lines.Find(words => words[0] == name)?[^1];
 
     // Otherwise Sentinel would take every server for down.
-    private void CheckLogin()
-    {
-        var users = new UserCopy(servers);
-        foreach ((string name, string before, string after) in users.Differences())
-        {
-            if (
-                name == (Value("auth-user") ?? "default")
-                && !users.IsCarried(name, before, after)
-                && !DeclaredUsers.Admits(after, Value("auth-pass") ?? "")
-            )
-                throw new HookException($"Sentinel could not log in to {servers.Target.Label} as '{name}'. Keep that password.");
-        }
-    }
+    private IEnumerable<Finding> CheckLogin(AccessComparison access) =>
+        from user in access.Users
+        where user.Name == (Value("auth-user") ?? "default")
+        where !user.IsCarried && !DeclaredUsers.Admits(user.After, Value("auth-pass") ?? "")
+        select SentinelLockedOut.Of(access.Target.Label, user.Name);
 
-    private void CompareWithRelease()
-    {
-        foreach (string[] line in Lines(servers.Target.IsOwn ? Sentinel.Seed(servers.Options) ?? "" : ""))
-        {
-            if (
-                !_lines.Exists(present => present.SequenceEqual(line))
-                && !(Value(line[0]) is null && Defaults.Contains($"{line[0]} {line[^1]}"))
-            )
-                servers.Hook.Warn($"Sentinel keeps its present '{line[0]}', and ignores that line of the new sentinel.conf.");
-        }
-    }
+    private IEnumerable<Finding> CompareWith(string seed) =>
+        from line in Lines(seed)
+        where !_lines.Exists(present => present.SequenceEqual(line))
+        where !(Value(line[0]) is null && Defaults.Contains($"{line[0]} {line[^1]}"))
+        select SentinelLineIgnored.Of(line[0]);
 }

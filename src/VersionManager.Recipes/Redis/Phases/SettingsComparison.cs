@@ -1,27 +1,38 @@
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Protocol;
-using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
 /// <summary>Warns of each difference in the settings, and refuses an upgrade that weakens one without asking for it.</summary>
-internal sealed partial class SettingsComparison(ServerPair servers)
+/// <param name="settings">Those of both servers.</param>
+/// <param name="target">Its label.</param>
+/// <param name="member">The target's address, if there are several: the coordinator shows all warnings as its own.</param>
+internal sealed partial class SettingsComparison(SettingsFacts settings, string target, string? member)
 {
-    private readonly SettingsCopy _settings = new(servers);
-    private readonly Server _target = servers.Target;
-    private readonly List<string> _defaults = [];
+    public static readonly Rule SettingWeakened = Rule.Refusal(
+        "{setting} would change from {old} to {new}.",
+        "State the value that you want in the configuration of {target}."
+    );
+    public static readonly Rule SettingDropped = Rule.Warning(
+        "{setting} {old} is dropped, because {target} has no such setting."
+    );
+    public static readonly Rule SettingCopied = Rule.Warning(
+        "{setting} stays {old}, although {target} has {new}.",
+        "The value is copied{where}."
+    );
+    public static readonly Rule SettingCopiedUntilRestart = Rule.Warning(
+        "{setting} stays {old}, but only until {target} restarts with {new}: its release cannot keep copied settings."
+    );
+    public static readonly Rule SettingChanges = Rule.Warning("{setting} changes from {old} to {new}.");
+    public static readonly Rule DefaultsChange = Rule.Warning("Defaults change: {settings}.");
 
-    // The coordinator shows the warnings of all members as its own.
-    private string Where => servers.Options.Cutover.Members.Length > 1 ? $" at {servers.Hook["VM_ADDRESS"]}:{_target.Port}" : "";
-
-    public void Run()
+    public List<Finding> Check()
     {
-        foreach (string warning in _settings.Names.Select(Compare).OfType<string>())
-            servers.Hook.Warn(warning);
-        if (_defaults.Count > 0)
-            servers.Hook.Warn($"Defaults change: {string.Join("; ", _defaults)}.");
+        List<string> defaults = [];
+        List<Finding> findings = [.. settings.Names.Select(name => Compare(name, defaults)).OfType<Finding>()];
+        return defaults is [] ? findings : [.. findings, DefaultsChange.Of(string.Join("; ", defaults))];
     }
 
     private static string Show(string name, string value) => Secret().IsMatch(name) ? "(hidden)" : Words.Quote(value);
@@ -29,31 +40,25 @@ internal sealed partial class SettingsComparison(ServerPair servers)
     [GeneratedRegex("pass|auth$|secret")]
     private static partial Regex Secret();
 
-    private string? Compare(string name)
+    private Finding? Compare(string name, List<string> defaults)
     {
-        (SettingsCopy.Side before, SettingsCopy.Side after) = (_settings.Before, _settings.After);
+        (ServerSettings before, ServerSettings after) = (settings.Before, settings.After);
         string old = Show(name, before.Values[name]);
         if (!after.Values.TryGetValue(name, out string? value))
-            return before.WasChanged(name) || before.Stated.ContainsKey(name)
-                ? $"{name} {old} is dropped, because {_target.Label} has no such setting."
-                : null;
+            return before.WasChanged(name) || before.Stated.ContainsKey(name) ? SettingDropped.Of(name, old, target) : null;
         if (value == before.Values[name])
             return null;
         string next = Show(name, value);
-        if (_settings.IsCarried(name))
-            return _target.State.IsSupervised
-                ? $"{name} stays {old}, although {_target.Label} has {next}. The value is copied{Where}."
-                : $"{name} stays {old}, but only until {_target.Label} restarts with {next}: "
-                    + "its release cannot keep copied settings.";
+        if (settings.IsCarried(name))
+            return settings.IsSupervised
+                ? SettingCopied.Of(name, old, target, next, member is null ? "" : $" at {member}")
+                : SettingCopiedUntilRestart.Of(name, old, target, next);
         // Going back is not refused for what the older release configures.
-        if (_target.IsOwn && !after.Stated.ContainsKey(name) && IsWeaker(name, before.Values[name], value))
-            throw new HookException(
-                $"{name} would change from {old} to {next}. "
-                    + $"State the value that you want in the configuration of {_target.Label}."
-            );
-        if (!SettingsCopy.ChangedDefaults().IsMatch(name) || before.Stated.ContainsKey(name) || after.Stated.ContainsKey(name))
-            return $"{name} changes from {old} to {next}.";
-        _defaults.Add($"{name} {old} to {next}");
+        if (settings.IsUpgrade && !after.Stated.ContainsKey(name) && IsWeaker(name, before.Values[name], value))
+            return SettingWeakened.Of(name, old, next, target);
+        if (!SettingsFacts.ChangedDefaults().IsMatch(name) || before.Stated.ContainsKey(name) || after.Stated.ContainsKey(name))
+            return SettingChanges.Of(name, old, next);
+        defaults.Add($"{name} {old} to {next}");
         return null;
     }
 
@@ -64,9 +69,9 @@ internal sealed partial class SettingsComparison(ServerPair servers)
             "databases" or "cluster-databases" => Words.Number(next) < Words.Number(old),
             "appendonly" or "rdbchecksum" or "tls-replication" or "tls-cluster" => old == "yes",
             "tls-port" => old != "0",
-            "tls-auth-clients" or "tls-protocols" or "tls-ciphers" or "tls-ciphersuites" => _settings.Before.Values["tls-port"]
+            "tls-auth-clients" or "tls-protocols" or "tls-ciphers" or "tls-ciphersuites" => settings.Before.Values["tls-port"]
                 != "0"
-                && _settings.After.Values["tls-port"] != "0",
+                && settings.After.Values["tls-port"] != "0",
             _ => name.StartsWith("enable-", StringComparison.Ordinal) && (old == "no" || next == "yes"),
         };
 }

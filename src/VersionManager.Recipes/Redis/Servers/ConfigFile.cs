@@ -88,7 +88,7 @@ internal sealed partial class ConfigFile(string folder, string data)
             _ => name.Replace("slave", "replica").Replace("ziplist", "listpack"),
         };
 
-    private static IEnumerable<string> Expand(string path) => path.AsSpan().ContainsAny("*?[") ? Matches(path) : [path];
+    public static IEnumerable<string> Expand(string path) => path.AsSpan().ContainsAny("*?[") ? Matches(path) : [path];
 
     private static IEnumerable<string> Matches(string pattern) =>
         Expand(Path.GetDirectoryName(pattern)!)

@@ -3,8 +3,11 @@ using VersionManager.Recipes.Redis.Protocol;
 namespace VersionManager.Recipes.Redis.Servers;
 
 /// <summary>The response to INFO or CLUSTER INFO.</summary>
-internal sealed class Info(string text)
+internal sealed record Info(string Text)
 {
+    /// <summary>Redis 8 comes with these. Their keys are found by type.</summary>
+    public static readonly string[] BundledModules = ["bf", "ReJSON", "search", "timeseries"];
+
     public bool IsPrimary => this["role"] == "master";
 
     public bool IsLinked => this["master_link_status"] == "up";
@@ -48,11 +51,11 @@ internal sealed class Info(string text)
     // The rest of each line with this start. A hook needs few of the hundreds of lines.
     private IEnumerable<string> After(string start)
     {
-        for (int at = 0; (at = text.IndexOf(start, at, StringComparison.Ordinal)) >= 0; at++)
+        for (int at = 0; (at = Text.IndexOf(start, at, StringComparison.Ordinal)) >= 0; at++)
         {
-            if (at == 0 || text[at - 1] == '\n')
-                yield return text[
-                    (at + start.Length)..(text.IndexOf('\r', at + start.Length) is >= 0 and int end ? end : text.Length)
+            if (at == 0 || Text[at - 1] == '\n')
+                yield return Text[
+                    (at + start.Length)..(Text.IndexOf('\r', at + start.Length) is >= 0 and int end ? end : Text.Length)
                 ];
         }
     }

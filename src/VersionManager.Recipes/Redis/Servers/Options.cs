@@ -1,31 +1,46 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Servers;
 
 /// <summary>The recipe's options for one server of the guest, from the environment and the release's configuration.</summary>
 internal sealed class Options
 {
+    public static readonly Rule TwoConfigFiles = Rule.Refusal(
+        "The release has both redis.conf and valkey.conf.",
+        "Remove one, or choose with REDIS_CONFIG."
+    );
+    public static readonly Rule NoPort = Rule.Refusal("The port is '{port}', but the recipe needs a 'port' or a 'tls-port'.");
+    public static readonly Rule NoStateFolder = Rule.Refusal(
+        "The redis recipe needs a state folder for each server.",
+        "Name them with -State."
+    );
+    public static readonly Rule NoProgram = Rule.Refusal(
+        "Neither redis-server nor valkey-server is in {folder}.",
+        "Install one, or set REDIS_BIN to its folder."
+    );
+
     private Options(Hook hook, int index, string data)
     {
         (Hook, Index, Own) = (hook, index, new StateFolder(data));
         Other = new StateFolder(Path.Join(hook["VM_PREDECESSOR_STATE"] ?? "/nonexistent", $"{index}"));
         Config = new ConfigFile(Release, data);
-        Config.Add(Raw("REDIS_SECRET_CONFIG") ?? "");
+        Config.Add(Variables.SecretConfig.Raw(hook) ?? "");
         string[] files = ["redis.conf", "valkey.conf"];
-        files = (index > 0 ? FurtherFile(index) : hook["REDIS_CONFIG"]) is string chosen
+        files = (index > 0 ? FurtherFile(index) : Variables.Config.Text(hook)) is string chosen
             ? [chosen]
             : [.. files.Where(name => File.Exists(Path.Join(Release, name)))];
         if (files.Length > 1)
-            throw new HookException("The release has both redis.conf and valkey.conf. Remove one, or choose with REDIS_CONFIG.");
+            throw new HookException($"{TwoConfigFiles.Of()}");
         Array.ForEach(files, file => Config.AddFile(file));
-        string plain = (index == 0 ? hook["REDIS_PORT"] : null) ?? Config["port"] ?? "6379";
+        string plain = (index == 0 ? Variables.Port.Text(hook) : null) ?? Config["port"] ?? "6379";
         IsTlsOnly = plain == "0";
         string port = IsTlsOnly ? Config["tls-port"] ?? "0" : plain;
         Port = Words.Number(port) is > 0 and < 65536 and long number
             ? (int)number
-            : throw new HookException($"The port is '{port}', but the recipe needs a 'port' or a 'tls-port'.");
+            : throw new HookException($"{NoPort.Of(port)}");
     }
 
     public Hook Hook { get; }
@@ -45,7 +60,7 @@ internal sealed class Options
 
     public bool IsTlsOnly { get; }
 
-    public int OtherPort => Index == 0 ? Hook.Number("REDIS_PREDECESSOR_PORT", Port) : Port;
+    public int OtherPort => Index == 0 && Variables.OtherPort.Number(Hook) is > 0 and int other ? other : Port;
 
     public string Release => Hook.Require("VM_PATH");
 
@@ -58,29 +73,26 @@ internal sealed class Options
     /// <summary>In either guest, this address leads to the other one.</summary>
     public string Link => Hook["VM_PREDECESSOR_ADDRESS"] ?? "169.254.77.2";
 
-    public string User => Raw("REDIS_USER") ?? "default";
+    public string User => Variables.User.Raw(Hook)!;
 
-    public string Password => Raw("REDIS_PASSWORD") ?? Config["requirepass"] ?? "";
+    public string Password => Variables.Password.Raw(Hook) ?? Config["requirepass"] ?? "";
 
-    public string OtherPassword => Raw("REDIS_PREDECESSOR_PASSWORD") ?? Password;
+    public string OtherPassword => Variables.OtherPassword.Raw(Hook) ?? Password;
 
-    public string? Socket => IsShadow || Index > 0 ? null : Hook["REDIS_SOCKET"];
+    public string? Socket => IsShadow || Index > 0 ? null : Variables.Socket.Text(Hook);
 
     /// <summary>A release with an activate hook of its own might never be unlocked.</summary>
     public bool MayLock =>
         Hook.Variables.GetValueOrDefault("VM_ACTIVATE_HOOK")?.Contains("recipe/activate.sh", StringComparison.Ordinal) ?? true;
 
     public string Program =>
-        (Hook["REDIS_BIN"] is string folder ? [folder] : (Hook["PATH"] ?? "").Split(':'))
+        (Variables.Bin.Text(Hook) is string folder ? [folder] : (Hook["PATH"] ?? "").Split(':'))
             .SelectMany(path =>
                 (string[])[Path.Combine(Release, path, "redis-server"), Path.Combine(Release, path, "valkey-server")]
             )
             .OrderBy(Path.GetFileName, StringComparer.Ordinal)
             .FirstOrDefault(Libc.IsExecutable)
-        ?? throw new HookException(
-            $"Neither redis-server nor valkey-server is in {Hook["REDIS_BIN"] ?? "PATH"}. "
-                + "Install one, or set REDIS_BIN to its folder."
-        );
+        ?? throw new HookException($"{NoProgram.Of(Variables.Bin.Text(Hook) ?? "PATH")}");
 
     /// <summary>The first server, and one more for each of redis.1.conf, redis.2.conf and so on.</summary>
     public static List<Options> OfAllServers(Hook hook)
@@ -90,13 +102,11 @@ internal sealed class Options
         for (int index = 0; index == 0 || File.Exists(Path.Join(hook["VM_PATH"], FurtherFile(index))); index++)
         {
             if (index == folders.Length)
-                throw new HookException("The redis recipe needs a state folder for each server. Name them with -State.");
+                throw new HookException($"{NoStateFolder.Of()}");
             all.Add(new Options(hook, index, folders[index]));
         }
         return all;
     }
-
-    public string? Raw(string variable) => Hook[variable] is string value ? RawText.From(value) : null;
 
     /// <summary>A file of the hooks, which lasts until the cleanup.</summary>
     public string Work(string name = "") => Own[$"cutover/{name}"];
@@ -104,5 +114,5 @@ internal sealed class Options
     /// <summary>The path that a directive names.</summary>
     public string PathOf(string directive, string fallback = "") => Own[RawText.Decode(Config[directive] ?? fallback)];
 
-    private static string FurtherFile(int index) => $"redis.{index}.conf";
+    public static string FurtherFile(int index) => $"redis.{index}.conf";
 }

@@ -52,7 +52,9 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
             Host,
             Port,
             Label,
-            IsTls ? () => Tls.ClientOptions(options, isLocal) : null,
+            IsTls
+                ? () => Tls.ClientOptions(name => options.Config[name], name => File.ReadAllText(options.PathOf(name)), isLocal)
+                : null,
             isLocal ? 0 : 5000
         );
     }

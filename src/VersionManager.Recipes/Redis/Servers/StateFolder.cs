@@ -22,6 +22,9 @@ internal sealed class StateFolder(string folder)
     /// <summary>The settings right after the start.</summary>
     public string Initial => this["control/initial-settings"];
 
+    /// <summary>From an import until the first start. It has the path of the host's configuration.</summary>
+    public string HandedOver => this["control/handed-over"];
+
     public string Stated => this["control/stated-settings"];
 
     /// <summary>Exists from a server's start until its activation or a complete copy.</summary>

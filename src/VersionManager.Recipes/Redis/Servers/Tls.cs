@@ -10,7 +10,14 @@ namespace VersionManager.Recipes.Redis.Servers;
 internal static class Tls
 {
     /// <summary>Like Redis, it checks the issuer of another node's certificate, but not its name.</summary>
-    public static SslClientAuthenticationOptions ClientOptions(Options options, bool isLocal)
+    /// <param name="config">The value of a directive.</param>
+    /// <param name="read">The text of the file that a directive names.</param>
+    /// <param name="isLocal">Whether the connection stays on this host.</param>
+    public static SslClientAuthenticationOptions ClientOptions(
+        Func<string, string?> config,
+        Func<string, string> read,
+        bool isLocal
+    )
     {
         var policy = new X509ChainPolicy
         {
@@ -18,31 +25,35 @@ internal static class Tls
             RevocationMode = X509RevocationMode.NoCheck,
             DisableCertificateDownloads = true,
         };
-        if (options.Config["tls-ca-cert-file"] is [_, ..])
-            policy.CustomTrustStore.ImportFromPemFile(options.PathOf("tls-ca-cert-file"));
+        if (config("tls-ca-cert-file") is [_, ..])
+            policy.CustomTrustStore.ImportFromPem(read("tls-ca-cert-file"));
         return new()
         {
             TargetHost = "",
             CertificateChainPolicy = policy,
-            ClientCertificateContext = options.Config.IsOn("tls-auth-clients", true)
-                ? Identity(options, policy.CustomTrustStore)
+            ClientCertificateContext = config("tls-auth-clients")?.ToLowerInvariant() is null or "yes"
+                ? Identity(config, read, policy.CustomTrustStore)
                 : null,
             RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 isLocal || errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch,
         };
     }
 
-    private static SslStreamCertificateContext Identity(Options options, X509Certificate2Collection roots)
+    private static SslStreamCertificateContext Identity(
+        Func<string, string?> config,
+        Func<string, string> read,
+        X509Certificate2Collection roots
+    )
     {
-        string prefix = options.Config["tls-client-cert-file"] is [_, ..] ? "tls-client" : "tls";
-        (string certificate, string key) = (options.PathOf($"{prefix}-cert-file"), options.PathOf($"{prefix}-key-file"));
+        string prefix = config("tls-client-cert-file") is [_, ..] ? "tls-client" : "tls";
+        (string certificate, string key) = (read($"{prefix}-cert-file"), read($"{prefix}-key-file"));
         try
         {
             X509Certificate2Collection chain = [];
-            chain.ImportFromPemFile(certificate);
-            X509Certificate2 own = options.Config[$"{prefix}-key-file-pass"] is [_, ..] password
-                ? X509Certificate2.CreateFromEncryptedPemFile(certificate, RawText.Decode(password), key)
-                : X509Certificate2.CreateFromPemFile(certificate, key);
+            chain.ImportFromPem(certificate);
+            X509Certificate2 own = config($"{prefix}-key-file-pass") is [_, ..] password
+                ? X509Certificate2.CreateFromEncryptedPem(certificate, key, RawText.Decode(password))
+                : X509Certificate2.CreateFromPem(certificate, key);
             return SslStreamCertificateContext.Create(
                 own,
                 chain,
@@ -53,7 +64,7 @@ internal static class Tls
         catch (CryptographicException error)
         {
             throw new HookException(
-                $"The hooks cannot log in with {certificate}, which needs an RSA or ECDSA key: {error.Message}"
+                $"The hooks cannot log in with {config($"{prefix}-cert-file")}, which needs an RSA or ECDSA key: " + error.Message
             );
         }
     }

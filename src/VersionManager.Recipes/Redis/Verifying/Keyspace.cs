@@ -30,7 +30,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
 
     /// <summary>Null if all keys can be compared, otherwise the reason.</summary>
     public static string? FindObstacle(ServerPair servers) =>
-        servers.Hook.Choice("REDIS_VERIFY", "on", "on", "off") == "off" ? "REDIS_VERIFY is off"
+        Variables.Verify.Text(servers.Hook) == "off" ? "REDIS_VERIFY is off"
         : new[] { servers.Source, servers.Target }.FirstOrDefault(server => !server.Try("SCAN", "0", "COUNT", "1").IsOk)
             is Server refusing
             ? $"{refusing.Label} refuses SCAN"
@@ -45,7 +45,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
                 + $"cannot be replayed. Switch at a quiet time, use a -MaxPause above {needed} ms, or set REDIS_VERIFY to off."
             : null;
 
-    public static long BytesPerSecond(Hook hook) => (long)hook.Number("REDIS_VERIFY_RATE_MB", 0) << 20;
+    public static long BytesPerSecond(Hook hook) => (long)Variables.VerifyRate.Number(hook) << 20;
 
     public static Evidence NothingCompared(string reason, string method = "key counts") =>
         new(method, 0, 0, 0, 0) { NotCompared = [$"all keys: {reason}"] };
