@@ -1,6 +1,7 @@
 using System.Text;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Handovers;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 using VersionManager.Recipes.Redis.Verifying;
@@ -18,8 +19,14 @@ internal static class RedisParsers
         if (Words.Unquote(Words.Quote(raw)) != raw)
             throw new InvalidOperationException("A value is not read as it was written.");
         _ = new Info(raw).CopyMilliseconds;
+        string plain = ConfigEdits.Append(ConfigEdits.WithGuard(raw, isOn: false));
+        if (ConfigEdits.WithGuard(ConfigEdits.WithGuard(raw, isOn: true), isOn: false) != plain)
+            throw new InvalidOperationException("The guard has changed other lines.");
+        _ = ConfigEdits.WithRole(ConfigEdits.ReturnedSentinel(raw, raw), raw);
         try
         {
+            _ = Probe.Parse(raw, raw);
+            _ = HostConfig.Parse(raw).PasswordOf("default", raw);
             _ = ConfigFile.Lines(raw).Sum(line => Words.Split(line.Text).Count);
             _ = ClusterNode.Parse(raw).ConvertAll(node => node.Format(hasShards: true));
         }

@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
+using VersionManager.Recipes.Redis.Handovers;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Phases;
 using VersionManager.Recipes.Redis.Servers;
@@ -15,6 +17,8 @@ internal static class RedisRecipe
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
+        if (command == HostPhases.Command)
+            return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
         if (arguments.Length > 0)
             throw new HookException($"{command}.sh takes no arguments. Put the server's options into redis.conf.");
         if (command == "follow")

@@ -1,0 +1,38 @@
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Redis.Handovers;
+
+/// <summary>The process that the operator has named by its unit or port. Its id is 0 if there is none.</summary>
+internal sealed record Candidate(string? Unit, int Port, bool HasSystemd, int Id, string Name)
+{
+    public static readonly Rule UnitWithoutSystemd = Rule.Refusal("The host has no systemd.", "Name the server with -Port.");
+    public static readonly Rule UnitNotRunning = Rule.Refusal("{unit} is not running.");
+    public static readonly Rule NoServerAtPort = Rule.Refusal(
+        "No redis-server or valkey-server listens on port {port}.",
+        ServerFacts.NameTheServer
+    );
+    public static readonly Rule UnitOfOtherProgram = Rule.Refusal(
+        "The unit runs {program}, not redis-server or valkey-server.",
+        ServerFacts.NameTheServer
+    );
+
+    public static Candidate Observe(string? unit, int port)
+    {
+        int id =
+            unit is null ? Array.Find(Listener.All(), IsServer)?.Process ?? 0
+            : Systemd.IsRunning ? Systemd.MainProcess(unit)
+            : 0;
+        return new(unit, port, Systemd.IsRunning, id, Files.ReadOrEmpty($"/proc/{id}/comm").TrimEnd('\n'));
+
+        bool IsServer(Listener listener) => port > 0 && listener.Port == port && Service.Programs.Contains(listener.Program);
+    }
+
+    public IEnumerable<Finding> Check() =>
+        Service.Programs.Contains(Name) ? []
+        : Unit is null ? [NoServerAtPort.Of(Port)]
+        : !HasSystemd ? [UnitWithoutSystemd.Of()]
+        : Id == 0 ? [UnitNotRunning.Of(Unit)]
+        : [UnitOfOtherProgram.Of(Name)];
+}

@@ -1,0 +1,129 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Redis.Instance;
+using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Redis.Handovers;
+
+/// <summary>The host's service that gets one server of an exported version, and the decisions about it.</summary>
+/// <param name="Index">The server's place in its guest.</param>
+/// <param name="Name">That of a new service's unit and folders.</param>
+/// <param name="Service">Its program is empty if the host has none.</param>
+/// <param name="Origin">The server that was imported in this place, if any.</param>
+/// <param name="IsOrigin">Whether the version returns to that server's service.</param>
+/// <param name="HasSentinel">Whether the guest runs one beside the server.</param>
+internal sealed record Destination(int Index, string Name, Service Service, Origin? Origin, bool IsOrigin, bool HasSentinel)
+{
+    public static readonly Rule SiblingsNeedSystemd = Rule.Refusal("Several servers on a host need systemd.");
+    public static readonly Rule SentinelNeedsSystemd = Rule.Refusal("The export of Sentinel needs systemd.");
+    public static readonly Rule NoHostProgram = Rule.Refusal(
+        "The host has no redis-server or valkey-server in {folder}.",
+        "Install it there, outside the release."
+    );
+    public static readonly Rule OriginEdited = Rule.Refusal("{config} now has {place}.", "Restore these lines: {original}.");
+    public static readonly Rule ExportLosesKeys = Rule.Refusal(
+        "The server has no persistence, so its stop would lose the keys.",
+        "Run CONFIG SET shutdown-on-sigterm save."
+    );
+    public static readonly Rule SentinelConfigGone = Rule.Refusal("{config} is gone.", "Install Sentinel's package again.");
+    public static readonly Rule NoStartAtBoot = Rule.Warning(
+        "The host has no systemd, so nothing starts the server after a reboot."
+    );
+    public static readonly Rule WritesAwaitReplicas = Rule.Warning(
+        "A primary rejects writes until its replicas are in sync again."
+    );
+
+    public string Marker => Path.Join(Service.ConfigFolder, Service.Exporting);
+
+    public string AclFile => Path.Join(Service.ConfigFolder, "users.acl");
+
+    public string? SentinelUnit => IsOrigin ? Origin!.SentinelUnit : $"{Name}-sentinel.service";
+
+    public string? SentinelConfig => IsOrigin ? Origin!.SentinelConfig : Path.Join(Service.ConfigFolder, "sentinel.conf");
+
+    public static Destination Observe(Hook hook, int index, Origin? origin)
+    {
+        string name = $"{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}{Origin.Suffix('-', index)}";
+        // A purge of the package deletes the configuration. The imported version then gets a new service too.
+        bool isOrigin = File.Exists(origin?.Config) && hook["VM_VERSION"] == hook["VM_ORIGIN_VERSION"];
+        Service service = isOrigin
+            ? origin!.FindService()
+            : new(
+                Account.Find(hook["VM_USER"] ?? "root"),
+                Service
+                    .Programs.Select(program => Host.Locate(program, Variables.Bin.Text(hook)))
+                    .OfType<string>()
+                    .FirstOrDefault(""),
+                $"/etc/{name}/redis.conf",
+                hook.Require("VM_HOST_STATE").Split(':').ElementAtOrDefault(index)
+                    ?? throw new HookException($"{Options.NoStateFolder.Of()}"),
+                index == 0 ? Variables.Socket.Text(hook) : null,
+                Systemd.IsRunning ? $"{name}.service" : null
+            );
+        return new(index, name, service, origin, isOrigin, Path.Exists(service.State.Sentinel));
+    }
+
+    public static IEnumerable<Finding> CheckGuest(ServerFacts server)
+    {
+        if (server.IsVolatile && server["shutdown-on-sigterm"] != "save")
+            yield return ExportLosesKeys.Of();
+        if (server["min-replicas-to-write"] != "0")
+            yield return WritesAwaitReplicas.Of();
+    }
+
+    /// <summary>Undoes what the recipe has set in the guest.</summary>
+    public static ServerFacts AsConfigured(ServerFacts server, HostConfig config)
+    {
+        if (server.IsVolatile)
+            server = server.With("shutdown-on-sigterm", config["shutdown-on-sigterm"] ?? "default");
+        return Bind.IsWildcard(server["bind"].Replace("::*", "*"))
+            ? server
+            : server.With("protected-mode", config["protected-mode"] ?? "yes");
+    }
+
+    public string Variable(string name) => $"EXPORT_{name}{Origin.Suffix('_', Index)}";
+
+    public IEnumerable<Finding> CheckHost(string? programFolder) =>
+        IsOrigin ? []
+        : Service.Unit is null && Index > 0 ? [SiblingsNeedSystemd.Of()]
+        : Service.Program == "" ? [NoHostProgram.Of(programFolder ?? "PATH")]
+        : HostRules.Plain(new[] { Service.Program, Service.Config, Service.Socket }.OfType<string>());
+
+    public IEnumerable<Finding> CheckPlace(HostConfig config) =>
+        config.Place == Origin!.Place ? [] : [OriginEdited.Of(Service.Config, config.Place, Origin.Place)];
+
+    public IEnumerable<Finding> CheckSentinel(bool hasConfig) =>
+        !HasSentinel ? []
+        : Service.Unit is null ? [SentinelNeedsSystemd.Of()]
+        : IsOrigin && !hasConfig ? [SentinelConfigGone.Of(SentinelConfig ?? "Sentinel's configuration")]
+        : [];
+
+    /// <summary>Describes a new service, whose data will be in <paramref name="data"/>.</summary>
+    public IEnumerable<Finding> CheckNew(string data, bool isOccupied)
+    {
+        if (isOccupied)
+            yield return HostRules.Occupied.Of($"{Service.ConfigFolder} or the unit {Name}.service");
+        yield return Finding.Note(
+            $"{Service.Program} runs as {Service.Account.User}, with its data in {data}, "
+                + $"and its present settings and users in {Service.ConfigFolder}."
+        );
+        yield return Service.Unit is null ? NoStartAtBoot.Of() : Finding.Note($"The unit {Service.Unit} is written and enabled.");
+        if (Origin is not null && Origin.Data != data)
+            yield return Finding.Note(
+                $"{Origin.Unit ?? $"The server of {Origin.Config}"} can no longer start. Stale data stays in {Origin.Data}."
+            );
+    }
+
+    /// <summary>The raw text of a new service's configuration.</summary>
+    public string Configure(ServerFacts server, HostConfig config, Probe defaults) =>
+        ConfigEdits.Join([
+            .. server.Format("port"),
+            $"dir {Service.Data}",
+            $"aclfile {AclFile}",
+            .. Service.Socket is null ? [] : new[] { $"unixsocket {Service.Socket}" },
+            .. server.Directives(config, defaults),
+            .. server.Format("bind"),
+            .. server.Format("protected-mode"),
+        ]);
+}

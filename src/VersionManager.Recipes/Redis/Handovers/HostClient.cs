@@ -1,0 +1,68 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Redis.Handovers;
+
+/// <summary>Asks a server on this host, with a new connection for each command.</summary>
+internal sealed record HostClient(Service Service, HostConfig Config, string Address, int Port, string User, string? Password)
+{
+    public static HostClient For(Hook hook, Service service, HostConfig config, string address, int port) =>
+        new(service, config, address, port, Variables.User.Raw(hook)!, Variables.Password.Raw(hook));
+
+    /// <summary>Whether the port speaks the protocol, even if it requires a login.</summary>
+    public bool Responds() => (this with { Password = null }).Exchange(["PING"]).IsResponse;
+
+    public Reply Try(params string[] command) => Exchange(command).Reply;
+
+    public List<string> Call(params string[] command) =>
+        Try(command) is var reply && reply.IsOk
+            ? reply.Values
+            : throw new HookException($"{command[0]} failed on the server at port {Port}: {reply.Error}");
+
+    /// <exception cref="HookException">The server cannot be handed over.</exception>
+    public ServerFacts RequireServer()
+    {
+        Reply info = Try("INFO");
+        Dictionary<string, string> settings = ServerFacts.Pairs(Ask("CONFIG", "GET", "*"));
+        // Later versions have other folders.
+        if (
+            settings.TryGetValue("cluster-config-file", out string? file)
+            && file.StartsWith($"{Service.Data}/", StringComparison.Ordinal)
+        )
+            settings["cluster-config-file"] = file[(Service.Data.Length + 1)..];
+        string installed = Service.Account.Command(Service.Program, "--version").TryText() ?? "";
+        var server = new ServerFacts(Port, info.Error, new(string.Concat(info.Values)), installed, settings, Ask("ACL", "LIST"));
+        server.Check(Service.Program).Require();
+        return server;
+
+        string[] Ask(params string[] command) => info.IsOk && Try(command) is { IsOk: true } reply ? [.. reply.Values] : [];
+    }
+
+    private (Reply Reply, bool IsResponse) Exchange(string[] command)
+    {
+        try
+        {
+            using Connection connection =
+                Connection.TryOpen(
+                    Address,
+                    Port,
+                    "the server",
+                    Config.IsTlsOnly ? () => Tls.ClientOptions(name => Config[name], ReadFile, isLocal: true) : null,
+                    10_000
+                ) ?? throw new HookException($"Could not connect to {Address}");
+            Reply? login = Password is [_, ..] ? connection.Try("AUTH", User, Password) : null;
+            return (login is { IsOk: false } ? login : connection.Try(command), true);
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            return (new([], error.Message), false);
+        }
+    }
+
+    private string ReadFile(string directive) =>
+        RawText.Decode(Service.Account.Read(Config.PathOf(directive, Service.Data) ?? ""));
+}
