@@ -155,7 +155,6 @@ Describe 'The check of a Redis upgrade' -Tag DataSafety {
 Describe 'A Redis upgrade that changes who can connect' -Tag DataSafety {
     It "is refused from '<Old>' to '<New>'" -ForEach @(
         @{ Old = 'bind 127.0.0.1'; New = 'timeout 0'; Reason = 'other hosts would reach' }
-        @{ Old = 'timeout 0'; New = 'bind 127.0.0.1'; Reason = 'would no longer reach' }
     ) {
         $app = New-RedisApplication
         Publish-Cache $app 1.0 $Old

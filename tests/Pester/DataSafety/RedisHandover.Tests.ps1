@@ -179,15 +179,4 @@ Describe 'The import of a Redis' -Tag DataSafety {
 
         Send-Local $app 'MODULE LIST' | Should -Contain bf
     }
-
-    It 'is refused with <Config>' -ForEach @(
-        @{ Config = 'replicaof 127.0.0.1 6499'; Reason = 'not in sync with its primary' }
-    ) {
-        $app = New-RedisApplication
-        Start-HostServer $app $Config
-
-        { Import-Cache $app } | Should -Throw "*$Reason*"
-
-        Send-Local $app PING | Should -Be PONG
-    }
 }

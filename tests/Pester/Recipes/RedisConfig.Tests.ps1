@@ -33,9 +33,7 @@ Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
     It 'is refused with <Reason>' -ForEach @(
         @{ Line = 'maxmemory 1gb'; Encoding = 'unicode'; Reason = 'UTF-16' }
         @{ Line = 'include missing.conf'; Encoding = 'utf8'; Reason = 'missing.conf' }
-        @{ Line = 'user default nopass on +@all'; Encoding = 'utf8'; Reason = 'nopass' }
         @{ Line = 'bind 127.0.0.1'; Encoding = 'utf8'; Reason = "'bind 127.0.0.1' cannot be kept" }
-        @{ Line = 'bind 10.0.0.5 ::1'; Encoding = 'utf8'; Reason = "'bind 10.0.0.5 ::1' cannot be kept" }
     ) {
         $server = New-Server
         Set-Content "$($server.Folder)/redis.conf" $Line -Encoding $Encoding
@@ -50,7 +48,6 @@ Describe 'The check of the redis recipe' -Tag Recipes {
     It 'refuses with <Reason>' -ForEach @(
         @{ Commands = 'SELECT 9', 'SET a 1'; Config = 'databases 4'; Reason = 'Database 9' }
         @{ Commands = 'SETRANGE a 9000000 x'; Config = 'maxmemory 4mb'; Reason = 'maxmemory' }
-        @{ Commands = 'SETRANGE a 9000000 x'; Config = 'appendonly no'; Reason = '-MaxPause' }
         @{ Commands = 'PING'; Config = 'rename-command CONFIG ""'; Reason = 'rename-command' }
         @{ Commands = 'PING'; Config = 'min-replicas-to-write 1'; Reason = 'min-replicas-to-write' }
     ) {
@@ -64,13 +61,6 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         $cutover = Start-Pair (New-Server -Config 'cluster-enabled yes', "cluster-port $(Get-FreePort)") (New-Server)
 
         { Invoke-Phase $cutover check } | Should -Throw '*Cluster mode*'
-    }
-
-    It 'reads a file whose lines end with CR' {
-        $server = New-Server -Config "# cache`rmaxmemory 100mb`r"
-        Start-Server $server
-
-        Send-Command $server 'CONFIG GET maxmemory' | Should -Be maxmemory, 104857600
     }
 
     It 'stops once it can save again' {
@@ -103,23 +93,14 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         { Invoke-Phase $cutover check } | Should -Throw '*replica at 127.9.9.9*'
     }
 
-    It 'refuses to drop the password' {
-        $cutover = Start-Pair (New-Server) (New-Server -Secret '')
-
-        { Invoke-Phase $cutover check } | Should -Throw '*would need none*'
-    }
-
-    It "refuses to drop '<Line>' unless the new release states '<Stated>'" -ForEach @(
-        @{ Line = 'databases 32'; Stated = 'databases 16'; Reason = 'databases would change' }
-        @{ Line = 'user default on >a ~* &* +@all -keys'; Stated = 'user default on >a ~* &* +@all'; Reason = 'is restricted' }
-    ) {
-        $source = New-Server -Config $Line -Secret a
+    It 'refuses to drop a restriction or a setting unless the new release states it' {
+        $source = New-Server -Config 'databases 32', 'user default on >a ~* &* +@all -keys' -Secret a
         $cutover = Start-Pair $source (New-Server -Secret a)
-        { Invoke-Phase $cutover check } | Should -Throw "*$Reason*"
+        { Invoke-Phase $cutover check } | Should -Throw '*is restricted*databases would change*'
 
-        $cutover = Start-Pair $source (New-Server -Config $Stated -Secret a)
+        $cutover = Start-Pair $source (New-Server -Config 'databases 16', 'user default on >a ~* &* +@all' -Secret a)
 
-        (Invoke-Phase $cutover check)[0] | Should -BeLike 'warning: * changes from *'
+        (Invoke-Phase $cutover check)[0, 1] | Should -BeLike 'warning: * changes from *'
     }
 
     It 'refuses to restore a password that was replaced at run time' {

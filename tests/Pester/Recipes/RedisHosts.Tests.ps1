@@ -123,7 +123,6 @@ Describe 'A later release without -User' -Tag Recipes {
 
 Describe 'The import of a Redis' -Tag Recipes {
     It 'is refused with <Name>' -ForEach @(
-        @{ Name = 'oneaddress'; Port = 6407; Config = 'bind 127.0.0.2'; Reason = 'either 127.0.0.1 or every address' }
         @{
             Name = 'closedfolder'; Port = 6408; Reason = 'keeps other users from'
             Config = 'unixsocket /var/lib/redis/closedfolder/s', 'unixsocketperm 777'

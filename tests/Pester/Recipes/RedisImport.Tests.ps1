@@ -36,8 +36,6 @@ Describe 'Data that is copied into a Redis release' -Tag DataSafety {
     }
 
     It 'is refused as <To> with <Config>' -ForEach @(
-        @{ From = 'dump.rdb'; To = 'other.rdb'; Config = 'appendonly yes'; Reason = 'would ignore*other.rdb' }
-        @{ From = 'old.aof'; To = 'appendonly.aof'; Config = 'appendonly no'; Reason = "'appendonly no'" }
         @{ From = 'appendonlydir'; To = 'appendonlydir'; Config = 'appendonly no'; Reason = "'appendonly no'" }
         @{ From = 'script.aof'; To = 'appendonly.aof'; Config = 'appendonly yes'; Reason = 'has scripts' }
     ) {

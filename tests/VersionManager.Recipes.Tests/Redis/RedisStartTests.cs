@@ -1,0 +1,92 @@
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Redis.Instance;
+using VersionManager.Recipes.Redis.Servers;
+using static VersionManager.Recipes.Tests.RedisCases;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class RedisStartTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory().FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("valkey.conf", "", "TwoConfigFiles")]
+    [InlineData("redis.1.conf", "", "NoStateFolder")]
+    [InlineData("redis.conf", "port 0", "NoPort")]
+    [InlineData("redis.conf", "# Lines end with CR.\rrequirepass a\ruser default on nopass", "PasswordWithNopass")]
+    [InlineData("control/handed-over", "/proc/self/stat", "HostConfigChanged")]
+    [InlineData("other.rdb", "data", "MisnamedData")]
+    [InlineData("redis.conf", "", "NoProgram")]
+    public void Start_IsRefused(string file, string text, string id)
+    {
+        Directory.CreateDirectory($"{_folder}/control");
+        File.WriteAllText($"{_folder}/redis.conf", "");
+        File.WriteAllText($"{_folder}/{file}", text);
+        File.SetLastWriteTimeUtc($"{_folder}/{file}", DateTime.UnixEpoch);
+
+        HookException error = Assert.Throws<HookException>(() =>
+        {
+            Options options = Options.OfAllServers(HookOf($"VM_PATH={_folder}", $"VM_STATE={_folder}"))[0];
+            new DataImport(options, isFirstStart: true).Run();
+            new DeclaredUsers(options).Write();
+            return options.Program;
+        });
+
+        Assert.EndsWith($"[{id}]", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Data_IsNeverIgnored()
+    {
+        var data = new AddedData(["rdb", "aof"], "rdb", "aof", "logs", true, false, true, false);
+        Expect<AddedData>(
+            facts => facts.FindConflict() is { } found ? [found] : [],
+            ("", data),
+            ("", data with { Added = [] }),
+            ("", data with { StartsFromLog = false }),
+            ("", data with { Added = ["manifest"], HasManifest = true }),
+            ("AofIgnored", data with { Added = ["aof"], StartsFromLog = false }),
+            ("SnapshotIgnored", data with { Added = ["rdb"] }),
+            ("SnapshotIgnored", data with { IsModeKnown = false }),
+            ("OldAofIgnored", data with { HasManifest = true }),
+            ("AofWithScripts", data with { HasScripts = true })
+        );
+        var empty = new EmptyStart("/state", null, true, false, false, "/dir", false, false);
+        Expect(
+            facts => facts.Check(),
+            ("", empty),
+            ("", empty with { OtherFile = "a.rdb", IsFirst = false }),
+            ("MisnamedData", empty with { OtherFile = "a.rdb", IsFirst = false, StartsFromLog = true }),
+            ("DataLeftInDir", empty with { DirHasData = true }),
+            ("", empty with { DirHasData = true, HasPredecessor = true }),
+            ("UnreadableDir", empty with { DirMayHaveData = true })
+        );
+    }
+
+    [Fact]
+    public void Bind_ChangesWhoCanConnectOnlyOnRequest()
+    {
+        var local = new Bind("127.0.0.1 -::1", null, IsExact: false, HasPassword: true, HasLoopbackClients: true);
+        Expect(
+            facts => facts.Check(),
+            ("", local),
+            ("", local with { Stated = null }),
+            ("StockBind", local with { ProtectedMode = "yes" }),
+            ("", local with { ProtectedMode = "yes", IsExact = true }),
+            ("", local with { HasLoopbackClients = false, HasPassword = false }),
+            ("UnsupportedBind", local with { HasLoopbackClients = false, HasPassword = false, ProtectedMode = "no" }),
+            ("UnsupportedBind", local with { HasLoopbackClients = false }),
+            ("UnsupportedBind", local with { Stated = "10.0.0.5 ::1" })
+        );
+        Expect(
+            ("", local.Compare("A", "*", "B", "0.0.0.0", true)),
+            ("BindCloses", local.Compare("A", "*", "B", "127.0.0.1", true)),
+            ("BindChanges", (local with { IsExact = true }).Compare("A", "*", "B", "127.0.0.1", true)),
+            ("BindOpens", (local with { Stated = null }).Compare("A", "127.0.0.1", "B", "*", true)),
+            ("BindChanges", (local with { Stated = "*" }).Compare("A", "127.0.0.1", "B", "*", true)),
+            ("BindChanges", local.Compare("A", "127.0.0.1", "B", "*", false))
+        );
+    }
+}
