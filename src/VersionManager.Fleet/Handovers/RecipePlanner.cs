@@ -38,8 +38,26 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
             }
         }
 
-        Task<PlannedHandover> AskAsync(string text) =>
-            PlannedHandover.OfAsync(node, application, request with { Script = text }, cancellation);
+        async Task<PlannedHandover> AskAsync(string text)
+        {
+            PlannedHandover planned = await PlannedHandover
+                .OfAsync(node, application, request with { Script = text }, cancellation)
+                .ConfigureAwait(false);
+            return planned with { Request = WarnOfDaemon(planned.Request, info.DaemonVersion) };
+        }
+    }
+
+    /// <summary>0.3.0, the first daemon with handovers, left the directives of an export's unit to the recipe.</summary>
+    public static HandoverRequest WarnOfDaemon(HandoverRequest request, string daemonVersion)
+    {
+        const string Warning =
+            "With this node's daemon, a new unit gets none of the imported unit's limits and drop-ins. Run Install-VmNode first.";
+        return daemonVersion == "0.3.0" && request is { Kind: HandoverKind.Export, Plan: { Unit: not null } plan }
+            ? request with
+            {
+                Plan = plan with { Warnings = [.. plan.Warnings ?? [], Warning] },
+            }
+            : request;
     }
 
     private async Task<string> UploadAsync(RecipeFile file)

@@ -13,8 +13,7 @@ namespace VersionManager.Fleet.Recipes;
 internal sealed class RecipeCatalog(string folder, string programs)
 {
     private const string DefaultsName = "recipe.json",
-        HostScriptName = "host.sh",
-        Include = "source ";
+        HostScriptName = "host.sh";
 
     // Hook scripts have the same names in all recipes. These files identify the copies that earlier modules made.
     private static readonly Dictionary<string, string> FormerFiles = new()
@@ -115,21 +114,12 @@ internal sealed class RecipeCatalog(string folder, string programs)
                 )
         );
 
-    private static bool IsForGuests(string name) =>
-        name is not (DefaultsName or HostScriptName) && !name.StartsWith("host/", StringComparison.Ordinal);
+    private static bool IsForGuests(string name) => name is not (DefaultsName or HostScriptName);
 
-    // The daemon gets one text, so each line "source PATH" is replaced by that file.
-    private static string? ReadHostScript(string source)
-    {
-        return File.Exists(Path.Combine(source, HostScriptName))
-            ? string.Join('\n', Lines(HostScriptName).SelectMany(Expand))
+    private static string? ReadHostScript(string source) =>
+        Path.Combine(source, HostScriptName) is var path && File.Exists(path)
+            ? File.ReadAllText(path).ReplaceLineEndings("\n")
             : null;
-
-        string[] Lines(string name) => File.ReadAllLines(Path.Combine(source, name));
-
-        string[] Expand(string line) =>
-            line.StartsWith(Include, StringComparison.Ordinal) ? Lines(line[Include.Length..]) : [line];
-    }
 
     // With the required fields added, the reader of release.json validates the recipe.
     private static ReleaseManifest ReadAsRelease(JsonObject fields, RecipeFile[] files)
