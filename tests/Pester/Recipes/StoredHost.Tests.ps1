@@ -1,15 +1,15 @@
-# A host whose servers an earlier build has imported (tests/StoredFiles) gets this daemon, and this build exports them. The tests
-# build on each other.
+# A host whose servers an earlier build has imported (tests/StoredFiles) gets this daemon, and this build restarts or switches
+# them, and exports them. The tests build on each other.
 
 BeforeDiscovery {
     $hosts = Get-Item "$PSScriptRoot/../../StoredFiles/*-host" | ForEach-Object {
-        @{ Release = $_.Name -replace '-host'; Folder = $_.FullName }
+        foreach ($version in '1.0', '2.0') { @{ Release = $_.Name -replace '-host'; Folder = $_.FullName; Exported = $version } }
     }
     $recipes = 'etcd', 'mysql', 'postgresql', 'redis'
     $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
 }
 
-Describe 'The host that <Release> has imported' -Tag Recipes -ForEach $hosts -Skip:$noMysql {
+Describe 'The host that <Release> has imported, with <Exported> to export' -Tag DataSafety -ForEach $hosts -Skip:$noMysql {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
@@ -47,13 +47,38 @@ Describe 'The host that <Release> has imported' -Tag Recipes -ForEach $hosts -Sk
         Assert-Served $recipe started
     }
 
-    It 'gets its service of <_> back, with the data' -ForEach $recipes {
+    if ($Exported -eq '1.0') {
+        It 'restarts <_>' -ForEach $recipes {
+            $null = Restart-AppVersion $_ -Node $node -ObserveSec 0 -ErrorAction Stop 3>$null
+
+            Assert-Served $_ started, moved
+        }
+    }
+    else {
+        It 'switches <_> to a release of this build' -ForEach $recipes {
+            $stored = "$($machine.Folder)/var/lib/vmproxy/releases/$_/1.0"
+            $old = Get-Content "$stored/release.json" | ConvertFrom-Json -AsHashtable
+            rsync -r --exclude /recipe "$stored/tree/" "$TestDrive/$_"
+            $null = New-AppRelease "$TestDrive/$_" $_ 2.0 -Recipe $_ -User $old.user -Environment $old.environment `
+                -MigrationStart Manual 3>$null | Publish-AppVersion -Node $node | Wait-AppUpgrade -ErrorAction Stop 6>$null
+            $null = Switch-AppVersion $_ 2.0 -Node $node -MaxPause 0:03:00 -Force -ErrorAction Stop 3>$null 6>$null
+
+            Assert-Served $_ started, moved
+            $recipe = $_
+            Wait-Until { (Get-AppTraffic $recipe -Node $node).Cutover.State -ne 'Running' } -TimeoutSeconds 120 `
+                -Because 'the switch is cleaned up'
+        }
+    }
+
+    It 'gets a service of <_> back, with the data' -ForEach $recipes {
         $unit = (Export-AppVersion $_ -Node $node -Force -ErrorAction Stop -WarningAction SilentlyContinue 6>$null).Unit
 
         $null = Invoke-VmTestbedCommand $machine "systemctl is-active $unit"
-        Assert-Served $_ started, exported
+        Assert-Served $_ started, moved, exported
     }
 
+    # After a switch, the imported units have stale data and stay blocked.
+    if ($Exported -ne '1.0') { return }
     It 'keeps nothing of the imports in its units and configuration' {
         Invoke-VmTestbedCommand $machine 'find /etc/systemd/system/*/ /var/lib -maxdepth 1 \
             -name zz-vmproxy.conf -o -name vmproxy.blocked -o -name "*.placeholder"
