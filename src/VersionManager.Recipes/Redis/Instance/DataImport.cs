@@ -96,7 +96,7 @@ internal sealed class DataImport(Options options, bool isFirstStart)
             _files.StartsFromLog,
             HasManifest: HasData(_files.Manifest),
             IsModeKnown: options.Config["appendonly"] is not null || File.Exists(options.Config.AclFile),
-            HasScripts: added.Contains(_files.OldLog) && HasScripts()
+            HasScripts: _files.StartsFromLog && !HasData(_files.Manifest) && added.Contains(_files.OldLog) && HasScripts()
         );
 
     // Redis 4 and older logged scripts instead of their effects. A server that is not active would skip their writes. The file
