@@ -28,6 +28,7 @@ public sealed class PostgresqlImportRulesTests
         // Parameters
         ("ReplicasKept", Primary with { Standbys = 0 }),
         ("ReplicasKept", Debian.Set("synchronous_standby_names", "n2")),
+        ("IoUring", Debian.Set("io_method", "io_uring")),
         ("HugePages", Debian.Set("huge_pages", "on")),
         ("ManyConnections", Debian.Set("max_connections", "3901")),
         ("LimitKeptByAlterSystem", Debian.Set("wal_level", "replica", isSystem: true)),

@@ -16,6 +16,10 @@ internal static class ParameterImport
     public static readonly Rule ManyConnections = Rule.Warning(
         "A guest has at most 4096 processes, which limits max_connections."
     );
+    public static readonly Rule IoUring = Rule.Refusal(
+        "A guest cannot use io_method = io_uring.",
+        "Set it to worker, and restart the server."
+    );
     public static readonly Rule LimitKeptByAlterSystem = Rule.Warning(
         "ALTER SYSTEM keeps {name} at {value}. A switch may need {needed}."
     );
@@ -65,6 +69,7 @@ internal static class ParameterImport
         draft.AddIf(HasOtherReplicas(facts), ReplicasKept);
         draft.AddIf(server["huge_pages"] == "on", HugePages);
         draft.AddIf(Number(server["max_connections"]) > 3900, ManyConnections);
+        draft.AddIf(server.Parameters.Any(p => p is { Name: "io_method", Value: "io_uring" }), IoUring);
         draft.Findings.AddRange(
             from p in Raised(facts)
             where p.IsSystem
