@@ -4,6 +4,7 @@ using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql;
@@ -116,7 +117,7 @@ internal sealed class InstanceManager(Options options)
         }
         catch (Exception error)
         {
-            options.Hook.Warn(error.Message);
+            options.Hook.Report([Setbacks.BackgroundTaskFailed.Of(error.Message)]);
         }
     }
 }

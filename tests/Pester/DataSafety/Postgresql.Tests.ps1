@@ -135,32 +135,21 @@ Describe 'The postgresql recipe' -Tag DataSafety {
         }
     }
 
-    It 'refuses <Name>' -ForEach @(
-        @{ Name = "prepared transaction 'open'"; Do = "BEGIN; PREPARE TRANSACTION 'open'"; Undo = "ROLLBACK PREPARED 'open'" }
-        @{
-            Name = 'replication slot standby'; Do = "SELECT pg_create_physical_replication_slot('standby')"
-            Undo = "SELECT pg_drop_replication_slot('standby')"
+    It 'names everything that it cannot copy' {
+        Invoke-Sql 'CREATE DATABASE closed ALLOW_CONNECTIONS false', "SELECT pg_create_physical_replication_slot('standby')",
+            "COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir ../fast'",
+            "CREATE TABLESPACE fast LOCATION '/var/lib/postgresql/fast'", 'ALTER TABLE orders ENABLE ALWAYS TRIGGER audit',
+            "CREATE UNLOGGED TABLE big AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)",
+            "ALTER SYSTEM SET bonjour_name = 'db'", 'CREATE SCHEMA vmproxy_cutover', "BEGIN; PREPARE TRANSACTION 'open'"
+        try { $message = ({ Switch-Postgresql 2.0 } | Should -Throw -PassThru).Exception.Message }
+        finally {
+            Invoke-Sql "ROLLBACK PREPARED 'open'", 'DROP DATABASE closed', "SELECT pg_drop_replication_slot('standby')",
+                'DROP TABLESPACE fast', 'ALTER TABLE orders ENABLE TRIGGER audit', 'DROP TABLE big',
+                'ALTER SYSTEM RESET bonjour_name', 'DROP SCHEMA vmproxy_cutover'
         }
-        @{ Name = 'database "closed"'; Do = 'CREATE DATABASE closed ALLOW_CONNECTIONS false'; Undo = 'DROP DATABASE closed' }
-        @{
-            Name = 'tablespace fast'; Undo = 'DROP TABLESPACE fast'
-            Do = "COPY (SELECT) TO PROGRAM 'cat >/dev/null; mkdir ../fast'",
-                "CREATE TABLESPACE fast LOCATION '/var/lib/postgresql/fast'"
-        }
-        @{
-            Name = 'trigger audit on public.orders'; Do = 'ALTER TABLE orders ENABLE ALWAYS TRIGGER audit'
-            Undo = 'ALTER TABLE orders ENABLE TRIGGER audit'
-        }
-        @{
-            Name = 'public.big (unlogged)'; Undo = 'DROP TABLE big'
-            Do = "CREATE UNLOGGED TABLE big AS SELECT repeat('x', 1000) FROM generate_series(1, 20000)"
-        }
-        @{ Name = 'setting bonjour_name'; Do = "ALTER SYSTEM SET bonjour_name = 'db'"; Undo = 'ALTER SYSTEM RESET bonjour_name' }
-        @{ Name = 'schema vmproxy_cutover'; Do = 'CREATE SCHEMA vmproxy_cutover'; Undo = 'DROP SCHEMA vmproxy_cutover' }
-    ) {
-        Invoke-Sql $Do
-        try { { Switch-Postgresql 2.0 } | Should -Throw "*Cannot copy*$Name*" }
-        finally { Invoke-Sql $Undo }
+        "prepared transaction 'open'", 'replication slot standby', 'database "closed"', 'tablespace fast',
+            'trigger audit on public.orders', 'public.big (unlogged)', 'setting bonjour_name', 'schema vmproxy_cutover' |
+            ForEach-Object { $message | Should -BeLike "*Cannot copy*$_*" }
     }
 
     It 'aborts and cleans up after a change during the copy: <Name>' -ForEach @(

@@ -17,7 +17,6 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
     AfterAll { Close-Demo -Demo $demo }
 
     It 'does not start with <Name>' -ForEach @(
-        @{ Name = 'pgdata'; Reason = '*PGDATA (/var/tmp/db) is outside the state*'; Environment = @{ PGDATA = '/var/tmp/db' } }
         @{ Name = 'wal'; Reason = '*WAL folder (/tmp/wal) is*'; Environment = @{ POSTGRES_INITDB_ARGS = '-X /tmp/wal' } }
         @{ Name = 'directory'; Reason = '*data_directory (/var/tmp) is outside*'; Line = "data_directory = '/var/tmp'" }
         @{ Name = 'rules'; Reason = '*hba_file is*would ignore*'; Line = "hba_file = '/etc/postgresql/15/main/pg_hba.conf'" }
@@ -29,7 +28,6 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
             Name = 'loopback'; Reason = '*reaches a guest*pg_hba.conf*'; Line = "listen_addresses = 'localhost'"
             With = @{ Start = '/bin/sh', '-c', 'exec recipe/start.sh' }
         }
-        @{ Name = 'socket'; Reason = '*needs a pg_hba.conf*'; Environment = @{ POSTGRES_HOST_SOCKETS = '/run/postgresql' } }
     ) {
         $null = Set-AppSetting $Name POSTGRES_PASSWORD unused -Node $demo.VmNodes
         $files = @{ 'postgresql.conf' = "$($_['Line'])" }

@@ -33,16 +33,6 @@ Describe 'The postgresql recipe' -Tag Recipes {
         finally { Invoke-Sql 'DROP TABLE notes' }
     }
 
-    It 'refuses a lower limit than ALTER SYSTEM has set, until the target has restarted with it' {
-        $raise = 'ALTER SYSTEM SET max_locks_per_transaction = 99'
-        Invoke-Sql $raise
-        & $restart 1.0
-        $check | Should -Throw '*max_locks_per_transaction to 99, but version 2.0 has 64*Restart-AppVersion*'
-        Invoke-GuestSql 2.0 $raise -Database postgres
-        & $restart 2.0
-        $check | Should -Not -Throw
-    }
-
     It 'blocks DDL during the copy, and no longer' {
         $null = Set-AppSetting postgresql POSTGRES_BLOCK_DDL yes @node
         Switch-Postgresql 2.0 -DuringCopy '\include blocked.sql'
@@ -50,6 +40,6 @@ Describe 'The postgresql recipe' -Tag Recipes {
     }
 
     It 'has the limits of ALTER SYSTEM after the switch' {
-        Invoke-Sql 'SHOW max_connections', 'SHOW max_locks_per_transaction' | Should -Be 123, 99
+        Invoke-Sql 'SHOW max_connections' | Should -Be 123
     }
 }

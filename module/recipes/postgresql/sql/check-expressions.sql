@@ -1,10 +1,5 @@
--- Prints "problem|TEXT" and "warning|TEXT" lines about the expressions that a server evaluates when it loads or replicates a row.
+-- Prints ExpressionFacts as a line of JSON, about the expressions that a server evaluates when it loads or replicates a row.
 -- It has no search path then, and since 17 none while it builds an index. Neither has this session.
-\getenv accepted POSTGRES_ACCEPT_CHANGES
-\if :{?accepted}
-\else
-    \set accepted ''
-\endif
 SET check_function_bodies = on;
 
 CREATE TEMPORARY TABLE expressions AS
@@ -117,36 +112,21 @@ WITH RECURSIVE functions AS MATERIALIZED (
     ) sources
     WHERE 16384 <= ANY (roots) OR (must_hold AND (tree ~ 'SQLVALUEFUNCTION'
         OR EXISTS (SELECT FROM pg_proc WHERE oid = ANY (roots) AND provolatile <> 'i')))
-), findings (kind, message, remedy, object) AS (
-    SELECT CASE WHEN :'method' = 'Followed' OR EXISTS (
-            SELECT FROM functions WHERE oid = ANY (culprits) AND name = ANY (regexp_split_to_array(lower(:'accepted'), '[,\s]+'))
-        ) THEN 'warning' ELSE 'problem' END,
-        format('cannot be computed without a search path, because %s', error),
-        format('run ALTER FUNCTION %s SET search_path FROM CURRENT', array_to_string(culprits::regprocedure[], ' or ')), object
-    FROM tried WHERE error IS NOT NULL
-    UNION ALL
-    SELECT CASE :'method' WHEN 'Logical' THEN 'problem' ELSE 'warning' END,
-        'rejects existing rows, which stops a logical copy, and a rollback that copies everything',
-        'add it again with NOT VALID', object
-    FROM tried WHERE is_violated AND error IS NULL
-    UNION ALL
-    SELECT 'warning', 'reads another table, which a logical copy or a rollback may not have loaded yet', 'use a trigger', object
-    FROM tried WHERE reads_table AND must_hold AND error IS NULL
-    UNION ALL
-    -- A dump adds a NOT VALID constraint after the rows. The pause and replication write rows while it exists.
-    SELECT 'problem', 'rejects existing rows, which the pause must copy', 'correct them, or drop the constraint',
-        format('constraint %I on %s', conname, conrelid::regclass)
+), violated (object) AS (
+    SELECT format('constraint %I on %s', conname, conrelid::regclass)
     FROM pg_constraint JOIN user_relations ON relation = conrelid
     WHERE CASE WHEN contype <> 'c' OR convalidated OR relkind <> 'r' OR pg_table_size(conrelid) >> 20 > :limit_mb THEN false
         WHEN pg_temp.replication_obstacle(conrelid) IS NOT NULL THEN 'true' = pg_temp.try_on(conrelid,
             format('SELECT bool_or(NOT (%s)) FROM ONLY %s', pg_get_expr(conbin, conrelid), conrelid::regclass))
     END AND NOT (SELECT datistemplate FROM pg_database WHERE datname = current_database())
-    UNION ALL
-    SELECT 'warning', 'is NOT VALID, so a row that violates it can stop the switch or reverse replication',
-        'validate or drop it', object
-    FROM expressions WHERE domain_column IS NOT NULL AND NOT must_hold
 )
-SELECT kind, translate(format('in database %I, %s %s (%s)', current_database(),
-    array_to_string((array_agg(DISTINCT object))[:5], ' and '), message, remedy), E'\r\n', '  ')
-FROM findings GROUP BY kind, message, remedy;
+SELECT to_json(facts) FROM (SELECT
+    ARRAY(SELECT json_build_object('name', object, 'error', error, 'signatures', culprits::regprocedure[],
+            'functions', ARRAY(SELECT name FROM functions WHERE oid = ANY (culprits)))
+        FROM tried WHERE error IS NOT NULL) AS failing,
+    ARRAY(SELECT object FROM tried WHERE is_violated AND error IS NULL) AS violated,
+    ARRAY(SELECT object FROM tried WHERE reads_table AND must_hold AND error IS NULL) AS reading_tables,
+    ARRAY(TABLE violated) AS violated_unstreamed,
+    ARRAY(SELECT object FROM expressions WHERE domain_column IS NOT NULL AND NOT must_hold) AS unvalidated_domains
+) facts;
 ROLLBACK;

@@ -1,4 +1,4 @@
--- Prints a JSON literal with this server's settings and access rules, as clients get them while the version is active.
+-- Prints ServerSettings as JSON: the settings and access rules, as clients get them while the version is active.
 SET default_transaction_read_only = off;
 SET synchronous_commit = local;
 
@@ -68,10 +68,10 @@ WITH files AS (
     ) after_restart
     WHERE (s).context IS DISTINCT FROM 'internal' OR r.name = 'data_checksums'
 ), rules AS (
-    SELECT row_number() OVER () AS position, type, database, user_name, address, netmask, auth_method,
+    SELECT type, database, user_name, address, netmask, auth_method,
         concat_ws(' ', type, array_to_string(database, ','), array_to_string(user_name, ','), address, netmask, auth_method,
             array_to_string(options, ' ')) AS text
-    FROM pg_hba_file_rules WHERE error IS NULL
+    FROM pg_hba_file_rules WHERE error IS NULL AND type IS NOT NULL
 ), maps (line) AS (
 \if :since_15
     SELECT concat_ws(' ', map_name, sys_name, pg_username) FROM pg_ident_file_mappings WHERE error IS NULL
@@ -81,7 +81,7 @@ WITH files AS (
     WHERE line <> ''
 \endif
 )
-SELECT quote_literal(json_build_object(
+SELECT json_build_object(
     'major', current_setting('server_version_num')::int / 10000,
     'has_recipe', :'has_recipe'::bool,
     'has_host_socket', current_setting('hba_file') = '/tmp/postgresql/host_pg_hba.conf',
@@ -89,5 +89,6 @@ SELECT quote_literal(json_build_object(
     'has_fence', :'has_recipe' AND pg_read_binary_file('/tmp/postgresql/postgresql.conf', 0, 9999999, true)
         LIKE '%/inactive.conf%',
     'settings', (SELECT json_agg(settings) FROM settings),
-    'rules', (SELECT json_agg(rules) FROM rules),
-    'maps', (SELECT json_agg(line) FROM maps)));
+    'has_replication_role', EXISTS (SELECT FROM pg_roles WHERE rolreplication AND rolcanlogin AND NOT rolsuper),
+    'rules', ARRAY(SELECT to_json(rules) FROM rules),
+    'maps', ARRAY(TABLE maps));

@@ -1,7 +1,7 @@
--- What the checks on the source need to know about the target.
+-- Prints TargetFacts as JSON.
 SELECT json_build_object(
     'major', current_setting('server_version_num')::int / 10000,
-    'bootstrap_user', pg_get_userbyid(10),
+    'bootstrap_user', quote_ident(pg_get_userbyid(10)),
     'scram_only', (SELECT bool_and(auth_method IN ('scram-sha-256', 'reject')) IS TRUE
         FROM pg_hba_file_rules WHERE type ~ 'host'),
     'extensions', (SELECT json_agg(name) FROM pg_available_extensions),

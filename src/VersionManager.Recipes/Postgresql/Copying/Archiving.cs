@@ -9,33 +9,6 @@ internal sealed class Archiving(ServerPair servers)
 {
     private readonly Cutover _cutover = servers.Cutover;
 
-    /// <summary>A line for the check, or an empty string.</summary>
-    public string Check()
-    {
-        if (_cutover.IsShadow || BackupStanza.Of(servers.Options, servers.Target) is not BackupStanza stanza)
-            return "";
-        // A rollback may be urgent.
-        string kind = _cutover.IsForward ? "problem" : "warning";
-        if (servers.Target.Value<bool>("SELECT current_setting('archive_command') ~ '--(pg1?|db)-path'"))
-            return $"{kind}|archive_command names a data directory, but each version has its own (remove that option)";
-        try
-        {
-            string?[] systems = stanza.Systems();
-            if (systems is [] || systems.Contains(null))
-                return $"{kind}|pgBackRest cannot read its stanza in the newer guest (create it, or share its repository)";
-            if (systems.Except([servers.Source.SystemIdentifier(), servers.Target.SystemIdentifier()]).Any())
-                return "problem|pgBackRest's stanza belongs to another server (correct archive_command, or run stanza-upgrade)";
-            stanza.AssertSupports(servers.DataOf(servers.Target));
-        }
-        catch (HookException error)
-        {
-            return $"{kind}|pgBackRest fails with PostgreSQL {servers.Target.Major} in the newer guest ({error.Message})";
-        }
-        return $"warning|The switch upgrades pgBackRest's stanza to version {_cutover.To}, so no backup may run meanwhile. Take "
-            + $"a full backup afterwards, with pg1-path={servers.Target.Value<string>("SHOW data_directory")}. That must run in "
-            + "the guest, unless the host has the data at this path.";
-    }
-
     /// <summary>Archives the source's WAL so far. Waits for that if the stanza will reject it after the switch.</summary>
     public void FlushSource()
     {

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -67,10 +68,9 @@ internal sealed class ConsumerSlots(ServerPair servers)
             plan.Streamed.Find(streamed => streamed.Oid == slot.Database)
             ?? throw new HookException("It is in a template database. Drop it.");
         // It may have appeared after the check.
-        var check = new ConsumerCheck(servers);
-        if (check.FindProblem(slot with { IsActive = true }) is string problem)
-            throw new HookException($"It {problem}.");
-        var carried = new CarriedSlot(slot.Identity, check.NameOnTarget(slot), plan.CopyOf(database));
+        ConsumerFacts facts = new ConsumerCheck(servers).Observe(slot with { IsActive = true });
+        ConsumerDecision.Obstacle(servers.Request, facts).Require();
+        var carried = new CarriedSlot(slot.Identity, ConsumerDecision.NameOnTarget(facts), plan.CopyOf(database));
         string failover = slot.FailsOver && servers.Target.Major >= 17 ? ", failover => true" : "";
         using Session target = servers.Target.Open(carried.Database);
         target.Execute($"SELECT pg_create_logical_replication_slot($1::name, $2::name{failover})", carried.Name, slot.Plugin);

@@ -1,9 +1,38 @@
+using VersionManager.Recipes.Rules;
+
 namespace VersionManager.Recipes.Postgresql.Copying;
 
 /// <summary>Applies <see cref="KnownBugs"/> and the rules for stored values to a copy and to its way back.</summary>
 internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
 {
-    private const string Accept = "in POSTGRES_ACCEPT_CHANGES";
+    public static readonly Rule UnrestorableDefinition = Rule.Refusal("{objects}: {effect}");
+    public static readonly Rule RareReplicationBugs = Rule.Warning(
+        "In rare cases {release} {effect}.",
+        "The copy then fails or is repaired. Later minor versions have fewer such bugs."
+    );
+    public static readonly Rule CountersRepeat = Rule.Warning(
+        "The target's {counters} are {lag} lower, so clients that store them will see them repeat."
+    );
+    public static readonly Rule StoredCounters = Rule.Refusal(
+        "{counters} would go back by {lag}, and are stored by {objects}",
+        "({alternative}name {name} in POSTGRES_ACCEPT_CHANGES)"
+    );
+    public static readonly Rule StoredWalPositions = Rule.Refusal(
+        "WAL positions would go backwards, and are stored by {objects}",
+        "(name wal_positions in POSTGRES_ACCEPT_CHANGES)"
+    );
+    public static readonly Rule RollbackLowersWalPositions = Rule.Warning(
+        $"Going back will be refused, because {StoredWalPositions.Text}",
+        $"{StoredWalPositions.Remedy}."
+    );
+    public static readonly Rule StoredOids = Rule.Refusal(
+        "a dump changes the OIDs that are stored in {columns}",
+        "(use regclass, regtype or regrole, or name object_ids in POSTGRES_ACCEPT_CHANGES)"
+    );
+    public static readonly Rule RollbackChangesOids = Rule.Warning(
+        $"A rollback that copies everything will be refused, because {StoredOids.Text}",
+        $"{StoredOids.Remedy}."
+    );
 
     /// <summary>Why the copy must not be physical, or null.</summary>
     public static string? PhysicalObstacle(CopyFacts facts) =>
@@ -50,8 +79,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     /// <summary>How far the copy advances the target's counters.</summary>
     public Counters Limits() => new(Limit(Trait.TransactionId, "transaction_ids"), Limit(Trait.LargeObject, "object_ids"));
 
-    /// <summary>Lines of "problem|TEXT", "warning|TEXT" and "note|TEXT".</summary>
-    public IEnumerable<string> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings()];
+    public IEnumerable<Finding> Findings() => [.. BugFindings(), .. CounterFindings(), .. StoredValueFindings()];
 
     private static IEnumerable<KnownBug> Affecting(BugRole role, int version, BugAction action) =>
         KnownBugs.All.Where(bug => bug.Role == role && bug.Action == action && bug.Affects(version));
@@ -97,20 +125,19 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
     private long Limit(Trait trait, string name) =>
         facts.With(trait).Any() && !facts.Accepts(name) ? Counters.Most : Counters.Usual;
 
-    private IEnumerable<string> BugFindings()
+    private IEnumerable<Finding> BugFindings()
     {
         foreach (KnownBug bug in method == CopyMethod.Followed ? [] : UpgradeSteps(facts, BugAction.Refuse))
-            yield return $"problem|{Names(facts, bug.Condition)}: {bug.Effect}";
+            yield return UnrestorableDefinition.Of(Names(facts, bug.Condition), bug.Effect);
         foreach (var server in Forward(BugAction.Warn).Concat(Backward(BugAction.Warn)).GroupBy(found => found.Version))
         {
             string[] effects = [.. server.Select(found => found.Bug.Effect).Distinct()];
             string further = effects.Length > 1 ? $", which is one of {effects.Length} known replication bugs" : "";
-            yield return $"warning|In rare cases {Release(server.Key)} {effects[0]}{further}. The copy then fails or is "
-                + "repaired. Later minor versions have fewer such bugs.";
+            yield return RareReplicationBugs.Of(Release(server.Key), effects[0] + further);
         }
     }
 
-    private IEnumerable<string> CounterFindings()
+    private IEnumerable<Finding> CounterFindings()
     {
         (string What, long Lag, Trait Trait, string Name)[] counters =
         [
@@ -123,36 +150,29 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
             if (lag <= Counters.Quick)
                 continue;
             if (lag <= Limit(trait, name))
-                yield return $"note|first uses up {lag} {what} on the target, so that none repeats";
+                yield return Finding.Note($"first uses up {lag} {what} on the target, so that none repeats");
             else if (Limit(trait, name) == Counters.Usual)
-                yield return $"warning|The target's {what} are {lag} lower, so clients that store them will see them repeat.";
+                yield return CountersRepeat.Of(what, lag);
             else
-            {
-                yield return $"problem|{what} would go back by {lag}, and are stored by {Names(facts, trait)} ({remedy}name "
-                    + $"{name} {Accept})";
-            }
+                yield return StoredCounters.Of(what, lag, Names(facts, trait), remedy, name);
         }
     }
 
-    private IEnumerable<string> StoredValueFindings()
+    private IEnumerable<Finding> StoredValueFindings()
     {
         if (Names(facts, Trait.WalPosition) is [_, ..] positions && !facts.Accepts("wal_positions"))
         {
-            string cause = $"WAL positions would go backwards, and are stored by {positions} (name wal_positions {Accept})";
             if (method != CopyMethod.Physical && !facts.HasHigherWalPosition)
-                yield return $"problem|{cause}";
+                yield return StoredWalPositions.Of(positions);
             else if (facts.IsForward)
-                yield return $"warning|Going back will be refused, because {cause}.";
+                yield return RollbackLowersWalPositions.Of(positions);
         }
         if (Names(facts, Trait.CatalogOid) is [_, ..] columns && !facts.Accepts("object_ids"))
         {
-            string cause =
-                $"a dump changes the OIDs that are stored in {columns} (use regclass, regtype or regrole, or name object_ids "
-                + $"{Accept})";
             if (method == CopyMethod.Logical)
-                yield return $"problem|{cause}";
+                yield return StoredOids.Of(columns);
             else if (facts.IsForward)
-                yield return $"warning|A rollback that copies everything will be refused, because {cause}.";
+                yield return RollbackChangesOids.Of(columns);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -45,7 +46,7 @@ internal sealed class DatabaseGuard(Options options)
                 Replace(null);
                 // A restart of the server, or a rollback, ends the session too.
                 if (++failures == 10)
-                    options.Hook.Warn($"DROP DATABASE fails for now, because of reverse replication: {error.Message}");
+                    options.Hook.Report([Setbacks.DropDatabaseBlocked.Of(error.Message)]);
             }
         }
     }

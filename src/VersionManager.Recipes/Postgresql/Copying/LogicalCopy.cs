@@ -2,6 +2,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -16,9 +17,8 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
     {
         Hook hook = servers.Hook;
         // The check may have expected a physical copy.
-        IEnumerable<string> findings = new CopyDecision(replication.Facts, CopyMethod.Logical).Findings();
-        if (findings.FirstOrDefault(line => line.StartsWith("problem|", StringComparison.Ordinal)) is string problem)
-            throw new HookException($"A logical copy is impossible: {problem.Split('|', 2)[1]}.");
+        if (new CopyDecision(replication.Facts, CopyMethod.Logical).Findings().Texts(Severity.Refusal) is [string refusal, ..])
+            throw new HookException($"A logical copy is impossible: {refusal}.");
         // Before any row is loaded, because clients also keep a row's xmin to detect changes.
         replication.AdvanceCounters(CopyMethod.Logical);
         var roles = new Roles(servers);

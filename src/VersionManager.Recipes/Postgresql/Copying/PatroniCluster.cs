@@ -3,6 +3,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -46,6 +47,10 @@ internal sealed class PatroniCluster(ServerPair servers)
         configuration["ignore_slots"] is JsonArray matchers
         && matchers.OfType<JsonObject>().Any(matcher => matcher.All(part => slot.Contains((part.Key, $"{part.Value}"))));
 
+    /// <summary>The names of the server's settings in a configuration.</summary>
+    public static string[] Parameters(JsonObject configuration) =>
+        [.. (configuration["postgresql"]?["parameters"] as JsonObject ?? []).Select(parameter => parameter.Key)];
+
     public static string ScopeOf(Server server) => server.Value<string>("SHOW cluster_name");
 
     /// <summary>Restarts the target under Patroni, as the leader of a new scope.</summary>
@@ -87,7 +92,7 @@ internal sealed class PatroniCluster(ServerPair servers)
         }
         catch (HookException error)
         {
-            servers.Hook.Warn($"The unused scope {membership.Scope} stays in Patroni's configuration store: {error.Message}");
+            servers.Hook.Report([Setbacks.UnusedScopeRemains.Of(membership.Scope, error.Message)]);
         }
     }
 

@@ -4,6 +4,7 @@ using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
@@ -36,21 +37,19 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
 
     private string SourceBin => field ??= servers.Source.Value<string>("SELECT setting FROM pg_config WHERE name = 'BINDIR'");
 
-    /// <summary>Whether this cutover copies physically. The obstacle is set if it would, but cannot.</summary>
+    /// <summary>Whether this cutover copies physically. There is a warning if it would, but cannot.</summary>
     /// <exception cref="HookException">POSTGRES_COPY_METHOD demands it, and it is impossible.</exception>
-    public bool IsChosen(out string? obstacle)
+    public bool IsChosen(out Finding[] warnings)
     {
-        obstacle = null;
+        warnings = [];
         string method = _options.CopyMethod;
         if (!servers.Cutover.IsForward || method == "logical")
             return false;
         bool isSmall = BaseBackup.Size(servers.Source) < SmallestBytes;
         if (method == "auto" && isSmall && !CopyDecision.PrefersPhysical(replication.Facts))
             return false;
-        obstacle = FindObstacle();
-        return obstacle is not null && method == "physical"
-            ? throw new HookException($"POSTGRES_COPY_METHOD is physical, but {obstacle}.")
-            : obstacle is null;
+        warnings = MethodDecision.Upgrade(method, FindObstacle()).Require();
+        return warnings is [];
     }
 
     /// <summary>Builds the converted copy, and returns its WAL position on the source. The target is not touched.</summary>

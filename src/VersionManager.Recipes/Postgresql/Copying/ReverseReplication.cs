@@ -2,6 +2,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -186,27 +187,16 @@ internal sealed class ReverseReplication(ServerPair servers)
     /// Whether a rollback can rely on what the older server has. The warning says why not, or what the rollback will wait for. It
     /// is also null if the older server never followed.
     /// </summary>
-    public FollowState? Usable(out string? warning)
+    public FollowState? Usable(out Finding? warning)
     {
-        const string FullCopy = "The rollback copies everything";
-        FollowState? state = State is { } saved ? InspectOlder(Inspect(saved)) : null;
-        if (state is not { Ended: null, IsSubscribed: true })
-        {
-            string reason = state?.Ended ?? "it has not started";
-            warning = state is null ? null : $"{FullCopy}. Reverse replication has ended, because {reason}.";
+        warning = null;
+        if (State is not { } saved)
             return null;
-        }
-        if (state.Streamed.Find(HasManyChangedLargeObjects) is Database database)
-        {
-            warning = $"{FullCopy}, because the large objects written in database {database.Name} exceed POSTGRES_PAUSE_COPY_MB.";
-            return null;
-        }
-        ApplyFailure? failure = FindFailure(state);
-        bool isUsable = failure is not { Kind: >= StallKind.Rejected };
-        warning =
-            failure is null ? null
-            : isUsable ? $"The rollback waits for version {Older.Version}, which {failure.Reason}."
-            : $"{FullCopy}, because version {Older.Version} {failure.Reason}.";
+        FollowState state = InspectOlder(Inspect(saved));
+        bool follows = state is { Ended: null, IsSubscribed: true };
+        string? overfull = follows ? state.Streamed.Find(HasManyChangedLargeObjects)?.Name : null;
+        ApplyFailure? failure = follows && overfull is null ? FindFailure(state) : null;
+        (bool isUsable, warning) = MethodDecision.Rollback(Older.Version, state, overfull, failure);
         return isUsable ? state : null;
     }
 

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 
@@ -13,7 +13,7 @@ internal sealed partial class AccessRules(Options options, Configuration configu
     /// <summary>The name tells the check whether the local rules are the release's.</summary>
     public string File => $"{Options.Sockets}/{(HasHostSockets ? "host_" : "")}pg_hba.conf";
 
-    public static string Method(Options options) => options.Hook["POSTGRES_HOST_AUTH_METHOD"] ?? "scram-sha-256";
+    public static string Method(Options options) => Variable.HostAuthMethod.Text(options.Hook)!;
 
     /// <summary>
     /// Without loopbackClients, the host's clients appear as 169.254.77.1. Rules for that address therefore get a copy for
@@ -62,13 +62,7 @@ internal sealed partial class AccessRules(Options options, Configuration configu
 
         if (!HasHostSockets)
         {
-            if (Files.ReadOrEmpty("/proc/self/mountinfo").Contains($" {Options.Sockets} ", StringComparison.Ordinal))
-            {
-                throw new HookException(
-                    $"The socket in {Options.Sockets} trusts every client. Grant one in another folder, and name it in "
-                        + "POSTGRES_HOST_SOCKETS."
-                );
-            }
+            StartDecision.OwnSocket(Files.ReadOrEmpty("/proc/self/mountinfo")).Require();
             // Only the release's user, in this guest, can open the socket.
             lines.Insert(0, "local all all trust");
         }
@@ -80,29 +74,13 @@ internal sealed partial class AccessRules(Options options, Configuration configu
     {
         if (configuration.ReleaseFile("pg_hba.conf") is not null || arguments.Any(a => a.Replace('-', '_').Contains("hba_file=")))
             return;
-        if (HasHostSockets)
-            throw new HookException("The host's users reach the server's socket, so the release needs a pg_hba.conf.");
-        // The recipe's own initdb writes only rules that reject, so any other rule came with a copied data directory.
         string own = Path.Join(options.Data, "pg_hba.conf");
         bool isStated =
-            options.Hook["POSTGRES_HOST_AUTH_METHOD"] is not null
+            options.Hook[Variable.HostAuthMethod.Name] is not null
             || options.InitdbArguments.Any(argument => argument is ['-', 'A', ..] or ['-', '-', 'a', 'u', 't', 'h', ..]);
-        if (!isStated && AdmittingRule().IsMatch(Files.ReadOrEmpty(own)))
-        {
-            throw new HookException(
-                $"The recipe would ignore the rules in {own}. Copy that file into the release's folder, or admit every host by "
-                    + "setting POSTGRES_HOST_AUTH_METHOD."
-            );
-        }
-        if (configuration.ReleaseFile("postgresql.conf") is null)
-            return;
-        string named = configuration.Read("hba_file");
-        if (Libc.Resolve(named) != Libc.Resolve(own))
-        {
-            throw new HookException(
-                $"hba_file is '{named}', which the recipe would ignore. Copy that file into the release's folder as pg_hba.conf."
-            );
-        }
+        StartDecision.DefaultRules(HasHostSockets, isStated, own, Files.ReadOrEmpty(own)).Require();
+        if (configuration.ReleaseFile("postgresql.conf") is not null)
+            StartDecision.HbaFile(Libc.Resolve(configuration.Read("hba_file")), Libc.Resolve(own)).Require();
     }
 
     [GeneratedRegex(@"[ \t](127\.|::1|localhost)")]
@@ -110,7 +88,4 @@ internal sealed partial class AccessRules(Options options, Configuration configu
 
     [GeneratedRegex(@"[ \t]169\.254\.(77\.[01]|0\.0)(/[0-9]+|[ \t]+255[0-9.]+)")]
     private static partial Regex HostAddress();
-
-    [GeneratedRegex(@"^[ \t]*(host|include)(?!.*[ \t]reject[ \t\r]*$)", RegexOptions.Multiline)]
-    private static partial Regex AdmittingRule();
 }

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 
@@ -55,12 +55,8 @@ internal sealed partial class Configuration(Options options, string[] arguments)
     {
         foreach (string name in (string[])["postgresql.conf", "pg_hba.conf", "pg_ident.conf"])
         {
-            if (Path.Exists(Path.Join(Release, name)) && !Libc.IsReadable(Path.Join(Release, name)))
-            {
-                throw new HookException(
-                    $"The release's user cannot read its {name}. Run 'chmod 644' on that file, and make the release again."
-                );
-            }
+            string path = Path.Join(Release, name);
+            StartDecision.UnreadableReleaseFile.When(Path.Exists(path) && !Libc.IsReadable(path), name).Require();
         }
     }
 
@@ -80,7 +76,7 @@ internal sealed partial class Configuration(Options options, string[] arguments)
             text.AppendLine("max_active_replication_origins = 32");
         if (ReleaseFile("postgresql.conf") is string stated)
             text.AppendLine(RelativeInclude().Replace(stated, include => $"{include.Value}{RawText.From(Release)}/"));
-        text.AppendLine(RawText.From(options.Hook["POSTGRES_NODE_CONFIG"] ?? ""));
+        text.AppendLine(RawText.From(Variable.NodeConfig.Text(options.Hook) ?? ""));
         text.AppendJoin('\n', new Patroni(options).InheritedSettings()).AppendLine();
         if (ReleaseFile("pg_ident.conf") is not null)
             text.AppendLine("ident_file = " + Quote(Path.Join(Release, "pg_ident.conf")));

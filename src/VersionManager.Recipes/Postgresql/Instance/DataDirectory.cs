@@ -1,6 +1,6 @@
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 
@@ -17,10 +17,7 @@ internal static class DataDirectory
 
     public static void Initialize(Options options, Storage storage)
     {
-        if (options.Password.Length == 0 && options.VersionSockets is null && AccessRules.Method(options) != "trust")
-            throw new HookException("The superuser needs a password. Set the secret POSTGRES_PASSWORD with Set-AppSetting.");
-        if (options.Password.AsSpan().ContainsAny('\r', '\n'))
-            throw new HookException("POSTGRES_PASSWORD must not contain a line break.");
+        StartDecision.Password(options.Password, AccessRules.Method(options), options.VersionSockets is not null).Require();
 
         // The rename keeps an interrupted initdb from leaving half a data directory. Before 14, only a SCRAM rule makes it store
         // passwords for SCRAM.

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
@@ -35,7 +35,7 @@ internal sealed class Launcher(Options options, string[] arguments)
         // Patroni rebuilds a member whose data it has removed.
         if (options.DataMajor == 0 && !isManaged)
             DataDirectory.Initialize(options, storage);
-        if (options.Hook["POSTGRES_PGPASS"] is string passwords)
+        if (Variable.Pgpass.Text(options.Hook) is string passwords)
             Files.Replace(Path.Join(options.State, ".pgpass"), RawText.From(passwords + "\n"));
         string[] sockets = [Options.Sockets, .. SharedSocketFolders()];
         _configuration.Write();
@@ -72,22 +72,15 @@ internal sealed class Launcher(Options options, string[] arguments)
         return folders.Where(Libc.IsWritable);
     }
 
-    // The health hook would fail without naming the cause. After ALTER SYSTEM, only a running server can be repaired.
     private void CheckAddresses()
     {
         if (options.Hook["VM_LOOPBACK_CLIENTS"] is not null)
             return;
         string addresses = _configuration.Read("listen_addresses");
-        bool isLoopback = addresses
-            .Split([' ', ','], StringSplitOptions.RemoveEmptyEntries)
-            .All(address => address is "localhost" or "::1" or ['1', '2', '7', '.', ..]);
         string altered = Files.ReadOrEmpty(Path.Join(options.Data, "postgresql.auto.conf"));
-        if (isLoopback && _configuration.Uses("recipe/health.sh", "VM_HEALTH_HOOK") && !altered.Contains("\nlisten_addresses"))
-        {
-            throw new HookException(
-                $"listen_addresses is '{addresses}', but no client reaches a guest's loopback. Use -LoopbackClients, or set it "
-                    + "to '*' in the release's postgresql.conf and limit access in pg_hba.conf."
-            );
-        }
+        Finding[] findings = StartDecision.Addresses(addresses, altered);
+        // Finding the hook can take a search of the whole release.
+        if (findings is not [] && _configuration.Uses("recipe/health.sh", "VM_HEALTH_HOOK"))
+            findings.Require();
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 
@@ -22,10 +23,10 @@ internal sealed class Patroni(Options options)
     public static bool IsRunning => File.Exists(ProcessFile);
 
     /// <summary>A shadow must not join the cluster.</summary>
-    public bool IsConfigured => options.Hook["POSTGRES_PATRONI"] is not null && options.Hook["VM_SHADOW"] is null;
+    public bool IsConfigured => Variable.Patroni.Text(options.Hook) is not null && options.Hook["VM_SHADOW"] is null;
 
     /// <summary>The node's local configuration.</summary>
-    public JsonObject Local => field ??= Parse(options.Hook.Require("POSTGRES_PATRONI"));
+    public JsonObject Local => field ??= Parse(options.Hook.Require(Variable.Patroni.Name));
 
     public PatroniMembership? Membership => PatroniMembership.Load(options);
 
@@ -66,9 +67,7 @@ internal sealed class Patroni(Options options)
         bool isImported = options.StateFolders.Contains(options.Data) && File.Exists(Path.Join(options.Data, DynamicFile));
         if (IsConfigured && isImported && Membership is null)
             new PatroniMembership($"{Local["scope"]}", Cutover: "", IsFounder: false).Save(options);
-        // A former leader that starts by itself would be a second primary.
-        if (Membership is not null && !IsConfigured)
-            throw new HookException("Patroni manages this server, but the secret POSTGRES_PATRONI is not set.");
+        StartDecision.Membership(Membership is not null, IsConfigured).Require();
         return Membership is not null;
     }
 
@@ -107,7 +106,7 @@ internal sealed class Patroni(Options options)
     /// <summary>The settings that the older version's Patroni applies, and this version's will.</summary>
     public IEnumerable<string> InheritedSettings()
     {
-        if (options.Hook["POSTGRES_PATRONI"] is null || Membership is not null)
+        if (Variable.Patroni.Text(options.Hook) is null || Membership is not null)
             return [];
         HashSet<string> known = new(
             options.Program("postgres", "--describe-config").Run().Split('\n').Select(line => line.Split('\t')[0]),
@@ -175,7 +174,7 @@ internal sealed class Patroni(Options options)
     // These variables would override the version's scope and paths.
     private Tool Program(string name, params string[] arguments)
     {
-        Tool tool = options.Program(Path.Join(options.Hook["POSTGRES_PATRONI_BIN"] ?? "/usr/bin", name), arguments);
+        Tool tool = options.Program(Path.Join(Variable.PatroniBin.Text(options.Hook)!, name), arguments);
         IEnumerable<string> overrides = tool.Variables.Keys.Where(key => key.StartsWith("PATRONI_", StringComparison.Ordinal));
         return tool with { Variables = tool.Variables.RemoveRange(overrides) };
     }

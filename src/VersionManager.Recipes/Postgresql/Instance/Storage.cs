@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Instance;
 
@@ -10,17 +11,8 @@ namespace VersionManager.Recipes.Postgresql.Instance;
 /// </summary>
 internal sealed class Storage(Options options, Configuration configuration)
 {
-    public void AssertDurable(string what, string path)
-    {
-        path = Libc.Resolve(path);
-        if (!options.StateFolders.Any(folder => $"{path}/".StartsWith($"{Libc.Resolve(folder)}/", StringComparison.Ordinal)))
-        {
-            throw new HookException(
-                $"{what} ({path}) is outside the state folders ({string.Join(':', options.StateFolders)}), so a restart would "
-                    + "lose its writes. Move it into one of them, or add a folder with -State."
-            );
-        }
-    }
+    public void AssertDurable(string what, string path) =>
+        StartDecision.Durable(what, Libc.Resolve(path), [.. options.StateFolders.Select(Libc.Resolve)]).Require();
 
     /// <summary>Returns log_directory. Clients may be waiting, so the two calls of the server overlap.</summary>
     public string Check()
@@ -28,13 +20,7 @@ internal sealed class Storage(Options options, Configuration configuration)
         (string data, string logs) = ("", "");
         Concurrently.Run(() => data = configuration.Read("data_directory"), () => logs = configuration.Read("log_directory"));
         AssertDurable("data_directory", data);
-        if (Libc.Resolve(data) != Libc.Resolve(options.Data))
-        {
-            throw new HookException(
-                $"data_directory is {data}, but the recipe uses {options.Data}. Remove data_directory, or set PGDATA to the same "
-                    + "folder."
-            );
-        }
+        StartDecision.DataFolder(Libc.Resolve(data), Libc.Resolve(options.Data)).Require();
         AssertDurable("The WAL folder", Path.Join(options.Data, "pg_wal"));
         foreach (string tablespace in Directory.GetFileSystemEntries(Path.Join(options.Data, "pg_tblspc")))
             AssertDurable("A tablespace", tablespace);
@@ -57,7 +43,7 @@ internal sealed class Storage(Options options, Configuration configuration)
         }
         List<string> scratch =
         [
-            .. (options.Hook["POSTGRES_SCRATCH_FOLDERS"] ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries),
+            .. (Variable.ScratchFolders.Text(options.Hook) ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries),
         ];
         if (scratch is ["/"])
             return server.Spawn(hasPipes: false);
@@ -73,16 +59,8 @@ internal sealed class Storage(Options options, Configuration configuration)
         Process? process = null;
         void Confine()
         {
-            if (
-                !Landlock.TryConfineThread([.. options.StateFolders, .. scratch, .. sockets, "/dev", "/proc"])
-                && archives != "off"
-            )
-            {
-                throw new HookException(
-                    $"archive_mode is {archives}, but without Landlock the recipe cannot keep the archive out of the guest's "
-                        + "memory. If it goes over the network or into a state folder, set POSTGRES_SCRATCH_FOLDERS to /."
-                );
-            }
+            bool isConfined = Landlock.TryConfineThread([.. options.StateFolders, .. scratch, .. sockets, "/dev", "/proc"]);
+            StartDecision.Archive(archives, isConfined).Require();
             process = server.Spawn(hasPipes: false);
         }
         Concurrently.OnNewThread(Confine);

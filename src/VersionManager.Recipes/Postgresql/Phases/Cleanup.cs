@@ -4,6 +4,7 @@ using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -116,7 +117,7 @@ internal sealed class Cleanup(ServerPair servers)
         catch (HookException error)
         {
             // The target has the clients, so its archive matters more.
-            servers.Hook.Warn($"The archive may lack the last writes of version {_cutover.From}. {error.Message}");
+            servers.Hook.Report([Setbacks.ArchiveIncomplete.Of(_cutover.From, error.Message)]);
         }
         archiving.StartTarget();
     }

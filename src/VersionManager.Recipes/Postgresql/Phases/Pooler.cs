@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 
@@ -9,11 +10,16 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// </summary>
 internal static class Pooler
 {
+    public static readonly Rule SessionPools = Rule.Refusal(
+        "PgBouncer at {host} cannot pause the session pools of: {databases}.",
+        "Set pool_mode = transaction."
+    );
+
     /// <summary>The verb is check, PAUSE or RESUME. A shadow leaves the poolers alone.</summary>
     public static void Control(Options options, string verb)
     {
-        string[] hosts = options.Hook["VM_SHADOW"] is null ? List(options, "PGBOUNCER_HOST") : [];
-        string[] databases = List(options, "PGBOUNCER_DATABASES");
+        string[] hosts = options.Hook["VM_SHADOW"] is null ? List(options, Variable.PoolerHost) : [];
+        string[] databases = List(options, Variable.PoolerDatabases);
         string[] scopes = databases.Length == 0 ? [""] : [.. databases.Select(name => $" \"{name.Replace("\"", "\"\"")}\"")];
         // One failure must not keep the other instances or databases paused.
         List<HookException> failures = [];
@@ -50,29 +56,28 @@ internal static class Pooler
             throw first;
     }
 
-    private static string[] List(Options options, string name) =>
-        (options.Hook[name] ?? "").Split([' ', ','], StringSplitOptions.RemoveEmptyEntries);
-
-    // PAUSE waits until clients release their server connections, which in session mode they do only by disconnecting.
-    private static void Check(Options options, string host, string[] databases)
+    /// <summary>
+    /// PAUSE waits until clients release their server connections, which in session mode they do only by disconnecting.
+    /// </summary>
+    public static Finding[] Decide(string host, string pools, string[] databases)
     {
         string[] names =
         [
-            .. RawText
-                .Decode(Send(options, host, "SHOW POOLS", "--expanded", "-c", "SHOW POOLS"))
+            .. pools
                 .Split("\n\n")
                 .Select(pool => pool.Split('\n').Select(line => line.Split('|', 2)).ToLookup(pair => pair[0], pair => pair[^1]))
                 .Where(pool => pool["pool_mode"].Contains("session") && !pool["cl_active"].Contains("0"))
                 .SelectMany(pool => pool["database"])
                 .Where(name => databases.Length == 0 || databases.Contains(name)),
         ];
-        if (names.Length > 0)
-        {
-            throw new HookException(
-                $"PgBouncer at {host} cannot pause the session pools of: {string.Join(' ', names)}. Set pool_mode = transaction."
-            );
-        }
+        return SessionPools.When(names.Length > 0, host, string.Join(' ', names));
     }
+
+    private static void Check(Options options, string host, string[] databases) =>
+        Decide(host, RawText.Decode(Send(options, host, "SHOW POOLS", "--expanded", "-c", "SHOW POOLS")), databases).Require();
+
+    private static string[] List(Options options, Option option) =>
+        (option.Text(options.Hook) ?? "").Split([' ', ','], StringSplitOptions.RemoveEmptyEntries);
 
     private static string Send(Options options, string host, string verb, params string[] arguments)
     {
@@ -80,9 +85,9 @@ internal static class Pooler
         try
         {
             return options
-                .Client("psql", "-XAqw", "-h", host, "-p", hook["PGBOUNCER_PORT"] ?? "6432", "-d", "pgbouncer")
-                .With(["-U", hook["PGBOUNCER_USER"] ?? options.Superuser, .. arguments])
-                .WithVariable("PGPASSWORD", hook["PGBOUNCER_PASSWORD"] ?? options.Password)
+                .Client("psql", "-XAqw", "-h", host, "-p", Variable.PoolerPort.Text(hook)!, "-d", "pgbouncer")
+                .With(["-U", Variable.PoolerUser.Text(hook) ?? options.Superuser, .. arguments])
+                .WithVariable("PGPASSWORD", Variable.PoolerPassword.Text(hook) ?? options.Password)
                 .WithVariable("PGCONNECT_TIMEOUT", "5")
                 .WithVariable("PGGSSENCMODE", "disable")
                 .Run();

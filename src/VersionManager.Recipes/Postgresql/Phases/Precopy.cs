@@ -4,6 +4,7 @@ using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
+using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -73,7 +74,7 @@ internal sealed class Precopy(ServerPair servers)
         }
         catch (HookException error)
         {
-            _hook.Warn($"The rollback copies everything, because reverse replication failed. {error.Message}");
+            _hook.Report([Setbacks.ReverseReplicationFailed.Of(error.Message)]);
             return null;
         }
     }
@@ -128,7 +129,7 @@ internal sealed class Precopy(ServerPair servers)
         }
         catch (HookException error) when (servers.Options.CopyMethod == "auto" && _hook.Activity == PhysicalCopy.Upgrading)
         {
-            _hook.Warn($"The copy starts again as a dump and restore, because pg_upgrade failed: {error.Message}");
+            _hook.Report([Setbacks.PgUpgradeFailed.Of(error.Message)]);
             BaseBackup.Clear(servers, _cutover.Id);
             Teardown.All(servers.Source);
             new SettingsComparison(servers).AssertLogicalCopy();
@@ -229,7 +230,7 @@ internal sealed class Precopy(ServerPair servers)
             }
             catch (HookException error)
             {
-                _hook.Warn($"A rollback will copy everything, because reverse replication cannot start: {error.Message}");
+                _hook.Report([Setbacks.ReverseReplicationCannotStart.Of(error.Message)]);
             }
         }
         plan = plan with { Consumers = new ConsumerSlots(servers).Prepare(plan) };

@@ -1,8 +1,10 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
 
@@ -23,23 +25,34 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
             """;
         if (_target.Value<bool>(IsBusy, servers.Cutover.IsForward))
         {
-            _hook.Warn($"Version {_target.Version} holds an unfinished copy, so the check has not tried the definitions there.");
+            _hook.Report([Setbacks.TrialSkipped.Of(_target.Version)]);
             return;
         }
         Tool discard = _target.Psql().Scripts("discard");
         discard.Run();
         try
         {
-            _hook.Activity = $"Version {_target.Version} rejects a role's definition";
-            var roles = new Roles(servers);
-            roles.Add(withPrivileges: false);
-            _target.Load($"BEGIN;\n{roles.Script(servers.Source)}ROLLBACK;\n");
+            TryRoles();
             servers.Source.Databases().ForEach(Try);
             _hook.Activity = null;
         }
         finally
         {
             discard.Run();
+        }
+    }
+
+    private void TryRoles()
+    {
+        try
+        {
+            var roles = new Roles(servers);
+            roles.Add(withPrivileges: false);
+            _target.Load($"BEGIN;\n{roles.Script(servers.Source)}ROLLBACK;\n");
+        }
+        catch (HookException error)
+        {
+            throw new HookException($"{Setbacks.RoleRejected.Of(_target.Version, error.Message)}", error.InnerException);
         }
     }
 
@@ -60,7 +73,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
         string passed = $"/tmp/postgresql-trial.{_target.Version}.{DatabaseDump.Checksum(new StringReader(script))}";
         if (File.Exists(passed))
             return;
-        _hook.Activity = $"Version {_target.Version} rejects a definition in database {database.Name}";
+        _hook.Activity = null;
         using RunningTool loader = _target.Loader().With("--file=-").Start();
         TimeSpan left = TimeSpan.FromSeconds(Math.Max(1, (Limit - Stopwatch.GetElapsedTime(_started)).TotalSeconds));
         using var timeout = new CancellationTokenSource(left);
@@ -73,13 +86,11 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
         }
         catch (HookException) when (timeout.IsCancellationRequested)
         {
-            _hook.Warn($"There was no time to try every definition in database {database.Name}. The copy will try them.");
+            _hook.Report([Setbacks.TrialTimedOut.Of(database.Name)]);
         }
         catch (HookException error)
         {
-            bool hasRemedy = error.Message.Contains("POSTGRES_COPY_METHOD", StringComparison.Ordinal);
-            string remedy = hasRemedy ? "" : " Change or drop it in the source, and switch again.";
-            throw new HookException($"{error.Message}.{remedy}", error.InnerException);
+            throw new HookException($"{Setbacks.Rejection(_target.Version, database.Name, error.Message)}", error.InnerException);
         }
     }
 }

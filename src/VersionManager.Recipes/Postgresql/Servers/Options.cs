@@ -5,7 +5,7 @@ using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Postgresql.Servers;
 
-/// <summary>The recipe's options, and where things are in this guest. docs/recipes/postgresql.md describes the options.</summary>
+/// <summary>The recipe's options, and where things are in this guest.</summary>
 internal sealed class Options
 {
     /// <summary>The guest's own socket, and the configuration that the recipe generates.</summary>
@@ -17,13 +17,13 @@ internal sealed class Options
     {
         Hook = hook;
         StateFolders = hook.Require("VM_STATE").Split(':');
-        Data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(hook["PGDATA"] ?? Path.Join(State, "data")));
-        string port = hook["POSTGRES_PORT"] ?? "5432";
+        Data = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Variable.Data.Text(hook) ?? Path.Join(State, "data")));
+        string port = Variable.Port.Text(hook)!;
         Port =
             ushort.TryParse(port, NumberStyles.None, null, out ushort number) && port[0] != '0'
                 ? number
                 : throw new HookException($"POSTGRES_PORT must be a port number, not '{port}'.");
-        Bin = hook["POSTGRES_BIN"] ?? FindPrograms();
+        Bin = Variable.Bin.Text(hook) ?? FindPrograms();
         if (!Libc.IsExecutable(Path.Join(Bin, "psql")))
         {
             throw new HookException(
@@ -47,12 +47,12 @@ internal sealed class Options
 
     public string Bin { get; }
 
-    public string Superuser => Hook["POSTGRES_USER"] ?? "postgres";
+    public string Superuser => Variable.User.Text(Hook)!;
 
-    public string Password => Hook["POSTGRES_PASSWORD"] ?? "";
+    public string Password => Variable.Password.Text(Hook) ?? "";
 
     public string[] InitdbArguments =>
-        (Hook["POSTGRES_INITDB_ARGS"] ?? "").Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
+        (Variable.InitdbArgs.Text(Hook) ?? "").Split([' ', '\t', '\n'], StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Whether those arguments turn data checksums on or off. Null if they do not mention them.</summary>
     public bool? StatedChecksums =>
@@ -61,7 +61,7 @@ internal sealed class Options
             : null;
 
     /// <summary>The folders of sockets that the host's users reach.</summary>
-    public string[] HostSockets => (Hook["POSTGRES_HOST_SOCKETS"] ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
+    public string[] HostSockets => (Variable.HostSockets.Text(Hook) ?? "").Split(',', StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>
     /// After an import, this shared folder has a private socket of each version, so hooks need no network login.
@@ -72,23 +72,31 @@ internal sealed class Options
     /// <summary>While this link to inactive.conf exists, the server takes no writes.</summary>
     public string Fence => Path.Join(State, "inactive.conf");
 
-    public bool BlocksDdl => Hook.Choice("POSTGRES_BLOCK_DDL", "no", "yes", "no") == "yes";
+    public string[] Accepted => (Variable.AcceptChanges.Text(Hook) ?? "").Split(',', ' ', '\t', '\r', '\n');
 
-    public bool WantsReverseReplication => Hook.Choice("POSTGRES_REVERSE_REPLICATION", "yes", "yes", "no") == "yes";
+    public bool BlocksDdl => Variable.BlockDdl.Text(Hook) == "yes";
 
-    public string CopyMethod => Hook.Choice("POSTGRES_COPY_METHOD", "auto", "auto", "physical", "logical");
+    public bool WantsReverseReplication => Variable.ReverseReplication.Text(Hook) == "yes";
 
-    public int PauseCopyMegabytes => Hook.Number("POSTGRES_PAUSE_COPY_MB", 16);
+    public string CopyMethod => Variable.CopyMethod.Text(Hook)!;
+
+    public int PauseCopyMegabytes => Variable.PauseCopy.Number(Hook);
 
     /// <summary>In megabytes per second; 0 means no limit.</summary>
-    public int CopyRate => Hook.Number("POSTGRES_COPY_RATE_MB", 0);
+    public int CopyRate => Variable.CopyRate.Number(Hook);
 
     /// <summary>In megabytes per second, from both servers together; 0 means no limit.</summary>
-    public int VerifyRate(bool isBackground) => Hook.Number("POSTGRES_VERIFY_RATE_MB", isBackground ? 64 : 2 * CopyRate);
+    public int VerifyRate(bool isBackground) =>
+        Variable.VerifyRate.Text(Hook) is not null ? Variable.VerifyRate.Number(Hook)
+        : isBackground ? 64
+        : 2 * CopyRate;
 
-    public int CopyJobs => Math.Max(1, Hook.Number("POSTGRES_COPY_JOBS", Math.Min(4, Environment.ProcessorCount)));
+    public int CopyJobs =>
+        Variable.CopyJobs.Text(Hook) is null
+            ? Math.Min(4, Environment.ProcessorCount)
+            : Math.Max(1, Variable.CopyJobs.Number(Hook));
 
-    public long RollbackWalBytes => (long)Hook.Number("POSTGRES_ROLLBACK_WAL_MB", 10240) << 20;
+    public long RollbackWalBytes => (long)Variable.RollbackWal.Number(Hook) << 20;
 
     /// <summary>The major version that made the data directory, or 0 if there is none.</summary>
     public int DataMajor => int.TryParse(Files.ReadOrEmpty(Path.Join(Data, "PG_VERSION")), out int major) ? major : 0;
@@ -102,10 +110,7 @@ internal sealed class Options
     public static string SqlFile(string name) => Path.Join(Recipe, "sql", $"{name}.sql");
 
     /// <summary>Whether the operator has accepted a change that the check would refuse.</summary>
-    public bool Accepts(string name) =>
-        (Hook["POSTGRES_ACCEPT_CHANGES"] ?? "")
-            .Split(',', ' ', '\t', '\r', '\n')
-            .Contains(name, StringComparer.OrdinalIgnoreCase);
+    public bool Accepts(string name) => Accepted.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Reads the options that only some phases use, so that the check reports a wrong one.</summary>
     public void Validate() =>

@@ -11,6 +11,9 @@ namespace VersionManager.Recipes.Postgresql.Servers;
 /// </summary>
 internal sealed class Server
 {
+    /// <summary>The server-wide text settings that are copied. The others hold paths, commands and libraries.</summary>
+    public const string PortableSettings = "^(synchronous_standby_names|primary_conninfo|primary_slot_name|cluster_name)$";
+
     /// <summary>
     /// These override the settings of databases and roles, so that both servers print values alike, triggers stay quiet, and no
     /// password reaches a log.
@@ -191,8 +194,7 @@ internal sealed class Server
             .Set("ON_ERROR_STOP", 1)
             .Set("VERBOSITY", "terse")
             .Set("since_15", Major >= 15)
-            // The server-wide text settings that are copied. The others hold paths, commands and libraries.
-            .Set("portable", "^(synchronous_standby_names|primary_conninfo|primary_slot_name|cluster_name)$");
+            .Set("portable", PortableSettings);
 
     /// <summary>A psql whose session has the settings that a client would get.</summary>
     public Tool PlainPsql(string? database = null) => Psql(database).WithVariable("PGOPTIONS", Format(Plain));

@@ -16,6 +16,8 @@ internal sealed class ServerPair(Options options)
 
     public Cutover Cutover { get; } = new(options.Hook);
 
+    public SwitchRequest Request => new(Cutover.From, Cutover.To, Cutover.IsForward, options.Accepted);
+
     public Server Source =>
         _source ??= Server.Connect(options, Cutover.From, HostOf(isOwn: !Cutover.RunsInTarget), options.Password);
 
@@ -25,7 +27,7 @@ internal sealed class ServerPair(Options options)
             options,
             Cutover.To,
             HostOf(isOwn: Cutover.RunsInTarget),
-            Hook["POSTGRES_PREVIOUS_PASSWORD"] is string previous ? [options.Password, previous] : [options.Password]
+            Variable.PreviousPassword.Text(Hook) is string previous ? [options.Password, previous] : [options.Password]
         );
 
     /// <summary>The folder of this cutover's files. Its parent tells the cleanup hook that it has work to do.</summary>

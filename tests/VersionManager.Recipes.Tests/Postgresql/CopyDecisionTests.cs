@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Tests;
 
@@ -88,35 +89,35 @@ public sealed class CopyDecisionTests
     [Theory]
     [InlineData("TransactionId", Counters.Quick, "Logical", "", "")]
     [InlineData("TransactionId", Counters.Most, "Logical", "", "note")]
-    [InlineData("TransactionId", Counters.Most + 1, "Logical", "", "problem")]
-    [InlineData("TransactionId", Counters.Most + 1, "Followed", "", "problem")]
+    [InlineData("TransactionId", Counters.Most + 1, "Logical", "", "StoredCounters")]
+    [InlineData("TransactionId", Counters.Most + 1, "Followed", "", "StoredCounters")]
     [InlineData("TransactionId", Counters.Most + 1, "Physical", "", "")]
-    [InlineData("TransactionId", Counters.Most + 1, "Logical", "transaction_ids", "warning")]
+    [InlineData("TransactionId", Counters.Most + 1, "Logical", "transaction_ids", "CountersRepeat")]
     [InlineData("GeneratedColumn", Counters.Usual, "Logical", "", "note")]
-    [InlineData("GeneratedColumn", Counters.Usual + 1, "Logical", "", "warning")]
-    [InlineData("WalPosition", 0, "Physical", "", "warning")]
-    [InlineData("WalPosition", 0, "Logical", "", "problem")]
+    [InlineData("GeneratedColumn", Counters.Usual + 1, "Logical", "", "CountersRepeat")]
+    [InlineData("WalPosition", 0, "Physical", "", "RollbackLowersWalPositions")]
+    [InlineData("WalPosition", 0, "Logical", "", "StoredWalPositions")]
     [InlineData("WalPosition", 0, "Logical", "wal_positions", "")]
-    [InlineData("CatalogOid", 0, "Physical", "", "warning")]
-    [InlineData("CatalogOid", 0, "Logical", "", "problem")]
+    [InlineData("CatalogOid", 0, "Physical", "", "RollbackChangesOids")]
+    [InlineData("CatalogOid", 0, "Logical", "", "StoredOids")]
     [InlineData("CatalogOid", 0, "Logical", "object_ids", "")]
-    [InlineData("NullableChild", 0, "Physical", "", "problem")]
-    public void Findings_StoredValues_HaveTheirSeverity(string trait, long lag, string method, string accepted, string severity)
+    [InlineData("NullableChild", 0, "Physical", "", "UnrestorableDefinition")]
+    public void Findings_StoredValues_HaveTheirRule(string trait, long lag, string method, string accepted, string id)
     {
         CopyFacts facts = Facts(170012, 180006, Enum.Parse<Trait>(trait)) with
         {
             Lag = new(lag, 0),
             Accepts = name => name == accepted,
         };
-        IEnumerable<string> findings = new CopyDecision(facts, Enum.Parse<CopyMethod>(method)).Findings();
-        Assert.Equal(severity, string.Join(' ', findings.Select(line => line.Split('|')[0])));
+        IEnumerable<Finding> findings = new CopyDecision(facts, Enum.Parse<CopyMethod>(method)).Findings();
+        Assert.Equal(id, string.Join(' ', findings.Select(finding => finding.Id ?? "note")));
     }
 
     [Fact]
     public void Findings_OldMinorVersion_WarnsOncePerServer()
     {
-        string warning = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
-        Assert.Matches(@"^warning\|In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known", warning);
+        Finding warning = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
+        Assert.Matches(@"^In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known.*RareReplicationBugs", $"{warning}");
     }
 
     [Theory]

@@ -1,0 +1,48 @@
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Copying;
+
+/// <summary>What the recipe finds only by trying: a step has failed or was left out.</summary>
+internal static class Setbacks
+{
+    public static readonly Rule RoleRejected = Rule.Refusal("Version {version} rejects a role's definition: {error}");
+    public static readonly Rule DefinitionRejected = Rule.Refusal(
+        "Version {version} rejects a definition in database {name}: {error}.",
+        "Change or drop it in the source, and switch again."
+    );
+    public static readonly Rule TrialSkipped = Rule.Warning(
+        "Version {version} holds an unfinished copy, so the check has not tried the definitions there."
+    );
+    public static readonly Rule TrialTimedOut = Rule.Warning(
+        "There was no time to try every definition in database {name}.",
+        "The copy will try them."
+    );
+    public static readonly Rule PgUpgradeFailed = Rule.Warning(
+        "The copy starts again as a dump and restore, because pg_upgrade failed: {error}"
+    );
+    public static readonly Rule ReverseReplicationCannotStart = Rule.Warning(
+        "A rollback will copy everything, because reverse replication cannot start: {error}"
+    );
+    public static readonly Rule ReverseReplicationFailed = Rule.Warning(
+        "The rollback copies everything, because reverse replication failed.",
+        "{error}"
+    );
+    public static readonly Rule ArchiveIncomplete = Rule.Warning(
+        "The archive may lack the last writes of version {version}.",
+        "{error}"
+    );
+    public static readonly Rule DropDatabaseBlocked = Rule.Warning(
+        "DROP DATABASE fails for now, because of reverse replication: {error}"
+    );
+    public static readonly Rule UnusedScopeRemains = Rule.Warning(
+        "The unused scope {name} stays in Patroni's configuration store: {error}"
+    );
+    public static readonly Rule BackgroundTaskFailed = Rule.Warning("A background task failed: {error}");
+
+    /// <summary>The errors of the recipe's own check of extensions bring their remedy.</summary>
+    public static Finding Rejection(string version, string database, string error)
+    {
+        bool hasRemedy = error.Contains("POSTGRES_COPY_METHOD", StringComparison.Ordinal);
+        return (hasRemedy ? DefinitionRejected with { Remedy = null } : DefinitionRejected).Of(version, database, error);
+    }
+}
