@@ -38,8 +38,8 @@ internal sealed partial record RoomTable(string Project, IReadOnlyList<string> R
                 tables.Add(new RoomTable(heading.Groups[1].Value, rooms = []));
             else if (line.StartsWith('#'))
                 rooms = null;
-            else if (rooms is not null && Row().Match(line) is { Success: true } row)
-                rooms.Add(row.Groups[1].Value);
+            else if (line is ['-' or ' ', ..])
+                rooms?.AddRange(Name().Matches(line).Select(name => name.Groups[1].Value));
         }
         return tables;
     }
@@ -47,7 +47,6 @@ internal sealed partial record RoomTable(string Project, IReadOnlyList<string> R
     [GeneratedRegex(@"^### `((?:src|samples)/[^`]+)`")]
     private static partial Regex Heading();
 
-    // A row needs a description of the room.
-    [GeneratedRegex(@"^\| `([^`]+)` \| [^|]*\w[^|]* \|$")]
-    private static partial Regex Row();
+    [GeneratedRegex("`([^`]+)`")]
+    private static partial Regex Name();
 }
