@@ -1,5 +1,4 @@
 using System.Collections;
-using System.Globalization;
 using System.Text.Json.Nodes;
 
 namespace VersionManager.Recipes.Hooks;
@@ -37,21 +36,6 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     public Hook With(string name, string value) => new(new Dictionary<string, string>(variables) { [name] = value }, _output);
 
     public string Require(string name) => this[name] ?? throw new HookException($"{name} is not set. The daemon runs this hook.");
-
-    /// <summary>An option that is a whole number of at most nine digits.</summary>
-    public int Number(string name, int fallback) =>
-        this[name] switch
-        {
-            null => fallback,
-            { Length: <= 9 } text when text.All(char.IsAsciiDigit) => int.Parse(text, CultureInfo.InvariantCulture),
-            string text => throw new HookException($"{name} must be a whole number, not '{text}'."),
-        };
-
-    /// <summary>An option with a fixed list of values.</summary>
-    public string Choice(string name, string fallback, params string[] values) =>
-        values.Contains(this[name] ?? fallback)
-            ? this[name] ?? fallback
-            : throw new HookException($"{name} must be {string.Join(", ", values[..^1])} or {values[^1]}, not '{this[name]}'.");
 
     public void Print(string line) => _output.WriteLine(line);
 
