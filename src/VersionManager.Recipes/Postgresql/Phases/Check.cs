@@ -35,7 +35,8 @@ internal sealed class Check(ServerPair servers)
             _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
         _findings.AddRange(new ConsumerCheck(servers).Run());
         // The last line is truncated for display, so the hook's output also lists the findings.
-        foreach (Finding finding in _findings)
+        // Only the first warnings are shown, and those of many databases must not displace the server's.
+        foreach (Finding finding in _findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal)))
             _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {finding}".ReplaceLineEndings(" "));
         if (Summarize(Severity.Refusal) is { Length: > 0 } problems)
             throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {problems}.");
