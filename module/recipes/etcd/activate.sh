@@ -1,4 +1,3 @@
 #!/bin/bash
 # Starts etcd, and allows writes once it has a quorum.
-# shellcheck source=etcd.sh
 . "${0%/*}/etcd.sh" activate "$@"

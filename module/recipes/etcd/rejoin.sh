@@ -1,4 +1,3 @@
 #!/bin/bash
 # Joins the cluster that the other members restored while this one was excluded.
-# shellcheck source=etcd.sh
 . "${0%/*}/etcd.sh" rejoin "$@"

@@ -1,4 +1,3 @@
 #!/bin/bash
 # Names everything that cannot be copied, or else what will differ and what will lengthen the pause.
-# shellcheck source=run.sh
 . "${0%/*}/run.sh" check "$@"

@@ -1,4 +1,3 @@
 #!/bin/bash
 # Removes what a cutover has left in both servers, or starts reverse replication.
-# shellcheck source=run.sh
 . "${0%/*}/run.sh" cleanup "$@"

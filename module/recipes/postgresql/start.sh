@@ -1,4 +1,3 @@
 #!/bin/bash
 # Creates the data directory if there is none, and runs the server. Arguments are passed to postgres.
-# shellcheck source=run.sh
 . "${0%/*}/run.sh" start "$@"

@@ -1,4 +1,3 @@
 #!/bin/bash
 # Makes the server writable. If an interrupted cutover has left a partial copy, the previous data returns first.
-# shellcheck source=redis.sh
 . "${0%/*}/redis.sh" activate "$@"

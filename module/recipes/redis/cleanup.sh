@@ -1,5 +1,4 @@
 #!/bin/bash
 # Stops replication between the versions, and restores the settings that the copy has changed. After an abort, the target
 # returns to the data that it had before.
-# shellcheck source=redis.sh
 . "${0%/*}/redis.sh" cleanup "$@"

@@ -1,4 +1,3 @@
 #!/bin/bash
 # Runs the server with the recipe's defaults, the release's configuration, and the settings that a guest requires.
-# shellcheck source=redis.sh
 . "${0%/*}/redis.sh" start "$@"
