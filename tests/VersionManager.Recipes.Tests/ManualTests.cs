@@ -5,7 +5,7 @@ using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Tests;
 
-/// <summary>The manual's tables come from the declared rules and options. With VM_UPDATE_DOCS=1, these tests write them.</summary>
+/// <summary>The manual's tables come from the declared rules and options. VM_UPDATE_DOCS=1 rewrites them.</summary>
 public sealed class ManualTests
 {
     private static readonly string[] Recipes = ["Etcd", "Mysql", "Postgresql", "Redis"];

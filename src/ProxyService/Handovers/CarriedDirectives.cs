@@ -42,7 +42,8 @@ internal sealed class CarriedDirectives(UnitStatus from, UnitStatus to, params s
             : List(
                 false,
                 list =>
-                    $"These options of {from.Id} are not carried over: {list}. Put those that you need into a drop-in of {to.Id} first."
+                    $"These options of {from.Id} are not carried over: {list}. "
+                    + $"Put those that you need into a drop-in of {to.Id} first."
             );
         return plan with
         {

@@ -35,7 +35,7 @@ internal sealed class HostService(
             ? new(port, holder.Program, await units.FindOwnerAsync(application, port, holder.Process, cancellation))
             : null;
 
-    /// <summary>Pairs the units that an export creates with the imported ones. A unit that the operator names stays as it is.</summary>
+    /// <summary>Pairs the units that an export creates with the imported ones.</summary>
     public async Task<List<CarriedDirectives>> FindCarriedAsync(
         ReleaseKey key,
         HandoverRequest request,

@@ -4,7 +4,7 @@ using VersionManager.Kernel.Tools;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Waits for a command of the host's service. It lets the service reach its own held ports, and reports a long wait.</summary>
+/// <summary>Waits for a command of the host's service, lets it reach the held ports, and reports a long wait.</summary>
 /// <remarks>nft could match a unit's control group only on recent kernels, and only once the unit has started. So the connections
 /// are found in /proc, and pass when they repeat their SYN after a second.</remarks>
 internal sealed class ServiceWatch(HostShell shell, HandoverTable table, ToolRunner tools, TimeProvider clock)

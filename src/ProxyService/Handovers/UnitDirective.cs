@@ -18,7 +18,7 @@ internal enum DirectiveKind
 }
 
 /// <summary>An assignment in a unit's file or drop-in (systemd.syntax(7)).</summary>
-/// <remarks><c>systemctl show</c> does not tell what a unit sets from the defaults of the host and of systemd's version.</remarks>
+/// <remarks><c>systemctl show</c> does not tell what a unit sets from the host's defaults.</remarks>
 internal sealed partial record UnitDirective(string File, string Section, string Name, string Value)
 {
     public DirectiveKind Kind =>
@@ -61,14 +61,14 @@ internal sealed partial record UnitDirective(string File, string Section, string
             .Where(last => last.Value != "" || last.Name == "CapabilityBoundingSet");
 
     [GeneratedRegex(
-        "^(Description|Documentation|Type|ExecStart|ExecReload|User|Group|PIDFile|GuessMainPID|NotifyAccess|KillMode|RemainAfterExit"
-            + "|PermissionsStartOnly|SuccessExitStatus|(Restart|Timeout|StartLimit|Syslog).*|.*Accounting)$"
+        "^(Description|Documentation|Type|ExecStart|ExecReload|User|Group|PIDFile|GuessMainPID|NotifyAccess|KillMode"
+            + "|RemainAfterExit|PermissionsStartOnly|SuccessExitStatus|(Restart|Timeout|StartLimit|Syslog).*|.*Accounting)$"
     )]
     private static partial Regex ReplacedName();
 
     [GeneratedRegex(
-        "^(Protect|Private|Restrict|SystemCall|CapabilityBoundingSet|NoNewPrivileges|LockPersonality|MemoryDenyWriteExecute|RemoveIPC"
-            + "|ProcSubset|Device|(ReadWrite|ReadOnly|Inaccessible|NoExec|Exec)(Paths|Directories))"
+        "^(Protect|Private|Restrict|SystemCall|CapabilityBoundingSet|NoNewPrivileges|LockPersonality|MemoryDenyWriteExecute"
+            + "|RemoveIPC|ProcSubset|Device|(ReadWrite|ReadOnly|Inaccessible|NoExec|Exec)(Paths|Directories))"
     )]
     private static partial Regex SandboxName();
 
