@@ -34,6 +34,9 @@ public sealed class VpnRoutingTests
         using Socket connection = await a["2.0"].ConnectAsync(b.Address, 7001);
         Assert.StartsWith($"2.0 {first}:", await connection.AskAsync("x"), StringComparison.Ordinal);
 
+        // As in an uninstall. A running router would put the rules back at its next change of an offload session.
+        a.Router.Kill();
+        a.Restart();
         await a.Router.DoAsync("remove");
         const int ofKernel = 3;
         Assert.Equal(ofKernel + rules.Length, a.Namespace.Ip("rule").Trim().Split('\n').Length);
