@@ -9,7 +9,7 @@ BeforeDiscovery {
     $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
 }
 
-Describe 'The host that <Release> has imported, with <Exported> to export' -Tag DataSafety -ForEach $hosts -Skip:$noMysql {
+Describe 'The host that <Release> has imported, with <Exported> to export' -Tag Recipes -ForEach $hosts -Skip:$noMysql {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
