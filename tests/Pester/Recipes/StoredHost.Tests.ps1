@@ -56,6 +56,9 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
     }
     else {
         It 'switches <_> to a release of this build' -ForEach $recipes {
+            # A testbed's data folder is a file system of its own, out of which an export cannot rename.
+            $null = Invoke-VmTestbedCommand $machine "mkdir -m 755 /var/lib/disk-$_"
+            $null = Set-AppFolder $_ Disk "/var/lib/disk-$_" -Node $node -ErrorAction Stop 3>$null
             $stored = "$($machine.Folder)/var/lib/vmproxy/releases/$_/1.0"
             $old = Get-Content "$stored/release.json" | ConvertFrom-Json -AsHashtable
             rsync -r --exclude /recipe "$stored/tree/" "$TestDrive/$_"
