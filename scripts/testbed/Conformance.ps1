@@ -51,12 +51,11 @@ function Invoke-UnderWriter {
     param([hashtable] $Test, [scriptblock] $Action)
     $addresses = @($Test.Hosts | ForEach-Object Address)
     $first = $Test.Next
-    # Every third request changes the next write that has not been changed, and so lags behind: a copy may have that write.
+    # Every sixth request changes a write from halfway back, which a copy may have. Most writes stay: a deletion hides a loss.
     $describe = {
         param([int] $Number, [string[]] $Kinds)
-        if ($Number % 3 -or -not $Kinds) { return 'Write', 0 }
-        $change = $Number / 3 - 1
-        $Kinds[$change % $Kinds.Count], ($change + ($change -shr 1) + 1)
+        if ($Number % 6 -or -not $Kinds) { return 'Write', 0 }
+        $Kinds[$Number / 6 % $Kinds.Count], ($Number / 2 - 2)
     }
     $request = {
         param([string] $Address, [int] $Number, [hashtable] $Plan)

@@ -67,13 +67,16 @@ Describe 'Test-VmCutover' -Tag Recipes {
 
 Describe 'Test-VmCutover with faulty hooks' -Tag Recipes {
     It 'finds a hook that <Defect>' -ForEach @(
-        @{ Defect = 'copies too early'; Copy = '[ $VM_PHASE = final ] || cp $from $to'; Fault = 'None'; Problem = '*has lost*' }
+        @{
+            Defect = 'copies too early'; Copy = '[ $VM_PHASE = final ] || { cp $from $to; sleep 2; }'
+            Fault = 'None'; Problem = '*has lost*'
+        }
         @{ Defect = 'appends'; Copy = '[ $VM_PHASE != final ] || cat $from >>$to'; Fault = 'KilledAtEnd'; Problem = '*twice*' }
         @{
             Defect = 'leaves a lock'; Copy = 'mkdir /tmp/lock && sleep 1 && cp $from $to && rmdir /tmp/lock'
             Fault = 'KilledHalfway'; Problem = 'The next switch failed*File exists*'
         }
-        @{ Defect = 'only adds'; Copy = 'sort -u -o $to $to $from; sleep 1'; Fault = 'None'; Problem = '*updated or deleted*' }
+        @{ Defect = 'only adds'; Copy = 'sort -u -o $to $to $from; sleep 2'; Fault = 'None'; Problem = '*updated or deleted*' }
         @{
             Defect = 'changes its source'; Fault = 'KilledAtEnd'; Problem = '3 aborted switches have changed the source.'
             Copy = 'cp $from $to; echo "change $(head -n 1 $to)" | busybox nc $VM_PREDECESSOR_ADDRESS 7410'
