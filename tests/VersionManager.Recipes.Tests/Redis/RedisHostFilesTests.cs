@@ -19,6 +19,15 @@ public sealed class RedisHostFilesTests
     }
 
     [Theory]
+    [InlineData("port 0\ntls-auth-clients no", "yes")]
+    [InlineData("port 0\ntls-auth-clients optional", "yes")]
+    [InlineData("port 0\ntls-auth-clients YES", null)]
+    [InlineData("port 0", null)]
+    [InlineData("tls-auth-clients no", null)]
+    public void ClientCertificate_NotRequiredByTheFile_IsTriedSecond(string text, string? retry) =>
+        Assert.Equal(retry, HostConfig.Parse(text).WithClientCertificates()?["tls-auth-clients"]);
+
+    [Theory]
     [InlineData("\"10.0.0.1\" 6379\n", "port 1\nreplicaof 10.0.0.1 6379\n")]
     [InlineData("no one", "port 1\nreplicaof no one\n")]
     [InlineData("a 1\nport 2", null)]

@@ -44,6 +44,18 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
 
     private (Reply Reply, bool IsResponse) Exchange(string[] command)
     {
+        (Reply Reply, bool IsResponse) first = Send(command);
+        if (first.IsResponse || Config.WithClientCertificates() is not HostConfig stricter)
+            return first;
+        // tls-auth-clients may have been enabled at run time. Each command of a handover is safe to repeat.
+        (Reply reply, bool isResponse) = (this with { Config = stricter }).Send(command);
+        return isResponse || reply.Error == first.Reply.Error
+            ? (reply, isResponse)
+            : (new Reply([], $"{first.Reply.Error?.TrimEnd('.')}. With a client certificate: {reply.Error}"), false);
+    }
+
+    private (Reply Reply, bool IsResponse) Send(string[] command)
+    {
         try
         {
             using Connection connection =

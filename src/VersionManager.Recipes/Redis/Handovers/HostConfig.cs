@@ -47,6 +47,10 @@ internal sealed record HostConfig(string[] Lines)
                 ),
         ]);
 
+    /// <summary>This configuration with client certificates required, or null if the hooks would connect as before.</summary>
+    public HostConfig? WithClientCertificates() =>
+        IsTlsOnly && !Tls.NeedsIdentity(name => this[name]) ? new([.. Lines, "tls-auth-clients yes"]) : null;
+
     public string[] Named(params string[] names) => Array.FindAll(Lines, line => names.Contains(line.Split(' ')[0]));
 
     /// <summary>The file that a directive names, if any.</summary>

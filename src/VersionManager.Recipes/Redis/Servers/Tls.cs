@@ -31,13 +31,14 @@ internal static class Tls
         {
             TargetHost = "",
             CertificateChainPolicy = policy,
-            ClientCertificateContext = config("tls-auth-clients")?.ToLowerInvariant() is null or "yes"
-                ? Identity(config, read, policy.CustomTrustStore)
-                : null,
+            ClientCertificateContext = NeedsIdentity(config) ? Identity(config, read, policy.CustomTrustStore) : null,
             RemoteCertificateValidationCallback = (_, _, _, errors) =>
                 isLocal || errors is SslPolicyErrors.None or SslPolicyErrors.RemoteCertificateNameMismatch,
         };
     }
+
+    public static bool NeedsIdentity(Func<string, string?> config) =>
+        config("tls-auth-clients")?.ToLowerInvariant() is null or "yes";
 
     private static SslStreamCertificateContext Identity(
         Func<string, string?> config,
