@@ -110,13 +110,17 @@ function New-StoredRelease([string] $Recipe, [string] $Version, [string] $Folder
 }
 
 # Archives leave out the recipes' program, which has many megabytes. This takes it from a build of their release, which is made
-# once in out/compat, and lists it in the manifest: the same source need not give the same bytes.
-function Restore-StoredProgram([string] $Release, [string] $Manifest, [string] $Tree) {
+# once in out/compat.
+function Get-ReleasedProgram([string] $Release) {
     Import-Module "$PSScriptRoot/../../scripts/compat/VersionManager.Compat.psm1"
-    $program = Get-Item "$(Build-Commit -Commit $Release -Cache "$PSScriptRoot/../../out/compat")/vmproxy/vmrecipe"
+    "$(Build-Commit -Commit $Release -Cache "$PSScriptRoot/../../out/compat")/vmproxy/vmrecipe"
+}
+
+# Puts a program into a stored release, and lists it in the manifest: the same source need not give the same bytes.
+function Restore-StoredProgram([IO.FileInfo] $Program, [string] $Manifest, [string] $Tree) {
     $content = Get-Content $Manifest -Raw | ConvertFrom-Json
     $entry = $content.files | Where-Object path -Like '*/vmrecipe'
-    $null = Invoke-Tool install -D $program.FullName "$Tree/$($entry.path)"
-    $entry.size, $entry.sha256 = $program.Length, (Get-FileHash $program).Hash.ToLowerInvariant()
+    $null = Invoke-Tool install -D $Program.FullName "$Tree/$($entry.path)"
+    $entry.size, $entry.sha256 = $Program.Length, (Get-FileHash $Program).Hash.ToLowerInvariant()
     ConvertTo-Json $content -Depth 9 | Set-Content $Manifest
 }

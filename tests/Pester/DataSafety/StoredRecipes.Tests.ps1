@@ -57,7 +57,9 @@ $tests = {
         $folder = "/var/lib/vmproxy/guests/$Recipe/1.0"
         $null = Invoke-VmTestbedCommand $machine "mkdir -p $folder && tar -xf /tmp/stored.tar.xz -C $folder state"
         tar -xf $Archive -C $TestDrive release
-        if ($Release -ne '5edadbf') { Restore-StoredProgram $Release "$TestDrive/release/release.json" "$TestDrive/release" }
+        if ($Release -ne '5edadbf') {
+            Restore-StoredProgram (Get-ReleasedProgram $Release) "$TestDrive/release/release.json" "$TestDrive/release"
+        }
 
         ($node | Publish-AppVersion "$TestDrive/release" | Wait-AppUpgrade -TimeoutSec 180).State | Should -Be Succeeded
         if ($Recipe -eq 'etcd') {

@@ -14,21 +14,21 @@ BeforeAll {
 
 AfterAll { Remove-Module $suite }
 
-Describe 'The fault suite with -Handovers' -Tag Recipes {
-    It 'covers every pair of kind, step and fault in its first 50 seeds' {
+Describe 'The fault suite with -Handovers' {
+    It 'covers every pair of kind, step and fault in its first 50 seeds' -Tag DataSafety {
         $cases = & $suite { Get-HandoverOrder -Fault @($script:handoverFaults.Keys) }
 
         $cases[0..49].Pairs | Sort-Object -Unique | Should -Be ($cases.Pairs | Sort-Object -Unique)
     }
 
-    It "gives PostgreSQL back to its unit after a power cut in an import's stop" {
+    It "gives PostgreSQL back to its unit after a power cut in an import's stop" -Tag DataSafety {
         $seed = 1 + (& $suite { Get-HandoverOrder -Fault power-cut | ForEach-Object { $_.Pairs[0] } }).IndexOf('Import Stop')
 
         Invoke-Seed postgresql power-cut $seed | Out-String |
             Should -Match '(?s)import, power-cut in Stop \S+ reverted, passed.*True\s*$'
     }
 
-    It 'fails if the unit is forced to start beside the guest' {
+    It 'fails if the unit is forced to start beside the guest' -Tag Recipes {
         & $suite {
             $script:handoverFaults['unit-forced'] = @{
                 Needs  = '^observation'

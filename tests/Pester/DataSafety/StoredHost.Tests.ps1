@@ -1,30 +1,38 @@
 # A host whose servers an earlier build has imported (tests/StoredFiles) gets this daemon, and this build restarts or switches
 # them, and exports them. The tests build on each other.
+#
+# CI cannot build the earlier recipe program, so there the guests run this build's. The units, configuration, data and import
+# records that an export works on are still the earlier build's.
 
 BeforeDiscovery {
     $hosts = Get-Item "$PSScriptRoot/../../StoredFiles/*-host" | ForEach-Object {
-        foreach ($version in '1.0', '2.0') { @{ Release = $_.Name -replace '-host'; Folder = $_.FullName; Exported = $version } }
+        @{ Release = $_.Name -replace '-host'; Folder = $_.FullName }
     }
     $recipes = 'etcd', 'mysql', 'postgresql', 'redis'
-    $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
 }
 
-Describe 'The host that <Release> has imported, with <Exported> to export' -Tag Recipes -ForEach $hosts -Skip:$noMysql {
+$tests = {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
         . "$PSScriptRoot/../../StoredFiles/RecipeData.ps1"
-        $null = Get-ProgramFolder mysql 1.0
+        if (Get-Command micromamba -ErrorAction Ignore) { $null = Get-ProgramFolder mysql 1.0 }
+        $program = $Guests -eq 'its own' ? (Get-ReleasedProgram $Release) : (Get-BuiltFile 'vmproxy/vmrecipe')
         $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Systemd -Temporary
         Copy-Item "$Folder/host.tar.xz" "$($machine.Folder)/tmp"
         $null = Invoke-VmTestbedCommand $machine "set -e; $($servers.mysql.Prepare)
             rm -rf /etc/postgresql /var/lib/postgresql /var/lib/redis /var/lib/etcd /var/lib/mysql
             tar -xf /tmp/host.tar.xz -C / && systemctl daemon-reload"
         foreach ($each in Get-Item "$($machine.Folder)/var/lib/vmproxy/releases/*/1.0") {
-            Restore-StoredProgram $Release "$each/release.json" "$each/tree"
+            Restore-StoredProgram $program "$each/release.json" "$each/tree"
         }
         $node = $machine | Connect-VmNode
         $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+
+        function Skip-Unavailable([string] $Recipe) {
+            if ($Recipe -ne 'mysql' -or (Get-Command micromamba -ErrorAction Ignore)) { return }
+            Set-ItResult -Skipped -Because 'MySQL needs micromamba'
+        }
 
         function Assert-Served([string] $Recipe, [string[]] $Marks) {
             $server = $servers[$Recipe]
@@ -40,6 +48,7 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
     }
 
     It 'runs <_> on this daemon' -ForEach $recipes {
+        Skip-Unavailable $_
         $recipe = $_
         $null = Wait-Until { (Get-AppVersion $recipe -Node $node).State } -Is { $_ -eq 'Running' } -TimeoutSeconds 180 `
             -Because "$recipe starts"
@@ -49,6 +58,7 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
 
     if ($Exported -eq '1.0') {
         It 'restarts <_>' -ForEach $recipes {
+            Skip-Unavailable $_
             $null = Restart-AppVersion $_ -Node $node -ObserveSec 0 -ErrorAction Stop 3>$null
 
             Assert-Served $_ started, moved
@@ -56,6 +66,7 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
     }
     else {
         It 'switches <_> to a release of this build' -ForEach $recipes {
+            Skip-Unavailable $_
             # A testbed's data folder is a file system of its own, out of which an export cannot rename.
             $null = Invoke-VmTestbedCommand $machine "mkdir -m 755 /var/lib/disk-$_"
             $null = Set-AppFolder $_ Disk "/var/lib/disk-$_" -Node $node -ErrorAction Stop 3>$null
@@ -74,6 +85,7 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
     }
 
     It 'gets a service of <_> back, with the data' -ForEach $recipes {
+        Skip-Unavailable $_
         $unit = (Export-AppVersion $_ -Node $node -Force -ErrorAction Stop -WarningAction SilentlyContinue 6>$null).Unit
 
         $null = Invoke-VmTestbedCommand $machine "systemctl is-active $unit"
@@ -83,8 +95,17 @@ Describe 'The host that <Release> has imported, with <Exported> to export' -Tag 
     # After a switch, the imported units have stale data and stay blocked.
     if ($Exported -ne '1.0') { return }
     It 'keeps nothing of the imports in its units and configuration' {
+        Skip-Unavailable mysql
         Invoke-VmTestbedCommand $machine 'find /etc/systemd/system/*/ /var/lib -maxdepth 1 \
             -name zz-vmproxy.conf -o -name vmproxy.blocked -o -name "*.placeholder"
             grep -ril versionmanager /etc/redis /etc/postgresql || :' | Should -BeNullOrEmpty
+    }
+}
+
+foreach ($each in $hosts) {
+    $title = 'The host that <Release> has imported, with <Guests> recipe program and <Exported> to export'
+    Describe $title -Tag DataSafety -ForEach ($each + @{ Guests = 'the current'; Exported = '1.0' }) -Fixture $tests
+    foreach ($version in '1.0', '2.0') {
+        Describe $title -Tag Recipes -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
     }
 }
