@@ -13,7 +13,7 @@ BeforeAll {
             foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Rejoin', 'Activate') { $release["${hook}Hook"] = 'run.sh', 'hook' }
         }
         foreach ($key in $With.Keys) { $release[$key] = $With[$key] }
-        $files = @{ 'run.sh' = Get-Content "$PSScriptRoot/journal.sh" -Raw }
+        $files = @{ 'run.sh' = Get-Content "$PSScriptRoot/../Recipes/journal.sh" -Raw }
         New-TestRelease -Application $App -Version $Version -Files $files -With ($release + @{ Clustered = $Clustered })
     }
 
