@@ -19,7 +19,7 @@ BeforeDiscovery {
 Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
     BeforeAll {
         . "$PSScriptRoot/../Recipes/MysqlFleet.ps1"
-        . "$PSScriptRoot/../Recipes/MysqlPlantings.ps1"
+        . "$PSScriptRoot/MysqlPlantings.ps1"
         $demo = New-MysqlDemo
         $on = Start-MysqlFleet
         Invoke-Sql $busySchema

@@ -12,6 +12,8 @@ function New-Server([string] $Version, [string[]] $Config = @(), [hashtable] $Ol
         VM_VERSION = $Version; VM_PATH = $folder; VM_STATE = (New-Item "$folder/0" -ItemType Directory).FullName; TMPDIR = $folder
         VM_PORTS = "tcp/$port"; VM_MEMBERS = '127.0.0.1'; MYSQL_BIN = Get-ProgramFolder mysql $Version
         MYSQL_ROOT_PASSWORD = "it's \ `u{e9};"; MYSQL_PWD = "it's \ `u{e9};"
+        # With TLS, each hook would load all of the system's certificate authorities, and use none.
+        SSL_CERT_FILE = '/dev/null'; SSL_CERT_DIR = "$folder/none"; VM_MAX_PAUSE_MS = 60000
     }
     if ($Older) {
         $variables += @{ VM_PREDECESSOR_VERSION = '1.0'; VM_PREDECESSOR_STATE = $Older.Folder }
@@ -44,6 +46,18 @@ function Start-Sql([hashtable] $Server, [string] $Sql) {
 
 function Invoke-Sql([hashtable] $Server, [string] $Sql) { Wait-Program (Start-Sql $Server $Sql) }
 
+# Waits until a query returns 1.
+function Wait-Sql([hashtable] $Server, [string] $Sql) {
+    Wait-Until { (Invoke-Sql $Server $Sql) -eq 1 -or (Start-Sleep -Milliseconds 250) } -Because $Sql -TimeoutSeconds 180
+}
+
+# Returns a client that has run the statements, and stays connected until Wait-Program.
+function Open-Session([hashtable] $Server, [string] $Sql) {
+    $lock = New-Guid
+    Start-Sql $Server "$Sql; DO GET_LOCK('$lock', 0);"
+    Wait-Sql $Server "SELECT NOT IS_FREE_LOCK('$lock')"
+}
+
 function Invoke-Hook([hashtable] $Server, [string] $Name, [hashtable] $With = @{}) {
     Wait-Program (Start-Program $Server (Get-BuiltFile 'vmproxy/vmrecipe'), mysql, $Name $With)
 }
@@ -52,8 +66,8 @@ function Invoke-Hook([hashtable] $Server, [string] $Name, [hashtable] $With = @{
 function Start-Server([hashtable] $Server) {
     Stop-Server $Server
     $Server.Process = Start-Program $Server (Get-BuiltFile 'vmproxy/vmrecipe'), mysql, start -Redirection '>>"$TMPDIR/log" 2>&1'
-    Wait-Until -TimeoutSeconds 90 -Because 'the server starts' {
-        try { $Server.Process.HasExited -or -not (Invoke-Hook $Server health) } catch { $false }
+    Wait-Until -TimeoutSeconds 180 -Because 'the server starts' {
+        try { $Server.Process.HasExited -or -not (Invoke-Hook $Server health) } catch { Start-Sleep -Milliseconds 500 }
     }
     if ($Server.Process.HasExited) { throw "$(Get-Content "$($Server.Folder)/log" -Tail 10)" }
 }

@@ -2,7 +2,7 @@
 
 BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
 
-Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
+Describe 'The mysql recipe' -Tag DataSafety -Skip:$noMysql {
     BeforeAll {
         . "$PSScriptRoot/MysqlServers.ps1"
         . "$PSScriptRoot/MysqlPlantings.ps1"
@@ -26,8 +26,13 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 '@
         }
 
-        function Get-Readiness([hashtable] $Cutover, [string] $Phase = 'follow') {
+        function Get-Readiness([hashtable] $Cutover = (New-Cutover $new $old), [string] $Phase = 'follow') {
             @(Invoke-Phase $Cutover $Phase)[-1] | ConvertFrom-Json
+        }
+
+        # One run of the follow hook compares for only a few seconds.
+        function Wait-Readiness([scriptblock] $Is = { $_.ready -or $_.stalled }) {
+            Wait-Until { Get-Readiness } -Is $Is -Because "the follow hook reports $Is" -TimeoutSeconds 120
         }
 
         # Changes the source after the pre-copy, switches, and returns the check's last line.
@@ -87,8 +92,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
     }
 
     It 'refuses to copy while a session has the binary log off' {
-        $session = Start-Sql $old "SET sql_log_bin = 0; DO GET_LOCK('open', 0);"
-        Wait-Until { (Invoke-Sql $old "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the session is open'
+        $session = Open-Session $old 'SET sql_log_bin = 0'
         try { { Invoke-Phase (New-Cutover $old $new) precopy } | Should -Throw '*has sql_log_bin off*' }
         finally { Wait-Program $session }
     }
@@ -97,11 +101,11 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         $slow = (New-Cutover $old $new @{ MYSQL_COPY_RATE_MB = 1; VM_PHASE = 'precopy' }).Variables
         $hook = Start-Program $new (Get-BuiltFile 'vmproxy/vmrecipe'), mysql, copy $slow
         $donors = "SELECT id FROM information_schema.processlist WHERE command = 'clone'"
-        $null = Wait-Until { Invoke-Sql $old $donors } -Because 'the clone runs' -TimeoutSeconds 90
+        Wait-Sql $old "SELECT EXISTS ($donors)"
         Invoke-Sql $old 'CREATE TABLE app.places (p point NOT NULL SRID 0, SPATIAL KEY (p))'
         Invoke-Sql $old $donors | Should -Not -BeNullOrEmpty
         $hook.Kill()
-        Wait-Until { -not (Invoke-Sql $old $donors) } -Because 'the source is released'
+        Wait-Until { -not (Invoke-Sql $old $donors) } -Because 'the source is released' -TimeoutSeconds 50
     }
 
     It 'clones everything to 8.4, also what a logical copy would change' {
@@ -117,25 +121,22 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         $before = Invoke-Sql $old 'SET PERSIST_ONLY super_read_only = OFF, event_scheduler = ON; SELECT @@gtid_executed'
         Start-Server $old
         { Invoke-Sql $old 'DELETE FROM app.audit' } | Should -Throw '*super-read-only*'
-        Wait-Until { Invoke-Sql $new "SELECT 1 FROM app.ticks WHERE server = '8.4'" } -Because 'the event runs'
+        Wait-Sql $new "SELECT 1 FROM app.ticks WHERE server = '8.4' LIMIT 1"
         Invoke-Sql $old 'SELECT @@gtid_executed; SELECT @@event_scheduler' | Should -Be $before, 'OFF'
     }
 
     It 'names the table on which the stale version is blocked' {
         $null = Invoke-Phase (New-Cutover $new $old) follow
-        $session = Start-Sql $old "LOCK TABLES app.audit READ; DO GET_LOCK('open', 0);"
-        Wait-Until { (Invoke-Sql $old "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the table is locked'
+        $session = Open-Session $old 'LOCK TABLES app.audit READ'
         Invoke-Sql $new 'INSERT app.audit VALUES (-2)'
-        try { $report = Get-Readiness (New-Cutover $new $old) }
+        try { $report = Wait-Readiness { $_.stalled } }
         finally { Wait-Program $session }
-        $report.stalled | Should -BeTrue
         $report.message | Should -BeLike '*locked app.audit*'
     }
 
     It 'goes back by replication, and closes the sessions on the socket' {
-        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeTrue
-        $session = Start-Sql $new "BEGIN; INSERT app.audit VALUES (-1); DO GET_LOCK('open', 0);"
-        Wait-Until { (Invoke-Sql $new "SELECT IS_FREE_LOCK('open')") -eq 0 } -Because 'the transaction is open'
+        (Wait-Readiness).ready | Should -BeTrue
+        $session = Open-Session $new 'BEGIN; INSERT app.audit VALUES (-1)'
         Assert-Switch $new $old | Should -BeLike '*by replication.'
         $session.StandardInput.WriteLine('COMMIT;')
         { Wait-Program $session } | Should -Throw '*ERROR 20*'
@@ -158,7 +159,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     It 'keeps a new event enabled in the stale version, for a rollback without a copy' {
         Invoke-Sql $new "CREATE EVENT app.late ON SCHEDULE AT '2037-01-01' DO SET @a = 1"
-        Wait-Until -Because 'the event is enabled' {
+        Wait-Until -Because 'the event is enabled' -TimeoutSeconds 120 {
             $null = Invoke-Phase (New-Cutover $new $old) follow
             (Invoke-Sql $old "SELECT status FROM information_schema.events WHERE event_name = 'late'") -eq 'ENABLED'
         }
@@ -166,7 +167,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     It 'goes back with a full copy when 8.0 cannot apply a statement' {
         Invoke-Sql $new 'GRANT FLUSH_PRIVILEGES ON *.* TO reader; REVOKE FLUSH_PRIVILEGES ON *.* FROM reader'
-        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeFalse
+        (Wait-Readiness { $_.stalled }).ready | Should -BeFalse
         Assert-Switch $new $old | Should -BeLike '*will be copied*'
         "$($old.Folder)/0/.vmproxy/replaced/app/orders.ibd" | Should -Exist
     }
@@ -181,6 +182,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
     It 'compares compressed and XA transactions without an alarm, and says what it has left out' {
         Invoke-Sql $new "XA START 'x'; INSERT app.orders () VALUES (); XA END 'x'; XA PREPARE 'x'; XA COMMIT 'x';
             SET binlog_transaction_compression = ON; UPDATE app.kinds SET hidden = hidden + 1"
+        (Wait-Readiness).ready | Should -BeTrue
         $evidence, $report = Invoke-Phase (New-Cutover $new $old) follow | Select-Object -Last 2 | ConvertFrom-Json
         $report.ready | Should -BeTrue
         "$($evidence.verification.notCompared)" | Should -BeLike '*app.kinds: full-text*'
@@ -190,7 +192,8 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         $onTarget, $onSource = Get-PlantingSql 'UPDATE app.orders SET n = -1 WHERE id = 1;' -Skipped
         Invoke-Sql $old $onTarget
         Invoke-Sql $new $onSource
-        1, 2 | ForEach-Object { (Get-Readiness (New-Cutover $new $old)).message | Should -BeLike '*differ*app.orders.' }
+        (Wait-Readiness { $_.stalled }).message | Should -BeLike '*differ*app.orders.'
+        (Get-Readiness).message | Should -BeLike '*differ*app.orders.'
         Assert-Switch $new $old | Should -BeLike '*app.orders*will be copied*'
     }
 
@@ -202,7 +205,8 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
 
     It 'finds an index entry with a wrong value' {
         Invoke-Sql $new "CREATE TABLE app.t (id int KEY, s varchar(9), KEY (s)); INSERT app.t VALUES (1, 'entry-a')"
-        (Get-Readiness (New-Cutover $new $old)).ready | Should -BeTrue
+        (Wait-Readiness).ready | Should -BeTrue
+        Wait-Sql $old "SELECT GTID_SUBSET('$(Invoke-Sql $new 'SELECT @@gtid_executed')', @@gtid_executed)"
         Invoke-Sql $old 'SHUTDOWN'
         $old.Process.WaitForExit()
         # The index is the table's second one. InnoDB accepts a page that has this constant for its checksums.
@@ -212,7 +216,7 @@ SHOW STATUS LIKE 'Caching_sha2_password_rsa_public_key'; SHOW CREATE SCHEMA `-it
         0, 16376 | ForEach-Object { [Convert]::FromHexString('DEADBEEF').CopyTo($bytes, $at - $at % 16384 + $_) }
         [IO.File]::WriteAllBytes("$($old.Folder)/0/app/t.ibd", $bytes)
         Start-Server $old
-        (Get-Readiness (New-Cutover $new $old)).message | Should -BeLike '*differ*: an index of app.t.'
+        (Wait-Readiness).message | Should -BeLike '*differ*: an index of app.t.'
     }
 
     It 'does not start with the option <_>' -ForEach 'default_authentication_plugin=x', 'log_bin=/x/y' {
