@@ -8,20 +8,49 @@ function New-PostgresqlDemo {
     New-Demo -Application postgresql -Isolation namespace -TimeoutSeconds 120 -Artifacts "$root/out" -Testbed "pg-$PID"
 }
 
+# A copy creates and flushes thousands of files, so tests without a power cut keep them in memory.
+function Start-PostgresqlFleet {
+    # The default of the functions below. With postgres, a copy has one database less.
+    param([string] $Database = 'shop')
+    $demo.Driver.Database = $Database
+    Start-CutoverFleet -Demo $demo -With @{ DiskMegabytes = 4096 }
+}
+
+function Get-TestDatabase { $demo.Driver['Database'] ?? 'shop' }
+
+# A copy logs in very often. This stores the superuser's password with one round of SCRAM instead of 4,096.
+function Set-QuickLogin {
+    param([version[]] $Version = ('1.0', '2.0'))
+    $salt = [guid]::NewGuid().ToByteArray()
+    $key = [Security.Cryptography.Rfc2898DeriveBytes]::Pbkdf2([string]$demo.Driver.Password, $salt, 1, 'SHA256', 32)
+    $client, $server = 'Client Key', 'Server Key' |
+        ForEach-Object { , [Security.Cryptography.HMACSHA256]::HashData($key, [Text.Encoding]::ASCII.GetBytes($_)) }
+    $parts = $salt, [Security.Cryptography.SHA256]::HashData([byte[]]$client), $server |
+        ForEach-Object { [Convert]::ToBase64String([byte[]]$_) }
+    $secret = 'SCRAM-SHA-256$1:{0}${1}:{2}' -f $parts
+    foreach ($each in $Version) { Invoke-UnfencedSql $each "ALTER ROLE postgres PASSWORD '$secret'" -Database postgres }
+}
+
 function Invoke-Sql {
-    param([string[]] $Command, [string] $Database = 'shop')
+    param([string[]] $Command, [string] $Database = (Get-TestDatabase))
     $arguments = @('-XAtq', '--set=ON_ERROR_STOP=1') + ($Command -replace '^', '--command=')
     Invoke-PostgresqlClient -Demo $demo -Database $Database -Program psql -ArgumentList $arguments
 }
 
 # Runs SQL inside a version's guest, which also reaches a version that is not active.
 function Invoke-GuestSql {
-    param([version] $Version, [string[]] $Command, [string] $Database = 'shop', [string] $Route = '/tmp/postgresql')
+    param([version] $Version, [string[]] $Command, [string] $Database = (Get-TestDatabase), [string] $Route = '/tmp/postgresql')
     $script = 'PGPASSWORD=$POSTGRES_PASSWORD psql -XAtq -v ON_ERROR_STOP=1 -h "$0" "$1" 2>&1 || echo FAILED'
     $guest = @{ Application = 'postgresql'; Version = $Version; Node = $demo.VmNodes; ErrorAction = 'Stop' }
     $output = @(Invoke-VmGuest @guest -Command sh, -c, $script, $Route, $Database -InputLine ($Command -replace '$', ';'))
     if ($output -contains 'FAILED') { throw "$output" }
     $output
+}
+
+# Writes to a version even if it is not active.
+function Invoke-UnfencedSql {
+    param([version] $Version, [string[]] $Command, [string] $Database = (Get-TestDatabase))
+    Invoke-GuestSql $Version (@('SET default_transaction_read_only = off', 'SET synchronous_commit = local') + $Command) $Database
 }
 
 # Makes a release of the recipe without PgBouncer. Major version 1 runs the older PostgreSQL, and the others the newer one.
@@ -51,7 +80,7 @@ function Restart-Postgresql {
 # With inject.sh as the pause hook, the source runs $DuringCopy after the pre-copy.
 function Switch-Postgresql {
     param([version] $Version, [string] $DuringCopy = 'SELECT')
-    $null = Set-AppSetting postgresql TEST_SQL $DuringCopy -Node $demo.VmNodes
+    $null = Set-AppSetting postgresql TEST_SQL $DuringCopy -Node $demo.VmNodes -WarningAction Ignore
     $null = Switch-AppVersion postgresql $Version -Node $demo.VmNodes -MaxPause 0:03:00 -ErrorAction Stop -WarningAction Ignore
     (Get-AppTraffic -Application postgresql -Node $demo.VmNodes).Active | Should -Be $Version
 }
@@ -68,9 +97,15 @@ function Wait-RollbackReady {
     }
 }
 
+function Get-RollbackWarning {
+    $undo = @{ Node = $demo.VmNodes; Force = $true; WhatIf = $true; ErrorAction = 'Stop'; WarningVariable = 'warnings' }
+    $null = Undo-AppUpgrade postgresql 2.0 @undo -MaxPause 0:03:00 -WarningAction SilentlyContinue
+    "$warnings"
+}
+
 # Returns a checksum of each table, and the value of each sequence.
 function Get-Contents {
-    param([string] $Database = 'shop')
+    param([string] $Database = (Get-TestDatabase))
     Invoke-Sql "\include '$PSScriptRoot/contents.sql'" -Database $Database
 }
 
