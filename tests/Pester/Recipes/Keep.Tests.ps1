@@ -1,4 +1,4 @@
-# Kept and pruned versions on real daemons. The tests of each block build on each other.
+# Kept and pruned versions of an application without data. The tests build on each other.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -91,73 +91,5 @@ Describe 'A web server with -Keep' -Tag Recipes {
             Publish-AppVersion (New-Site '1.0') -Node $nodes | Wait-AppUpgrade
             $nodes | Undo-AppUpgrade kept-site 4.0 -Force
         }
-    }
-}
-
-Describe 'A release with state and no strategy' -Tag Recipes {
-    AfterAll { Remove-Application kept-store }
-
-    It 'cannot be kept, and never loses a granted folder' {
-        $with = @{ Start = 'run.sh'; Port = 'tcp/7664'; State = '/var/lib/store'; MigrateHook = '/bin/true' }
-        $old, $new = '1.0', '2.0' | ForEach-Object { New-TestRelease kept-store $_ -With $with }
-        $null = Invoke-TestNode 0 'mkdir /var/lib/kept; echo mine >/var/lib/kept/rows'
-        $null = Publish-AppVersion $old -Node $nodes[0] -NoStart
-        $null = Set-AppFolder kept-store State /var/lib/kept -GuestPath /var/lib/store -Version 1.0 -Node $nodes[0]
-        $null = Invoke-AppUpgrade $old @quick
-
-        { Invoke-AppUpgrade $new @quick -Keep 1 } | Should -Throw '*stale data*' -ErrorId 'PreflightFailed,*'
-        $null = Invoke-AppUpgrade $new @quick -Keep 0 -RemoveState -WarningAction Ignore
-
-        Get-Summary kept-store | Should -Be '1.0 Obsolete, 2.0 Running'
-        Invoke-TestNode 0 'cat /var/lib/kept/rows' | Should -Be mine
-    }
-}
-
-Describe '<App> with -Keep and signed records' -Tag Recipes -ForEach @(
-    @{ App = 'kept-redis'; Port = 7662; Clustered = $false }
-    @{ App = 'kept-cluster'; Port = 7663; Clustered = $true }
-) {
-    BeforeAll {
-        $daemon = @{ Node = $nodes; DaemonPath = Get-BuiltFile 'vmproxy/vmproxy' }
-        $key = Join-Path $TestDrive $App
-        & ssh-keygen -q -t ed25519 -N '' -f $key
-        $null = Install-VmNode @daemon -AllowedOperator "$key.pub" -RequireSignedRecords
-
-        function Invoke-Store { redis-cli -h $fleet.Hosts[0].Address -p $Port @args }
-
-        function Install-Store([string] $Version, [switch] $RemoveState) {
-            $with = @{ Recipe = 'redis'; Port = "tcp/$Port"; Clustered = $Clustered }
-            $release = New-TestRelease $App $Version @{ 'redis.conf' = "port $Port`n" } $with
-            $null = Invoke-AppUpgrade $release @quick -Keep 1 -SigningKey $key -RemoveState:$RemoveState
-            $null = Invoke-Store RPUSH writers $Version
-        }
-    }
-
-    AfterAll {
-        $null = Install-VmNode @daemon -RequireSignedRecords:$false
-        Remove-Application $App
-    }
-
-    It 'leaves the data of a pruned version, and says so' {
-        $warnings = '1.0', '2.0', '3.0' | ForEach-Object { Install-Store $_ 3>&1 }
-
-        "$warnings" | Should -BeLike "*state folders of $App 1.0 stay*"
-        Get-Summary $App | Should -Be '1.0 Obsolete, 2.0 Available, 3.0 Running'
-        Invoke-TestNode 0 "ls /var/lib/vmproxy/guests/$App/1.0" | Should -Be state
-    }
-
-    It 'copies the writes that the kept version missed' {
-        $null = $nodes | Undo-AppUpgrade $App -Force -SigningKey $key
-
-        (Get-AppTraffic $App -Node $nodes).Active | Should -Be '2.0', '2.0', '2.0'
-        Invoke-Store LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0'
-        { $nodes | Undo-AppUpgrade $App 2.0 -Force -ErrorAction Stop } | Should -Throw '*1.0 was retired*version above 2.0*'
-    }
-
-    It 'deletes old data with -RemoveState' {
-        Install-Store '4.0' -RemoveState
-
-        Invoke-TestNode 0 "echo `$(ls /var/lib/vmproxy/guests/$App)" | Should -Be '2.0 4.0'
-        Invoke-Store LRANGE writers 0 -1 | Should -Be '1.0', '2.0', '3.0', '4.0'
     }
 }

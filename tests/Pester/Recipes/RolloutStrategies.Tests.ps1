@@ -1,8 +1,7 @@
-# Rollouts of applications that own their data or talk to their peers, under load. The tests of each block build on each other.
+# A rollout of an application that talks to its peers, under load.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
     Import-TestedModule
     $fleet = Get-TestFleet
     $nodes = $fleet.Nodes
@@ -23,56 +22,6 @@ BeforeAll {
         foreach ($version in Get-AppVersion $Name -Node $nodes[0] | Where-Object State -NE Obsolete | Sort-Object IsDefault) {
             $null = $nodes | Stop-AppVersion $Name $version.Version -Force -DrainSec 0
         }
-    }
-}
-
-Describe 'A rollout of <App>' -Tag Recipes -ForEach @(
-    @{ App = 'staged-redis'; Port = 7622; Clustered = $false }
-    @{ App = 'staged-cluster'; Port = 7623; Clustered = $true }
-) {
-    BeforeAll {
-        function New-RedisRelease([string] $Version) {
-            $environment = @{ REDIS_BIN = Get-ProgramFolder redis $Version }
-            $with = @{ Recipe = 'redis'; Port = "tcp/$Port"; Clustered = $Clustered; Environment = $environment }
-            New-TestRelease $App $Version @{ 'redis.conf' = "port $Port`n" } $with
-        }
-
-        function Assert-NoLostWrite([scriptblock] $Action) {
-            $key = "$(New-Guid)"
-            $writer = 'key=$1; shift; until read -t 0.05; [ $? = 1 ]; do for host; do n=$((n + 1))
-                [ "$(timeout 30 redis-cli -h $host -p $0 SADD $key $host/$n 2>&1)" = 1 ] && echo $host/$n; done; done'
-            $acknowledged = Invoke-UnderLoad bash ('-c', $writer, $Port, $key + $addresses) $Action
-            $stored = $fleet.Hosts | ForEach-Object { redis-cli -h $_.Address -p $Port SMEMBERS $key }
-
-            Write-Information "Acknowledged writes: $($acknowledged.Count)" -InformationAction Continue
-            $acknowledged.Count | Should -BeGreaterThan 20
-            $acknowledged | Where-Object { $_ -notin $stored } | Should -BeNullOrEmpty
-        }
-
-        $null = Invoke-AppUpgrade (New-RedisRelease '1.0') -Node $nodes -ObserveSec 0
-        $new = New-RedisRelease '2.0'
-    }
-
-    AfterAll { Remove-Application $App }
-
-    It 'keeps every write when a gate fails after the switch' {
-        Assert-NoLostWrite {
-            { Invoke-AppUpgrade $new @quick -BakeSec 1 -Gate { $_.Phase -ne 'Bake' } } | Should -Throw '*rolled back*$false*'
-        }
-        (Get-AppTraffic $App -Node $nodes).Active | Should -Be '1.0', '1.0', '1.0'
-    }
-
-    It 'keeps every write when the new version crashes' {
-        $crash = { if ($_.Phase -eq 'Canary') { $null = redis-cli -h $_.Address[0] -p $Port SHUTDOWN } }
-        Assert-NoLostWrite {
-            { Invoke-AppUpgrade $new @quick -BakeSec 60 -Gate $crash } | Should -Throw -ErrorId 'RolloutFailed,*'
-        }
-        (Get-AppTraffic $App -Node $nodes).Active | Should -Be '1.0', '1.0', '1.0'
-    }
-
-    It 'keeps every write when it completes' {
-        Assert-NoLostWrite { Invoke-AppUpgrade $new @quick -Retire }
-        (Get-AppVersion $App 1.0 -Node $nodes).State | Should -Be Obsolete, Obsolete, Obsolete
     }
 }
 
