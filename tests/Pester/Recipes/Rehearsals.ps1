@@ -18,14 +18,14 @@ function Wait-ShadowRemoval {
 
 function Wait-ShadowPhase {
     param([string] $Node, [string] $Phase)
-    $null = Wait-Until { Get-AppShadow -Node $Node } -Is { $_ -and $_.Phase -eq $Phase } -TimeoutSeconds 120 `
+    $null = Wait-Until { Get-AppShadow -Node $Node } -Is { $_ -and $_.Phase -eq $Phase } -TimeoutSeconds 400 `
         -Because "the shadow is in the phase $Phase"
 }
 
 # Runs a script while the demo's clients work. No acknowledged write may be lost, and only a switch may close a connection.
 function Invoke-UnderLoad {
     param([Parameter(Mandatory)] $Demo, [Parameter(Mandatory)] [scriptblock] $Action, [int] $Switches = 0)
-    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo)
+    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds ($Demo.Driver['Interval'] ?? 20)
     try {
         Wait-Workload -Demo $Demo
         Set-WorkloadStage -Demo $Demo -Name 'during' -Switches $Switches

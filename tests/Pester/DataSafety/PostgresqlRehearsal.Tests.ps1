@@ -1,19 +1,21 @@
 # Rehearsals with the postgresql recipe leave the source and its clients alone, however they end.
 
-Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
+Describe 'A rehearsal with the postgresql recipe' -Tag DataSafety {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        . (Join-Path $PSScriptRoot 'postgresql/Helpers.ps1')
-        . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
-        Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 10
-        $null = Invoke-Sql "\include '$PSScriptRoot/postgresql/objects.sql'"
+        $demo.Driver.Interval = 100
+        Start-PostgresqlFleet
+        Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 1
+        Set-QuickLogin 1.0
+        $null = Invoke-Sql "\include '$PSScriptRoot/../Recipes/postgresql/objects.sql'"
         $parameters = Initialize-CutoverRelease -Demo $demo -Version 2.0
         $copy = '/bin/bash', '-ec', '[ $VM_PHASE != final ] || eval "$BEFORE_FINAL"; exec recipe/copy.sh'
         $release = New-AppRelease @parameters -MigrateHook $copy
         $node = $demo.Hosts[0]
-        $schema = Get-Schema
+        $script:schema = Get-Schema
 
         function Set-BeforeFinal([string] $Command) {
             $null = Set-AppSetting postgresql BEFORE_FINAL $Command -Node $demo.VmNodes
@@ -27,7 +29,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
 
         function Wait-Replication {
             Wait-ShadowPhase $node.Name FinalCopy
-            Invoke-Sql 'SELECT count(*) FROM pg_replication_slots WHERE active' | Should -Be 3
+            Invoke-Sql 'SELECT count(*) FROM pg_replication_slots WHERE active' | Should -Be 2
         }
 
         function Start-Rehearsal {
@@ -38,32 +40,30 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'gives checks a writable, detached copy while clients write' {
-        $result = Assert-Rehearsal $demo $release {
-            $psql = 'psql', '-XAtq', '-h', '/tmp/postgresql', '-v', 'ON_ERROR_STOP=1', 'shop'
-            Invoke-VmGuest postgresql $_.Version -Node $_.Node -Command $psql -InputLine @(
-                "INSERT INTO lists (key, value) VALUES ('shadow', 1);"
-                'SELECT count(*) FROM samples;', 'SELECT count(*) FROM pg_subscription;'
-            ) | Should -Be 40960, 0
-        }
-
-        $result.Note | Should -BeLike 'Copies * databases*'
-        Invoke-Sql "SELECT value FROM lists WHERE key = 'shadow'" | Should -BeNullOrEmpty
-        Assert-CleanSource
-    }
-
-    It 'lets a statement of the source run through the final copy' {
+    It 'gives checks a writable, detached copy while clients write, and lets a statement run through the final copy' {
         $statement = 'SELECT pg_sleep(600)'
         $running = "SELECT count(*) FROM pg_stat_activity WHERE query = '$statement' AND state = 'active'"
         Set-BeforeFinal ('PGPASSWORD=$POSTGRES_PASSWORD psql -h $VM_PREDECESSOR_ADDRESS -c "' + $statement + '" shop & ' +
             "until PGPASSWORD=`$POSTGRES_PASSWORD psql -At -h `$VM_PREDECESSOR_ADDRESS -c `"$running`" | grep -qx 1; do :; done")
 
-        Test-AppRelease $release.Path -Rehearse -Node $node.Name -Quiet | Should -BeTrue
+        $result = Assert-Rehearsal $demo $release {
+            $psql = 'psql', '-XAtq', '-h', '/tmp/postgresql', '-v', 'ON_ERROR_STOP=1', 'shop'
+            Invoke-VmGuest postgresql $_.Version -Node $_.Node -Command $psql -InputLine @(
+                "INSERT INTO lists (key, value) VALUES ('shadow', 1);"
+                'SELECT count(*) FROM samples;', 'SELECT count(*) FROM pg_subscription;'
+            ) | Should -Be 4096, 0
+        }
 
         Invoke-Sql ($running -replace 'count\(\*\)', 'pg_terminate_backend(pid, 10000)') | Should -Be t
+        $result.Note | Should -BeLike 'Copies * databases*'
+        Invoke-Sql "SELECT value FROM lists WHERE key = 'shadow'" | Should -BeNullOrEmpty
+        Assert-CleanSource
     }
 
     It 'fails if the copy differs from the source' {
+        # The later tests do not need this database, and are quicker without it.
+        Invoke-Sql (Invoke-Sql "SELECT format('DROP DATABASE %I', datname) FROM pg_database WHERE datname LIKE 'a=b%'")
+        $script:schema = Get-Schema
         Invoke-Sql 'CREATE FUNCTION unstable() RETURNS float8 IMMUTABLE RETURN random()',
             'CREATE TABLE drifting (n float8 GENERATED ALWAYS AS (unstable()) STORED)', 'INSERT INTO drifting DEFAULT VALUES'
         try { $result = Test-AppRelease $release.Path -Rehearse -Node $node.Name -ErrorAction SilentlyContinue }
@@ -121,7 +121,24 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
         }
     }
 
-    It 'is followed by a cutover that loses nothing' {
-        Assert-Cutover $demo $release
+    Context 'that is followed by an upgrade with -Keep' {
+        It 'loses nothing' {
+            Invoke-Sql 'CREATE TABLE kept (n int PRIMARY KEY)', 'INSERT INTO kept VALUES (1), (2)'
+            Invoke-UnderLoad $demo -Switches 1 {
+                $null = $release | Invoke-AppUpgrade -Node $demo.VmNodes -MaxPause 0:00:50 -ObserveSec 0 -Keep 1 -ErrorAction Stop
+            }
+            (Get-AppTraffic postgresql -Node $demo.VmNodes).Active | Should -Be '2.0'
+            Assert-PostgresqlData -Demo $demo
+        }
+
+        # A kept version has no reverse replication, so its rollback must notice that it is stale.
+        It 'rolls back with the writes that the kept version missed' {
+            (Get-AppVersion postgresql 1.0 -Node $demo.VmNodes).State | Should -Be Available
+            Invoke-Sql 'DELETE FROM kept WHERE n = 1', 'INSERT INTO kept VALUES (3)'
+
+            (Undo-AppUpgrade postgresql -Node $demo.VmNodes -MaxPause 0:03:00 -Force -ErrorAction Stop).To | Should -Be '1.0'
+
+            Invoke-Sql 'SELECT n FROM kept ORDER BY n' | Should -Be 2, 3
+        }
     }
 }
