@@ -7,6 +7,10 @@ function Start-MysqlHost {
             NUMBER = $number; LITERAL = $Demo.Driver.Literal; PROGRAMS = Get-DemoProgram -Demo $Demo -Version 1.0
             CONFIG = Get-Content (Join-Path $PSScriptRoot 'my.cnf') -Raw
         }
+        # Initializing a data directory takes seconds, so the next host gets this one's.
+        $empty = Join-Path $Demo.Hosts[$number - 1].Folder 'tmp/mysql-empty.tar'
+        if ($number -lt $Demo.Nodes) { Move-Item $empty (Join-Path $Demo.Hosts[$number].Folder 'tmp') }
+        else { Remove-Item $empty }
     }
     Initialize-MysqlService -Demo $Demo
     'mysql'

@@ -2,7 +2,7 @@
 
 function Start-MysqlReplicasHost {
     param([pscustomobject] $Demo)
-    $n1, $n2, $n3 = $Demo.Hosts
+    $n1, $n2 = $Demo.Hosts[0, 1]
     $Demo.Driver.Primary = $n1
     Start-MysqlHost -Demo $Demo
     Invoke-MysqlQuery -Demo $Demo -Query "CREATE USER replicator IDENTIFIED BY $($Demo.Driver.Literal);
@@ -10,7 +10,7 @@ function Start-MysqlReplicasHost {
     Invoke-MysqlQuery -Demo $Demo -Node $Demo.Hosts -Query "INSTALL PLUGIN rpl_semi_sync_source SONAME 'semisync_source.so';
         INSTALL PLUGIN rpl_semi_sync_replica SONAME 'semisync_replica.so'; SET PERSIST rpl_semi_sync_source_timeout = 3600000"
     Invoke-MysqlQuery -Demo $Demo -Node $n2 -Query 'SET PERSIST rpl_semi_sync_replica_enabled = ON'
-    Connect-MysqlReplica -Demo $Demo -Node $n2, $n3 -Primary $n1
+    Connect-MysqlReplica -Demo $Demo -Node ($Demo.Hosts | Select-Object -Skip 1) -Primary $n1
     Invoke-MysqlQuery -Demo $Demo -Query 'SET PERSIST rpl_semi_sync_source_enabled = ON'
 }
 
@@ -42,7 +42,8 @@ function Assert-MysqlReplicasSwitch {
 
 function Assert-MysqlReplicasHost {
     param([pscustomobject] $Demo, [version] $Version)
-    $primary, $replicas = $Demo.Hosts | Select-Object -Skip $Demo.Hosts.IndexOf($Demo.Driver.Primary)
+    $primary = $Demo.Driver.Primary
+    $replicas = @($Demo.Hosts | Where-Object Name -NotIn $primary.Name, $Demo.Driver['Lost'])
     Assert-MysqlHost -Demo $Demo -Version $Version -Node (@($primary) + $replicas)
     foreach ($node in $replicas) {
         Wait-MysqlReplica -Demo $Demo -Node $node -Primary $primary
@@ -64,6 +65,7 @@ function Invoke-MysqlReplicasFailover {
     param([pscustomobject] $Demo)
     $n2, $n3 = $Demo.Hosts[1, 2]
     Stop-DemoNode -Demo $Demo -Index 0
+    $Demo.Driver.Lost = $Demo.Hosts[0].Name
     Write-Done -Demo $Demo 'The primary n1 has lost power'
     # Otherwise the semi-synchronous plugin waits for the dead primary.
     Invoke-MysqlQuery -Demo $Demo -Node $n2, $n3 -Query 'SET GLOBAL replica_net_timeout = 1; STOP REPLICA IO_THREAD;

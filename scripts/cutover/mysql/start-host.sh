@@ -13,8 +13,14 @@ mysqlx = OFF
 ${CONFIG:?}
 CONFIG
 server=("${PROGRAMS:?}/mysqld" --defaults-file=/etc/mysql-demo.cnf)
-runuser -u mysql -- "${server[@]}" --initialize-insecure --innodb-flush-method=nosync --innodb-doublewrite=OFF \
-    --performance-schema=OFF 2>&1
+if [[ -f /tmp/mysql-empty.tar ]]; then
+    runuser -u mysql -- tar -xC /var/lib/mysql </tmp/mysql-empty.tar
+else
+    runuser -u mysql -- "${server[@]}" --initialize-insecure --innodb-flush-method=nosync --innodb-doublewrite=OFF \
+        --performance-schema=OFF 2>&1
+    # Each server generates its own UUID and keys.
+    tar -cf /tmp/mysql-empty.tar -C /var/lib/mysql --exclude auto.cnf --exclude '*.pem' .
+fi
 printf '%s\n' '[Service]' User=mysql RuntimeDirectory=mysqld "ExecStart=${server[*]}" '[Install]' WantedBy=multi-user.target \
     >/etc/systemd/system/mysql.service
 systemctl daemon-reload

@@ -1,4 +1,4 @@
-# One node with MySQL 8.0 as release 1.0, and 8.4 as 2.0. The functions use the caller's $demo.
+# Nodes with MySQL 8.0 as release 1.0, and 8.4 as 2.0. The functions use the caller's $demo.
 
 $root = Convert-Path (Join-Path $PSScriptRoot '../../..')
 Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -8,6 +8,13 @@ Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
 
 function New-MysqlDemo {
     New-Demo -Application mysql -Isolation namespace -TimeoutSeconds 300 -Artifacts "$root/out" -Testbed "mysql-$PID"
+}
+
+# Starts MySQL as a service of each host, and returns its unit. Further hosts are replicas of the first.
+function Start-MysqlHostFleet([int] $Nodes = 1) {
+    $demo.Nodes, $demo.Driver.Topology, $demo.Driver.Imports = $Nodes, ($Nodes -gt 1 ? 'replicas' : ''), $true
+    Start-CutoverFleet -Demo $demo -With @{ Systemd = $true }
+    Start-HostService -Demo $demo -Megabytes 1
 }
 
 # The pause hook runs the settings TEST_TARGET_SQL and TEST_SOURCE_SQL after the pre-copy.
