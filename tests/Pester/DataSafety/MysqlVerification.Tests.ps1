@@ -1,5 +1,6 @@
-# A difference between the versions is repaired or stops the switch, and writes alone raise no alarm. The tests continue each
-# other. VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to 25 share a switch, each with a table of its own.
+# One server, from its import to its export. A difference between the versions is repaired or stops the switch, and writes alone
+# raise no alarm. The tests continue each other. The demo's steps check the data and the settings, and resume the clients.
+# VM_SEED is the first seed, and VM_SEED_COUNT the number of seeds. Up to 25 share a switch, each with a table of its own.
 
 BeforeDiscovery {
     $noMysql = -not (Get-Command micromamba -ErrorAction Ignore)
@@ -16,12 +17,13 @@ BeforeDiscovery {
         }
 }
 
-Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
+Describe 'The mysql recipe and its verifier on one node' -Tag DataSafety -Skip:$noMysql {
     BeforeAll {
         . "$PSScriptRoot/../Recipes/MysqlFleet.ps1"
         . "$PSScriptRoot/MysqlPlantings.ps1"
         $demo = New-MysqlDemo
-        $on = Start-MysqlFleet
+        $unit = Start-MysqlHostFleet
+        $on = @{ Application = 'mysql'; Node = $demo.VmNodes; ErrorAction = 'Stop' }
         Invoke-Sql $busySchema
         Invoke-Sql 'CREATE SCHEMA app; USE app; CREATE TABLE gone (n int); CREATE VIEW broken AS TABLE gone; DROP TABLE gone;
             CREATE TABLE places (rate float NOT NULL DEFAULT 1.2345678, p point NOT NULL SRID 0, SPATIAL KEY (p))'
@@ -55,6 +57,15 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
 
     AfterAll { Close-Demo -Demo $demo }
 
+    It 'imports the server under load, and starts 8.4 beside it' {
+        Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds 80
+        Wait-Workload -Demo $demo
+        $null = Import-HostService -Demo $demo -Unit $unit
+        Suspend-Workload -Demo $demo
+        $script:release = New-InjectingRelease
+        Publish-StandbyRelease -Demo $demo -Release $release
+    }
+
     It 'warns before the upgrade of a view that would stop a full rollback' {
         "$(Switch-AppVersion @on -Version 2.0 -WhatIf 3>&1 6>$null)" | Should -BeLike '*rollback*app.broken, app.orphan. Drop*'
     }
@@ -71,12 +82,15 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
     }
 
     It 'upgrades under load, keeps FLOAT defaults, and says what it has compared' {
+        Set-WorkloadStage -Demo $demo -Name forward -Switches 1
         $result = Invoke-WithWriter { Switch-Mysql 2.0 }
+        $null = Complete-DemoSwitch -Demo $demo -Stage forward -Version 2.0
+        Suspend-Workload -Demo $demo -Disconnect
         $result.Verification.Phase | Should -Be precopy, verify
         # Before the pause, the latest writes to tables without a key are in doubt.
         $result.Verification[0].Coverage | Should -BeGreaterOrEqual 0.999
         $result.Verification[1].Coverage | Should -Be 1
-        $result.Verification[0].Objects | Should -Be 7
+        $result.Verification[0].Objects | Should -Be 11
         $result.Verification.Differences + $result.Verification.Repaired | Should -BeNullOrEmpty
         Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
         Invoke-Sql 'DROP VIEW app.broken, app.orphan'
@@ -89,7 +103,7 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
         $records | Should -HaveCount $Count
         $records.Differences | Should -BeNullOrEmpty
         $records.Coverage | Should -BeGreaterOrEqual 0.999
-        $records.Objects | Select-Object -Unique | Should -Be 7
+        $records.Objects | Select-Object -Unique | Should -Be 11
         [int](Invoke-Sql $writes) | Should -BeGreaterThan ($before + $Count)
     }
 
@@ -126,7 +140,12 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
                 if ($onSource) { $null = Remove-AppSetting @on -Name TEST_SOURCE_SQL -Force }
             }
             $expected = Invoke-Sql $read
-            $result = if ($IsUndo) { Undo-AppUpgrade @on -Version 2.0 -Force -MaxPause 0:01:00 -WarningAction Ignore }
+            $result = if ($IsUndo) {
+                Set-WorkloadStage -Demo $demo -Name back -Switches 1
+                Undo-AppUpgrade @on -Version 2.0 -Force -MaxPause 0:01:00 -WarningAction Ignore
+                $null = Complete-DemoSwitch -Demo $demo -Stage back -Version 1.0
+                Suspend-Workload -Demo $demo
+            }
             else {
                 # A copy that waits is not replaced. The difference stops its switch, unless the follow hook has aborted it.
                 try { Switch-Mysql $To }
@@ -148,6 +167,21 @@ Describe 'The verifier of the mysql recipe' -Tag DataSafety -Skip:$noMysql {
             $result.Verification.Repaired | Should -HaveCount ($Seeds.Count + $IsUndo)
             $actual | Should -BeExactly $expected
             Invoke-Sql $defaults | Should -Be '1.2345677614212036', '1.2345677614212036'
+        }
+    }
+
+    Context 'after Undo-AppUpgrade' -Skip:($true -notin $batches.IsUndo) {
+        It 'upgrades to the same release again' {
+            Invoke-Sql 'DROP SCHEMA plant'
+            $null = Invoke-DemoUpgrade -Demo $demo -Stage 'forward again' -Release $release
+        }
+
+        It 'reboots, exports 8.4, and serves without the daemon' {
+            (Export-HostService -Demo $demo -Unit $unit).Handover | Should -Be export
+        }
+
+        It 'has kept every acknowledged write' {
+            Assert-History -Report (Complete-Workload -Demo $demo)
         }
     }
 }

@@ -17,12 +17,13 @@ function Start-MysqlHostFleet([int] $Nodes = 1) {
     Start-HostService -Demo $demo -Megabytes 1
 }
 
-# The pause hook runs the settings TEST_TARGET_SQL and TEST_SOURCE_SQL after the pre-copy.
-function Start-MysqlFleet {
-    $null = Start-CutoverFleet -Demo $demo
-    $releases = foreach ($version in '1.0', '2.0') {
-        $parameters = Initialize-CutoverRelease -Demo $demo -Version $version
-        Set-Content "$($parameters.Path)/inject.sh" @'
+# Release 2.0 of an imported server. Its pause hook runs the settings TEST_TARGET_SQL and TEST_SOURCE_SQL after the pre-copy.
+function New-InjectingRelease {
+    $secret = [Net.NetworkCredential]::new('', $demo.Driver.Password).SecurePassword
+    $null = Set-AppSetting mysql MYSQL_ROOT_PASSWORD -Secret $secret -Node $demo.VmNodes
+    $null = New-ReleaseAfterImport -Demo $demo
+    $parameters = Initialize-CutoverRelease -Demo $demo -Version 2.0
+    Set-Content "$($parameters.Path)/inject.sh" @'
 #!/bin/bash -e
 run() { [[ -z $2 ]] || MYSQL_PWD=$MYSQL_ROOT_PASSWORD "$MYSQL_BIN/mysql" --no-defaults -uroot -h "$1" -e "$2"; }
 hosts=(127.0.0.1 "$VM_PREDECESSOR_ADDRESS")
@@ -30,11 +31,15 @@ hosts=(127.0.0.1 "$VM_PREDECESSOR_ADDRESS")
 run "${hosts[0]}" "${TEST_TARGET_SQL:-}"
 run "${hosts[1]}" "${TEST_SOURCE_SQL:-}"
 '@
-        chmod +x "$($parameters.Path)/inject.sh"
-        New-AppRelease @parameters -PauseHook inject.sh
-    }
-    $null = Publish-DemoRelease -Demo $demo -Release $releases[0]
-    $null = Publish-StandbyRelease -Demo $demo -Release $releases[1]
+    chmod +x "$($parameters.Path)/inject.sh"
+    New-AppRelease @parameters -PauseHook inject.sh -MaxPause 0:01:00 -Force
+}
+
+# Starts both releases on one node, without an import.
+function Start-MysqlFleet {
+    $null = Start-CutoverFleet -Demo $demo
+    $null = Publish-DemoRelease -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0)
+    $null = Publish-StandbyRelease -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 2.0)
     @{ Application = 'mysql'; Node = $demo.VmNodes; ErrorAction = 'Stop' }
 }
 
@@ -42,8 +47,9 @@ function Invoke-Sql([string] $Query) { Invoke-MysqlQuery -Demo $demo -Query $Que
 
 # Also reaches a version that is not active.
 function Invoke-GuestSql([version] $Version, [string] $Query) {
-    $client = 'MYSQL_PWD=$MYSQL_ROOT_PASSWORD "$MYSQL_BIN/mysql" --no-defaults -NB -uroot -S /tmp/mysql.sock 2>&1 || echo FAILED'
-    $output = @(Invoke-VmGuest mysql $Version -Node $demo.VmNodes -Command sh, -c, $client -InputLine $Query -ErrorAction Stop)
+    $client = 'MYSQL_PWD=$1 "$0" --no-defaults -NB -uroot -h 127.0.0.1 2>&1 || echo FAILED'
+    $command = 'sh', '-c', $client, $demo.Driver.Client, $demo.Driver.Password
+    $output = @(Invoke-VmGuest mysql $Version -Node $demo.VmNodes -Command $command -InputLine $Query -ErrorAction Stop)
     if ($output -contains 'FAILED') { throw "$output" }
     $output
 }

@@ -1,4 +1,4 @@
-# The mysql recipe on one node.
+# The mysql recipe on one node. The demo repeats the steps of MysqlVerification under a heavier load.
 
 BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
 
