@@ -33,8 +33,10 @@ function Get-ProgramFolder {
     $servers[0].DirectoryName
 }
 
+# A test can choose the folders, in Driver.Programs.
 function Get-DemoProgram {
     param([pscustomobject] $Demo, [version] $Version)
+    if ($Demo.Driver['Programs']) { return $Demo.Driver.Programs["$Version"] }
     Get-ProgramFolder -Application $Demo.Application -Version $Version -Topology $Demo.Driver['Topology']
 }
 

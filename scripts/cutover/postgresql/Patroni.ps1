@@ -4,10 +4,11 @@ function Start-PostgresqlPatroniHost {
     param([pscustomobject] $Demo)
     $Demo.Driver.Primary = $Demo.Hosts[0]
     foreach ($step in 'store', 'member') {
-        foreach ($number in 1..3) {
+        foreach ($number in 1..$Demo.Nodes) {
             $null = Invoke-HostScript $Demo.Hosts[$number - 1] (Join-Path $PSScriptRoot 'start-patroni.sh') @{
                 STEP = $step; NAME = "n$number"; ADDRESSES = "$($Demo.Hosts | ForEach-Object Address)"
                 PASSWORD = $Demo.Driver.Password; PROGRAMS = Get-DemoProgram -Demo $Demo -Version 1.0
+                TTL = $Demo.Driver['LeaderTtl'] ?? 30
             }
         }
     }
@@ -23,7 +24,7 @@ function Get-PostgresqlPatroniRelease {
 
 function Get-PostgresqlPatroniEndpoint {
     param([pscustomobject] $Demo)
-    @{ address = $Demo.Hosts[2].Address; port = 5000; store = 'cluster'; options = @{ password = $Demo.Driver.Password } }
+    @{ address = $Demo.Hosts[-1].Address; port = 5000; store = 'cluster'; options = @{ password = $Demo.Driver.Password } }
 }
 
 function Invoke-PostgresqlPatroniFailover {
