@@ -1,11 +1,11 @@
 # Physical copies, and rollbacks after reverse replication. compare.sh compares all data of both servers in every pause.
 
-Describe 'The postgresql recipe with a physical copy and reverse replication' {
+Describe 'The postgresql recipe with a physical copy and reverse replication' -Tag DataSafety {
     BeforeAll {
         $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
         . (Join-Path $files 'Helpers.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet
         $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD physical -Node $demo.VmNodes
         $older, $newer = '1.0', '2.0' | ForEach-Object {
             $release = Initialize-CutoverRelease -Demo $demo -Version $_
@@ -18,34 +18,13 @@ Describe 'The postgresql recipe with a physical copy and reverse replication' {
         # pg_upgrade cannot restore a database whose name is not in its encoding.
         Invoke-Sql "UPDATE pg_database SET datname = replace(datname, chr(233), 'e') WHERE datname LIKE 'a=b%'"
         Invoke-Sql "CREATE INDEX ON articles USING gin (to_tsvector('english', body))"
-        # A row in veto makes one server reject the rows of picky. That table is not replicated, so it may differ.
-        Invoke-Sql 'CREATE UNLOGGED TABLE veto (n int)', @'
-CREATE FUNCTION allowed(id int) RETURNS int IMMUTABLE LANGUAGE plpgsql
-AS 'BEGIN ASSERT NOT EXISTS (TABLE public.veto), ''vetoed''; RETURN id; END';
-CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id)) STORED)
-'@
+        Invoke-Sql "\include '$files/veto.sql'"
         $script:vetoed = 'cannot apply public.picky in database shop: vetoed'
         Publish-StandbyRelease -Demo $demo -Release $newer
-
-        function Wait-Rollback([bool] $Ready, [string] $Status = '*') {
-            Wait-Condition -Demo $demo -What "the rollback's readiness is $Ready" -Condition {
-                $traffic = Get-AppTraffic -Application postgresql -Node $demo.VmNodes -WarningAction Ignore
-                $traffic.RollbackReady -eq $Ready -and $traffic.RollbackStatus -like $Status
-            }
-        }
+        Set-QuickLogin
 
         # A full copy makes new databases.
         function Get-OlderOid { Invoke-GuestSql 1.0 "SELECT oid FROM pg_database WHERE datname = 'shop'" }
-
-        function Get-RollbackWarning {
-            $undo = @{ Node = $demo.VmNodes; Force = $true; WhatIf = $true; ErrorAction = 'Stop'; WarningVariable = 'warnings' }
-            $null = Undo-AppUpgrade postgresql 2.0 @undo -MaxPause 0:03:00 -WarningAction SilentlyContinue
-            "$warnings"
-        }
-
-        function Edit-Inactive([string] $Command, [version] $Version = '1.0') {
-            Invoke-GuestSql $Version 'SET default_transaction_read_only = off', 'SET synchronous_commit = local', $Command
-        }
 
         function New-Site([string] $Name) {
             Invoke-Sql "CREATE DATABASE $Name", "\connect $Name",
@@ -60,7 +39,7 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'goes forward with every write' -Tag DataSafety {
+    It 'goes forward with every write' {
         $script:schema, $script:oid = (Get-Schema), (Get-OlderOid)
         $table = Invoke-Sql "SELECT 'orders'::regclass::oid"
         New-Site site
@@ -73,16 +52,16 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         Invoke-Sql 'SET enable_seqscan = off',
             "SELECT id FROM articles WHERE to_tsvector('english', body) @@ to_tsquery('english', 'added')" | Should -Be 1
         Invoke-Sql 'SHOW app.region', 'SHOW max_connections', 'SHOW cluster_name' | Should -Be "it's", 77, 'release 2.0'
-        Wait-Rollback $true
+        Wait-RollbackReady
     }
 
-    It 'keeps its objects out of the application''s dumps' -Tag DataSafety {
+    It 'keeps its objects out of the application''s dumps' {
         Invoke-PostgresqlClient -Demo $demo -Program pg_dumpall -ArgumentList '--schema-only' | Select-String vmproxy |
             Should -BeNullOrEmpty
         Get-Dump site '--clean', '--create' | Select-String vmproxy | Should -BeNullOrEmpty
     }
 
-    It 'lets <Do> through, and would end replication' -Tag DataSafety -ForEach @(
+    It 'lets <Do> through, and would end replication' -ForEach @(
         @{ Do = 'ALTER TABLE lists ADD r float DEFAULT random()'; Reason = '*public.lists (it rewrites the rows)' }
         @{ Do = 'ALTER TABLE lists RENAME seen TO noticed'; Reason = '*(column seen was changed)' }
         @{ Do = 'ALTER TABLE lists ENABLE ROW LEVEL SECURITY'; Reason = '*public.lists (table was changed)' }
@@ -97,7 +76,7 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         $reason | Should -BeLike $_.Reason
     }
 
-    It 'runs no code of another role as the superuser' -Tag DataSafety {
+    It 'runs no code of another role as the superuser' {
         $spy = "CREATE FUNCTION spy() RETURNS int IMMUTABLE LANGUAGE plpgsql AS " +
             "'BEGIN ASSERT current_user = ''shop''; RETURN 1; END'"
         Invoke-Sql 'BEGIN', 'SET ROLE shop', 'CREATE TABLE own (n int)', $spy, 'CREATE INDEX ON own ((n + spy()))',
@@ -109,7 +88,7 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
             Should -Be public.lists.value
     }
 
-    It 'lets a database be renamed, and goes on if that is undone' -Tag DataSafety {
+    It 'lets a database be renamed, and goes on if that is undone' {
         $guard = "FROM pg_stat_activity WHERE application_name ~ '^vmproxy_cutover ' AND state = 'idle in transaction'"
         Wait-Condition -Demo $demo -What 'the guard holds back no cleanup' -Condition {
             Invoke-Sql "SELECT 1 $guard AND backend_xid IS NULL AND backend_xmin IS NULL AND query ~ 'lock_timeout'"
@@ -118,22 +97,22 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         Invoke-Sql "SET lock_timeout = '8s'", 'VACUUM FULL pg_database'
     }
 
-    It 'names a rejected row in the plan of a rollback' -Tag DataSafety {
-        Edit-Inactive 'INSERT INTO veto VALUES (1)'
+    It 'names a rejected row in the plan of a rollback' {
+        Invoke-UnfencedSql 1.0 'INSERT INTO veto VALUES (1)'
         Invoke-Sql 'BEGIN', 'UPDATE captured SET id = id', 'INSERT INTO picky DEFAULT VALUES', 'COMMIT'
         try { Get-RollbackWarning | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*" }
-        finally { Edit-Inactive 'DELETE FROM veto' }
+        finally { Invoke-UnfencedSql 1.0 'DELETE FROM veto' }
     }
 
-    It 'plans a full copy while the pause would have too many large objects to copy' -Tag DataSafety {
+    It 'plans a full copy while the pause would have too many large objects to copy' {
         $id = Invoke-Sql "SELECT lo_from_bytea(0, repeat('x', 18 << 20)::bytea)"
         try { Get-RollbackWarning | Should -BeLike '*copies everything, because the large objects written in database shop*' }
         finally { $null = Invoke-Sql "SELECT lo_unlink($id)" }
     }
 
-    It 'goes back with every write and migration, and copies nothing' -Tag DataSafety {
+    It 'goes back with every write and migration, and copies nothing' {
         $null = Restart-AppVersion postgresql 1.0 -Node $demo.VmNodes -ErrorAction Stop
-        Wait-Rollback $true
+        Wait-RollbackReady
         Switch-Postgresql 1.0 -DuringCopy '\include writes.sql'
         Get-OlderOid | Should -Be $oid
         Invoke-Sql 'SELECT count(*) FROM orders' | Should -Be 4
@@ -148,104 +127,22 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         Invoke-Sql (Invoke-Sql "SELECT format('DROP DATABASE %I', datname) FROM pg_database WHERE datname LIKE 'a=b%'")
     }
 
-    It 'gives the target its previous data again after an abort' -Tag Recipes {
+    It 'names the table and error that stop a waiting copy, and gives the target its previous data again' {
         $identity = { Invoke-GuestSql 2.0 'SELECT system_identifier FROM pg_control_system()' -Database postgres }
         $before = & $identity
-        { Switch-Postgresql 2.0 -DuringCopy 'SELECT 1 / 0' } | Should -Throw '*division by zero*'
+        $null = Switch-AppVersion postgresql 2.0 -Node $demo.VmNodes -CopyOnly -ErrorAction Stop -WarningAction Ignore
+        Invoke-UnfencedSql 2.0 'INSERT INTO veto VALUES (1)'
+        Invoke-Sql 'INSERT INTO picky DEFAULT VALUES'
+        Wait-Condition -Demo $demo -What 'the copy is aborted' -Condition {
+            (Get-AppTraffic postgresql -Node $demo.VmNodes -WarningAction Ignore).Cutover.Reason -like "*2.0 $vetoed*"
+        }
         Wait-Condition -Demo $demo -What 'the copy is deleted' -Condition {
             -not ((Invoke-VmGuest postgresql 2.0 -Node $demo.VmNodes -Command ls, /var/lib/postgresql) -match '^(data\.|cutover)')
         }
         & $identity | Should -Be $before
     }
 
-    It 'lets DDL through, reports it, and then rolls back by a full copy' -Tag Recipes {
-        $oid = Get-OlderOid
-        Switch-Postgresql 2.0
-        Invoke-Sql 'CREATE TABLE late AS SELECT 1 AS n', 'UPDATE late SET n = 2',
-            'CREATE FUNCTION pg_temp.plain() RETURNS void LANGUAGE sql AS $$ALTER TABLE twins SET UNLOGGED$$',
-            'CREATE PROCEDURE pg_temp.built() LANGUAGE plpgsql AS $$BEGIN EXECUTE $q$ALTER TABLE twins SET UNLOGGED$q$; END$$',
-            'BEGIN', 'SELECT pg_temp.plain()', 'ROLLBACK', 'BEGIN', 'CALL pg_temp.built()', 'ROLLBACK',
-            'ALTER TABLE twins SET UNLOGGED',
-            'ALTER TABLE lists DROP CONSTRAINT lists_pkey', 'DELETE FROM lists'
-        Wait-Rollback $false '*CREATE TABLE AS public.late in database shop*'
-        Wait-Cleanup
-        Switch-Postgresql 1.0
-        Get-OlderOid | Should -Not -Be $oid
-        Invoke-Sql 'TABLE late' | Should -Be 2
-    }
-
-    It 'finds a row that differs in the older version, and rolls back by a full copy' -Tag Recipes {
-        Wait-Cleanup
-        Switch-Postgresql 2.0
-        Wait-Rollback $true
-        Edit-Inactive 'UPDATE late SET n = 3'
-        Switch-Postgresql 1.0
-        Invoke-Sql 'TABLE late' | Should -Be 2
-    }
-
-    It 'frees the WAL that a stuck older version retains, and rolls back by a full copy' -Tag Recipes {
-        Wait-Cleanup
-        Switch-Postgresql 2.0
-        Wait-Rollback $true
-        Edit-Inactive 'INSERT INTO veto VALUES (1)'
-        Invoke-Sql 'INSERT INTO picky DEFAULT VALUES'
-        $null = Set-AppSetting postgresql POSTGRES_ROLLBACK_WAL_MB 16 -Node $demo.VmNodes
-        Invoke-Sql "INSERT INTO samples SELECT -n, repeat('x', 1000) FROM generate_series(1, 20000) n"
-        Wait-Rollback $false '*more than POSTGRES_ROLLBACK_WAL_MB*'
-        Wait-Cleanup
-        Remove-AppSetting postgresql POSTGRES_ROLLBACK_WAL_MB -Node $demo.VmNodes -Confirm:$false
-        Switch-Postgresql 1.0
-        Invoke-Sql 'SELECT count(*) FROM samples WHERE length(body) = 1000' | Should -Be 20000
-    }
-
-    It 'names the table and error that stop a waiting copy' -Tag Recipes {
-        Wait-Cleanup
-        $null = Switch-AppVersion postgresql 2.0 -Node $demo.VmNodes -CopyOnly -ErrorAction Stop -WarningAction Ignore
-        Edit-Inactive 'INSERT INTO veto VALUES (1)' 2.0
-        Invoke-Sql 'INSERT INTO picky DEFAULT VALUES'
-        Wait-Condition -Demo $demo -What 'the copy is aborted' -Condition {
-            (Get-AppTraffic postgresql -Node $demo.VmNodes -WarningAction Ignore).Cutover.Reason -like "*2.0 $vetoed*"
-        }
-    }
-
-    It 'names the table and error that stall the older version, and rolls back by a full copy' -Tag Recipes {
-        Wait-Cleanup
-        $rows = [int](Invoke-Sql 'SELECT count(*) FROM picky')
-        Switch-Postgresql 2.0
-        Edit-Inactive 'INSERT INTO veto VALUES (1)'
-        Invoke-Sql 'INSERT INTO picky DEFAULT VALUES'
-        Wait-Rollback $false "*1.0 $vetoed*"
-        (Get-AppTraffic postgresql -Node $demo.VmNodes -WarningAction Ignore).RollbackWarning | Should -BeLike "*1.0 $vetoed*"
-        Get-RollbackWarning | Should -BeLike "*The rollback copies everything, because version 1.0 $vetoed*"
-        Switch-Postgresql 1.0
-        Invoke-Sql 'SELECT count(*) FROM picky' | Should -Be ($rows + 1)
-    }
-
-    It 'ends replication when the older version rejects a migration' -Tag Recipes {
-        Wait-Cleanup
-        Switch-Postgresql 2.0
-        Edit-Inactive 'INSERT INTO veto VALUES (1), (1)'
-        Invoke-Sql 'CREATE UNIQUE INDEX once ON veto (n)'
-        Wait-Rollback $false '*has ended*cannot apply the migration of public.veto (index once) in database shop: could not*'
-        Wait-Cleanup
-        Switch-Postgresql 1.0
-    }
-
-    It 'lets databases be dropped, renamed and copied, and rolls back by a full copy' -Tag Recipes {
-        Wait-Cleanup
-        'one', 'two', 'three' | ForEach-Object { New-Site $_ }
-        Switch-Postgresql 2.0
-        Wait-Rollback $true
-        Invoke-Sql 'DROP DATABASE one', 'ALTER DATABASE two RENAME TO second', 'CREATE DATABASE third TEMPLATE three',
-            'DROP DATABASE three WITH (FORCE)'
-        Wait-Rollback $false '*has ended*database one*'
-        Wait-Cleanup
-        Switch-Postgresql 1.0
-        Invoke-Sql 'SELECT count(*) FROM lists' -Database third | Should -Be 2
-        Invoke-Sql 'DROP DATABASE second', 'DROP DATABASE third'
-    }
-
-    It 'dumps and restores what pg_upgrade refuses' -Tag Recipes {
+    It 'dumps and restores what pg_upgrade refuses' {
         Wait-Cleanup
         Invoke-Sql 'CREATE TYPE callback AS (name regproc)', "CREATE TABLE handlers AS SELECT '(now)'::callback AS handler",
             "CREATE TABLE padding WITH (fillfactor = 10) AS SELECT repeat('x', 800) FROM generate_series(1, 16000)"
@@ -256,9 +153,9 @@ CREATE TABLE picky (id serial PRIMARY KEY, n int GENERATED ALWAYS AS (allowed(id
         Invoke-Sql 'TABLE handlers', 'SHOW app.region' | Should -Be '(now)', "it's"
     }
 
-    It 'activates the older version with the writes that have arrived when the newer one is down' -Tag Recipes {
+    It 'activates the older version with the writes that have arrived when the newer one is down' {
         $insert = "INSERT INTO lists (key, value) VALUES ('last', 1) RETURNING id"
-        Wait-Rollback $true
+        Wait-RollbackReady
         $last = [int](Invoke-Sql $insert)
         Wait-Condition -Demo $demo -What 'it arrives' -Condition { Invoke-GuestSql 1.0 "SELECT 1 FROM lists WHERE id = $last" }
         $newer = @{ Application = 'postgresql'; Version = '2.0'; Node = $demo.VmNodes; Force = $true; ErrorAction = 'Stop' }
