@@ -78,22 +78,31 @@ Describe 'An imported cluster whose version is stopped' -Tag Recipes {
     }
 }
 
-Describe 'A server with its own unit, its configuration in the data directory and its socket in /tmp' -Tag Recipes {
-    It 'cannot be started by pg_ctl while it is imported' {
+Describe 'A server with its own unit, its configuration beside its data, its socket in /tmp, and pgBackRest' -Tag Recipes {
+    BeforeAll {
         $run, $data = 'setpriv --reuid=postgres --regid=postgres --init-groups', '/var/lib/pg-own/data'
-        $null = Invoke-Host "install -d -o postgres /var/lib/pg-own; $run $programs/initdb --no-sync -A peer $data
-            printf '%s\n' port=5444 `"unix_socket_directories='/tmp'`" >>$data/postgresql.conf
-            printf '%s\n' [Service] User=postgres KillMode=mixed KillSignal=SIGINT 'ExecStart=$programs/postgres -D $data' \
-                >/etc/systemd/system/own.service
-            systemctl start own; timeout 60 sh -c 'until pg_isready -h /tmp -p 5444; do sleep 0.1; done'"
+        $null = Invoke-HostScript $Machine "$PSScriptRoot/postgresql/own-unit.sh" @{ PROGRAMS = $programs }
         $original = Invoke-Host "sha256sum $data/postgresql.conf"
+    }
+
+    It 'archives to the repository that only pgBackRest''s configuration names' {
         $null = Import-Unit own postgresql own
-        Invoke-Sql 5444 'CREATE TABLE kept AS SELECT 42' /tmp
 
+        $wal = Invoke-Sql 5444 'CREATE TABLE kept AS SELECT 42; SELECT pg_walfile_name(pg_switch_wal())' /tmp
+
+        Wait-Until -TimeoutSeconds 120 -Because "$wal is archived" {
+            Invoke-Host "find /var/lib/pg-repository -ignore_readdir_race -name '$wal-*.lz4'"
+        }
+    }
+
+    It 'cannot be started by pg_ctl while it is imported' {
         { Invoke-Host "$run $programs/pg_ctl start -D $data >&2" } | Should -Throw '*VersionManager has taken over*'
+    }
 
+    It 'is restarted, and returns to its unit with its configuration unchanged' {
         $null = Restart-AppVersion own -ObserveSec 0 @On 6>$null
         $null = Export-AppVersion own @On 6>$null
+
         Invoke-Sql 5444 'TABLE kept' /tmp | Should -Be 42
         Invoke-Host "sha256sum $data/postgresql.conf" | Should -Be $original
     }
