@@ -1,4 +1,4 @@
-# Test-AppRelease -Rehearse against fake nodes. Recipes/Rehearsal.Tests.ps1 runs it on a real one.
+# Test-AppRelease -Rehearse against fake nodes. DataSafety/Rehearsal.Tests.ps1 runs it on a real one.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')

@@ -1,10 +1,11 @@
 # Test-AppRelease -Rehearse with an application's own hooks, on a node with a small disk. A client writes during every test.
 
-Describe 'A rehearsal' -Tag Recipes {
+Describe 'A rehearsal' {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
-        . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
+        Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
         $machine = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "rehearsal-$PID" -Nodes 1 -DiskMegabytes 300
         $node = $machine | Connect-VmNode
         $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
@@ -54,7 +55,7 @@ Describe 'A rehearsal' -Tag Recipes {
         Get-ShadowLeftover $machine | Should -BeNullOrEmpty
     }
 
-    It 'takes nodes from the pipeline, and runs checks against the copy' {
+    It 'takes nodes from the pipeline, and runs checks against the copy' -Tag DataSafety {
         $result = $node | Test-AppRelease $newer -Rehearse -ErrorAction Stop -Check {
             Get-RowCount $_.Version | Should -BeGreaterOrEqual ($rows + 100)
             Get-ShadowLeftover $machine | Should -Contain '/var/lib/vmproxy/guests/ledger.shadow'
@@ -66,7 +67,7 @@ Describe 'A rehearsal' -Tag Recipes {
         $result.AvailableBytes | Should -BeLessThan 270MB
     }
 
-    It 'catches a migration that drops rows' {
+    It 'catches a migration that drops rows' -Tag DataSafety {
         Set-Fault drop
 
         $result = Get-Failure
@@ -75,7 +76,7 @@ Describe 'A rehearsal' -Tag Recipes {
         $result.Reason | Should -Match 'The copy has \d+ of \d+ rows'
     }
 
-    It 'catches a source that is too large for a copy' {
+    It 'catches a source that is too large for a copy' -Tag DataSafety {
         Invoke-VmGuest ledger 1.0 -Node $node -Command sh, -c, 'fallocate -l 160M $VM_STATE/archive'
         try { $result = Get-Failure }
         finally { Invoke-VmGuest ledger 1.0 -Node $node -Command sh, -c, 'rm $VM_STATE/archive' }
@@ -84,7 +85,8 @@ Describe 'A rehearsal' -Tag Recipes {
         $result.Reason | Should -Match 'needs about 16\d MB'
     }
 
-    It 'catches a migration that inflates the data, before the disk is full' {
+    # The daemon has milliseconds to stop the hook, which a busy machine may not give it.
+    It 'catches a migration that inflates the data, before the disk is full' -Tag Recipes {
         Set-Fault inflate
 
         $result = Get-Failure @{ ShadowMemory = '1G' }
@@ -93,20 +95,20 @@ Describe 'A rehearsal' -Tag Recipes {
         $result.DiskBytes | Should -BeGreaterThan 200MB
     }
 
-    It 'fails with a check that <Name>' -ForEach @(
+    It 'fails with a check that <Name>' -Tag Recipes -ForEach @(
         @{ Name = 'returns false'; Check = { $false }; Reason = 'Check 1 failed. It returned $false.' }
         @{ Name = 'fails in the guest'; Check = { Invoke-VmGuest ledger 2.0 -Node $_.Node /bin/false }; Reason = 'Check 1 *' }
     ) {
         (Get-Failure @{ Check = $Check }).Reason | Should -BeLike $Reason
     }
 
-    It 'stops a check that takes too long' {
+    It 'stops a check that takes too long' -Tag Recipes {
         $check = { Invoke-VmGuest ledger $_.Version -Node $_.Node /bin/sleep, 600 }
 
         (Get-Failure @{ Check = $check; CheckTimeoutSec = 1 }).Reason | Should -BeLike '*longer than 1 s*'
     }
 
-    It 'ends at Ctrl-C during the copy' {
+    It 'ends at Ctrl-C during the copy' -Tag Recipes {
         Set-Fault hang
         $run = Start-InSession { Test-AppRelease $args[0] -Rehearse -Node $args[1] } -ArgumentList $newer, $node.Name
         Wait-ShadowPhase $node.Name Copy
@@ -117,7 +119,7 @@ Describe 'A rehearsal' -Tag Recipes {
         Wait-Until { -not (Get-AppShadow -Node $node) } -Because 'the removal does not wait for the lease' -TimeoutSeconds 20
     }
 
-    It 'ends at Ctrl-C during a check' {
+    It 'ends at Ctrl-C during a check' -Tag Recipes {
         $run = Start-InSession -ArgumentList $newer, $node.Name, "$TestDrive/checking" {
             param($path, $node, $marker)
             Test-AppRelease $path -Rehearse -Node $node -Check { $null = New-Item $marker; Start-Sleep 600 }
@@ -130,7 +132,7 @@ Describe 'A rehearsal' -Tag Recipes {
         Wait-Until { -not (Get-AppShadow -Node $node) } -Because 'the removal does not wait for the lease' -TimeoutSeconds 20
     }
 
-    It 'returns only <Expected> with -Quiet' -ForEach @(
+    It 'returns only <Expected> with -Quiet' -Tag Recipes -ForEach @(
         @{ Fault = 'none'; Expected = $true }
         @{ Fault = 'drop'; Expected = $false }
     ) {
@@ -139,19 +141,18 @@ Describe 'A rehearsal' -Tag Recipes {
         Test-AppRelease $newer -Rehearse -Node $node -Quiet -ErrorAction Stop | Should -BeExactly $Expected
     }
 
-    It 'refuses a copy of a recipe that does not know shadows' {
-        $folder = (New-AppRelease "$TestDrive/outdated" ledger 2.0 -Recipe redis).Path
-        foreach ($file in Get-ChildItem "$folder/recipe" -Recurse -Filter *.sh) {
-            [IO.File]::WriteAllText($file, [IO.File]::ReadAllText($file).Replace('VM_SHADOW', 'UNKNOWN'))
-        }
-        $null = New-AppRelease $folder ledger 2.0 recipe/start.sh -Force
+    It 'refuses a copy of a recipe that does not know shadows' -Tag DataSafety {
+        $folder = "$TestDrive/outdated"
+        Copy-Item $newer $folder -Recurse
+        $null = New-Item "$folder/recipe/.vm-recipe" -Force
+        $null = New-AppRelease $folder ledger 2.0 ledger.py, serve -Force
 
         $result = Test-AppRelease $folder -Rehearse -Node $node -ErrorAction SilentlyContinue
 
         $result.Reason | Should -BeLike '*recipe does not support shadows*New-AppRelease*'
     }
 
-    It 'does nothing with -WhatIf' {
+    It 'does nothing with -WhatIf' -Tag Recipes {
         $events = @(Get-AppEvent ledger -Node $node).Count
 
         $run = Invoke-InSession { Test-AppRelease $args[0] -Rehearse -Node $args[1] -WhatIf } -ArgumentList $newer, $node.Name
