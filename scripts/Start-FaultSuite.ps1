@@ -69,7 +69,11 @@ param(
 
     # Multiplies the suite's time limits and the cutovers' pause limit, for a slow or busy machine.
     [ValidateRange(1, 10)]
-    [double] $TimeoutFactor = 1
+    [double] $TimeoutFactor = 1,
+
+    # The number of nodes in a cutover of a recipe, if not three. A seed then chooses other nodes.
+    [ValidateRange(2, 3)]
+    [int] $Nodes
 )
 
 Set-StrictMode -Version 3.0
@@ -80,5 +84,6 @@ Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psm1')
 # From a command line, several names come as one word.
 $Fault = @($Fault -split ',' | Where-Object { $_ })
 $passed = Invoke-FaultSuite -Application $Application -Seed $Seed -Count $Count -Minutes $Minutes -Fault $Fault -Calm:$Calm `
-    -RunsPerFleet $RunsPerFleet -Artifacts $Artifacts -TimeoutFactor $TimeoutFactor -Handovers:$Handovers -Topology $Topology
+    -RunsPerFleet $RunsPerFleet -Artifacts $Artifacts -TimeoutFactor $TimeoutFactor -Handovers:$Handovers -Topology $Topology `
+    -Nodes $Nodes
 if (-not $passed) { exit 1 }

@@ -34,9 +34,10 @@ function New-CutoverPlan {
     $random = New-SeededRandom -Seed $Seed
     $from, $to = $random.Next(2) ? ('1.0', '2.0') : ('2.0', '1.0')
     $hooks = $script:cutoverPhases[$pair.Phase]
-    $coordinator = $random.Next(3)
+    $count = $Fleet.Demo.Hosts.Count
+    $coordinator = $random.Next($count)
     $onCoordinator = $random.Next(2) -and $pair.Fault -ne 'daemon-killed'
-    $index = $onCoordinator ? $coordinator : ($coordinator + $random.Next(1, 3)) % 3
+    $index = $onCoordinator ? $coordinator : ($coordinator + $random.Next(1, $count)) % $count
     $milliseconds = $random.Next(300, 1500) + ($random.Next(4) ? 0 : $Fleet.MaxPause.TotalMilliseconds)
     [pscustomobject]@{
         Application = $Fleet.Demo.Application

@@ -1,4 +1,4 @@
-# Switches the fleet, whose three nodes run both releases and switch together.
+# Switches the fleet, whose nodes run both releases and switch together.
 
 # Starts Switch-AppVersion in an operator's session. The node that it asks becomes the coordinator.
 function Start-FleetSwitch {

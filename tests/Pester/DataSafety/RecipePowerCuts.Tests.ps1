@@ -1,4 +1,4 @@
-# One seed of the fault suite per recipe: a power cut inside a cutover of three nodes, under load. Needs root.
+# One seed of the fault suite per recipe: a power cut inside a clustered cutover, under load. Needs root.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -6,15 +6,15 @@ BeforeAll {
 
 # Both seeds cut a node that has voted and has not stored the commit yet: 77 on the way back, and 87 on the way forward.
 Describe 'A cutover of <Application>' -Tag DataSafety -ForEach @(
-    @{ Application = 'redis'; Seed = 77; Phase = 'commit' }
-    @{ Application = 'postgresql'; Seed = 87; Phase = 'commit' }
-    @{ Application = 'etcd'; Seed = 87; Phase = 'commit' }
+    @{ Application = 'redis'; Nodes = 2; Seed = 77; Phase = 'commit' }
+    @{ Application = 'postgresql'; Nodes = 2; Seed = 87; Phase = 'commit' }
+    @{ Application = 'etcd'; Nodes = 3; Seed = 87; Phase = 'commit' }
 ) {
     It 'keeps every acknowledged write through a power cut in the phase <Phase>' {
         $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryScript 'Start-FaultSuite.ps1')
 
-        $said = & (Join-Path $PSHOME pwsh) @suite -Application $Application -Fault power-cut -Seed $Seed -Count 1 2>&1 |
-            Out-String
+        $said = & (Join-Path $PSHOME pwsh) @suite -Application $Application -Nodes $Nodes -Fault power-cut -Seed $Seed `
+            -Count 1 2>&1 | Out-String
 
         $LASTEXITCODE | Should -Be 0 -Because $said
         # The copy has clients afterwards, so the history shows what it failed to flush.
