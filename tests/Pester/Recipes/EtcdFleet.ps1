@@ -15,7 +15,8 @@ function New-EtcdDemo {
 
 function Invoke-Etcdctl {
     param([string[]] $Arguments, [int] $Index = 0)
-    $output = & /usr/bin/etcdctl --endpoints "$($demo.Hosts[$Index].Address):2379" --command-timeout 60s @Arguments 2>&1
+    $endpoint = "$($demo.Hosts[$Index].Address):2379"
+    $output = & /usr/bin/etcdctl --endpoints $endpoint --dial-timeout 60s --command-timeout 60s @Arguments 2>&1
     if ($LASTEXITCODE) { throw "etcdctl $Arguments failed: $output" }
     $output
 }
@@ -55,21 +56,25 @@ function Invoke-EtcdHttp {
 function Get-AcceptedWrite {
     param([version] $Version, [int] $Index = 0, [string[]] $Write = ('put lost write', 'del lost', 'role add lost'))
     $attempts = foreach ($port in 2379, 2380) {
-        $Write.ForEach({ "timeout 5 etcdctl --endpoints 127.0.0.1:$port $_ &>/dev/null && echo '${port}: $_' &" })
+        $etcdctl = "etcdctl --endpoints 127.0.0.1:$port --command-timeout 20s"
+        # etcdctl would retry until its timeout at a port that closes every connection.
+        "curl -sm 20 --noproxy '*' -o /dev/null 127.0.0.1:$port/version; case `$? in 52 | 55 | 56) ;; *)"
+        $Write.ForEach({ "$etcdctl $_ &>/dev/null && echo '${port}: $_' &" })
+        'esac;'
     }
     Invoke-EtcdGuest $Version "$attempts wait" -Index $Index
 }
 
-# Kills a guest's application, and waits until the daemon has started it again.
+# Kills the application in guests, or lets a script cause that, and waits until the daemons have started it again.
 function Restart-EtcdGuest {
-    param([version] $Version, [int] $Index = 0)
-    $node = $demo.VmNodes[$Index]
-    $boot = 'cut -d " " -f 22 /proc/1/stat'
-    $before = Invoke-EtcdGuest $Version $boot -Index $Index
-    $kill = 'bash', '-c', 'kill -KILL $(pgrep --oldest --parent 1)'
-    $null = Invoke-VmGuest etcd $Version -Node $node -Command $kill -ErrorAction Ignore
-    $null = Wait-Until -Because "$Version has restarted" -TimeoutSeconds 120 {
-        $now = Invoke-VmGuest etcd $Version -Node $node -Command bash, -c, $boot -ErrorAction Ignore
-        $now -and $now -ne $before -and (Get-AppVersion etcd $Version -Node $node).State -eq 'Running'
+    param([version] $Version, [int[]] $Index = 0, [scriptblock] $By)
+    $on = @{ Application = 'etcd'; Version = $Version; Node = $demo.VmNodes[$Index] }
+    $killed = @{}
+    Get-VmGuest @on | ForEach-Object { $killed["$($_.Node)"] = $_.Pid }
+    if ($By) { & $By }
+    else { $null = Invoke-VmGuest @on -Command bash, -c, 'kill -KILL $(pgrep --oldest --parent 1)' -ErrorAction Ignore }
+    Wait-Condition -Demo $demo -What "$Version has restarted" {
+        $new = @(Get-VmGuest @on | Where-Object { $_.State -eq 'Running' -and $_.Pid -ne $killed["$($_.Node)"] })
+        $new.Count -eq $Index.Count -and @(Get-AppVersion @on | Where-Object State -EQ Running).Count -eq $Index.Count
     }
 }
