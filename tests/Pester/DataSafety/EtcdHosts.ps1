@@ -4,6 +4,7 @@ Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
 Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
 Import-TestedModule
 $script:Quiet = @{ Force = $true; ErrorAction = 'Stop'; WarningAction = 'SilentlyContinue'; InformationAction = 'Ignore' }
+$script:Loads = 0
 
 function Start-EtcdHost([int] $Count, [switch] $NoSystemd) {
     $script:Machines = @(New-VmTestbed -Name "etcdh-$PID" -Nodes $Count -Systemd:(-not $NoSystemd) -Temporary)
@@ -42,17 +43,26 @@ function Start-HostCluster {
     $null = Invoke-Host $all 'systemctl start etcd'
 }
 
-function Invoke-Etcdctl([int] $Index, [string] $Arguments) { Invoke-Host $Index "etcdctl --command-timeout 60s $Arguments" }
+function Invoke-Etcdctl([int] $Index, [string] $Arguments) {
+    Invoke-Host $Index "etcdctl --dial-timeout 60s --command-timeout 60s $Arguments"
+}
 
-# Checks the settings of Start-HostCluster by their effects, and the key "leased" with its lease.
+# Checks the variable and the flag of Start-HostCluster by their effects.
+function Assert-Option([int] $Index, [string] $Login) {
+    $quota, $txn = Invoke-Host $Index ('curl -s 127.0.0.1:2379/metrics | sed -n "s/^etcd_server_quota_backend_bytes //p"; ' +
+        "printf '\nget a\nget b\nget c\n\n\n' | etcdctl --dial-timeout 60s --command-timeout 60s $Login txn 2>&1 || :")
+    [double]$quota | Should -Be (100000000 + $Index)
+    "$txn" | Should -BeLike '*too many operations*'
+}
+
+# Checks each member's options and name, and the key "leased" with its lease.
 function Assert-Cluster([string] $Lease) {
+    $members = "$(Invoke-Etcdctl 0 'member list')"
     foreach ($index in 0..($script:Machines.Count - 1)) {
-        $quota = Invoke-Host $index 'curl -s 127.0.0.1:2379/metrics | sed -n "s/^etcd_server_quota_backend_bytes //p"'
-        [double]$quota | Should -Be (100000000 + $index)
-        $txn = 'printf "\nget a\nget b\nget c\n\n\n" | etcdctl --command-timeout 60s txn 2>&1 || :'
-        "$(Invoke-Host $index $txn)" | Should -BeLike '*too many operations*'
-        Invoke-Etcdctl $index "lease timetolive --keys $Lease" | Should -BeLike '*TTL(3600s)*leased*'
-        "$(Invoke-Etcdctl 0 'member list')" | Should -BeLike "*infra$index, http://$($script:Machines[$index].Address):2380, *"
+        $address = $script:Machines[$index].Address
+        Assert-Option $index
+        timeout 60 etcdctl --endpoints "${address}:2379" lease timetolive --keys $Lease | Should -BeLike '*TTL(3600s)*leased*'
+        $members | Should -BeLike "*infra$index, http://${address}:2380, *"
     }
 }
 
@@ -65,33 +75,23 @@ function New-LeasedKey {
 # Runs an action while a client of each member writes, one key per connection. No connection may be refused, and each member must
 # have every acknowledged key afterwards.
 function Invoke-UnderLoad([scriptblock] $Action) {
-    $folder = (New-Item "$TestDrive/$(New-Guid)" -ItemType Directory).FullName
-    $prefix = 'load{0:d4}' -f (Get-Random -Maximum 10000)
-    Set-Content "$folder/write.sh" @'
-until [ -e "$1/stop" ]; do
-    n=$((n + 1)); key=$(printf %s%07d "$3" $n)
-    status=$(curl -s --noproxy '*' -m 100 -o "$1/$3" -w '%{http_code}' "$2:2379/v3beta/kv/put" -d "{\"key\":\"$key\"}")
-    result="$? $status"
-    [ "$result" = '0 200' ] || key="$key at $(date +%T) $(cat "$1/$3")"
-    echo "$key $result" >>"$1/$3.log"; sleep 0.1
-done
-'@
-    $writers = foreach ($index in 0..($script:Machines.Count - 1)) {
-        Start-Process sh "$folder/write.sh", $folder, $script:Machines[$index].Address, "$prefix$index" -PassThru
-    }
+    $prefix = 'load{0:d4}' -f ++$script:Loads
+    $arguments = [string[]]("$PSScriptRoot/etcd_writers.py", $prefix + $script:Machines.ForEach('Address'))
+    $start = [Diagnostics.ProcessStartInfo]::new('/usr/bin/python3', $arguments)
+    $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
+    $writers = [Diagnostics.Process]::Start($start)
     try {
-        $null = Wait-Until { @(Get-Item "$folder/*.log").Count -eq $script:Machines.Count } -Because 'the clients write'
+        $writers.StandardOutput.ReadLine() | Should -Be writing
         $null = & $Action
     }
     finally {
-        $null = New-Item "$folder/stop"
-        $writers | Wait-Process
+        $writers.StandardInput.Close()
+        $lines = $writers.StandardOutput.ReadToEnd().Trim() -split "`n"
     }
-    $lines = @(Get-Content "$folder/*.log")
-    $acknowledged = $lines -match ' 0 200$' -replace ' .*'
-    $failed = $lines -notmatch ' 0 200$' -join ', '
+    $acknowledged = $lines -match ' 200$' -replace ' .*'
+    $failed = $lines -notmatch ' 200$' -join ', '
     Write-Information "$($acknowledged.Count) writes were acknowledged. Failed: $failed" -InformationAction Continue
-    $lines -match ' 7 000$' | Should -BeNullOrEmpty
+    $lines -match ' cannot connect' | Should -BeNullOrEmpty
     $acknowledged | Should -Not -BeNullOrEmpty
     foreach ($machine in $script:Machines) {
         $range = @{ key = $prefix; range_end = "$prefix////"; keys_only = $true } | ConvertTo-Json

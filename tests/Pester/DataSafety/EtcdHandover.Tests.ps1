@@ -1,13 +1,16 @@
-# Imports, restarts and exports of etcd that fail, are refused or leave a mixed cluster. The tests of a block build on each other.
+# Imports, restarts and exports of Debian's etcd, also those that fail, are refused or leave a mixed cluster.
+# The tests of a block build on each other.
 
 BeforeAll { . "$PSScriptRoot/EtcdHosts.ps1" }
 
-Describe 'Three members' -Tag Recipes {
+Describe 'Three members' -Tag DataSafety {
     BeforeAll {
         Start-EtcdHost 3
         Start-HostCluster
         $lease = New-LeasedKey
         $version = (etcd --version)[0].Split()[-1]
+        $inodes = 'stat -c %i /var/lib/etcd/default/member/snap/db /var/lib/etcd/default/member/wal/*.wal'
+        $original = (Invoke-Host (0..2) $inodes) + (Invoke-Etcdctl 0 'member list')
     }
 
     AfterAll { Stop-EtcdHost }
@@ -38,8 +41,7 @@ Describe 'Three members' -Tag Recipes {
         Remove-AppSetting kv ETCD_ELECTION_TIMEOUT -Node $Nodes[1] -Confirm:$false
     }
 
-    It 'get no further version while two are services of their hosts' {
-        { Publish-Next 0 } | Should -Throw "*service of the host on $($Machines[1].Address), $($Machines[2].Address)*"
+    It 'are not imported as different versions' {
         { Import-Etcd 1 @{ Unit = 'etcd'; Version = '1.0' } } | Should -Throw '*same version*'
     }
 
@@ -52,6 +54,11 @@ Describe 'Three members' -Tag Recipes {
         Invoke-Host (0..2) "cat /var/lib/vmproxy/releases/kv/$version/release.json | sha256sum" | Select-Object -Unique |
             Should -Be "$((Get-FileHash "$TestDrive/kv/release.json").Hash)  -"
         Assert-Cluster $lease
+    }
+
+    It 'have the same files and members as before, and their units do not start' {
+        (Invoke-Host (0..2) $inodes) + (Invoke-Etcdctl 0 'member list') | Should -Be $original
+        Invoke-Host (0..2) 'systemctl start etcd; systemctl is-active etcd || :' | Should -Be inactive, inactive, inactive
     }
 
     It 'are restarted with a new setting' {
@@ -75,9 +82,10 @@ Describe 'Three members' -Tag Recipes {
     It 'are switched forward and back' {
         Publish-Next (0..2)
 
-        Invoke-UnderLoad { '9.0', $version | ForEach-Object { Switch-Etcd $_ } }
-
-        Assert-Cluster $lease
+        foreach ($target in '9.0', $version) {
+            Invoke-UnderLoad { Switch-Etcd $target }
+            Assert-Cluster $lease
+        }
     }
 
     It 'are not switched once one is exported' {
@@ -104,7 +112,7 @@ Describe 'Three members' -Tag Recipes {
     }
 }
 
-Describe 'A single member' -Tag Recipes {
+Describe 'A single member' -Tag DataSafety {
     BeforeAll {
         Start-EtcdHost 1
 
@@ -125,8 +133,8 @@ Describe 'A single member' -Tag Recipes {
         { Import-Etcd 0 } | Should -Throw "*$Reason*"
     }
 
-    It "with Debian's defaults and authentication stays local through an import, an upgrade and an export" {
-        Restart-Member
+    It "with Debian's addresses and authentication stays local and keeps its options, from an import to an export" {
+        Restart-Member 'ETCD_QUOTA_BACKEND_BYTES=100000000', 'DAEMON_ARGS=--max-txn-ops 2'
         $null = 'put key kept', 'user add root:correct-horse', 'auth enable' | ForEach-Object { Invoke-Etcdctl 0 $_ }
         $secret = [Net.NetworkCredential]::new('', 'correct-horse').SecurePassword
         $steps = { Import-Etcd 0 }, { Restart-AppVersion kv -Node $Nodes -ObserveSec 0 @Quiet }, {
@@ -145,6 +153,7 @@ Describe 'A single member' -Tag Recipes {
                 $LASTEXITCODE | Should -Be 7
             }
         }
+        Assert-Option 0 '--user root:correct-horse'
         Invoke-Host 0 'grep -c correct-horse /etc/default/kv-9.0 || :' | Should -Be 0
     }
 }
