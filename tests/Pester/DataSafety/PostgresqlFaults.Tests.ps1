@@ -1,11 +1,11 @@
 # Known bugs of the servers, functions that need a search path, and values that clients store. The tests build on each other.
 
-Describe 'The postgresql recipe from 14.5' {
+Describe 'The postgresql recipe from 14.5' -Tag DataSafety {
     BeforeAll {
         $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
         . (Join-Path $files 'Helpers.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet
         $node = @{ Node = $demo.VmNodes; ErrorAction = 'Stop' }
         # Without micromamba, Debian's server has none of the bugs, and the results must be the same.
         $hasConda = [bool](Get-Command micromamba -ErrorAction Ignore)
@@ -13,6 +13,7 @@ Describe 'The postgresql recipe from 14.5' {
         Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0 @{} $older)
         $plugins = $hasConda ? @{ 'postgresql.conf' = 'output_plugin_libraries = pgoutput' } : @{}
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0 $plugins -With @{ PauseHook = 'inject.sh' })
+        Set-QuickLogin
         $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD physical @node
         Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         Invoke-Sql "\include '$files/faults.sql'", "\include '$files/unqualified.sql'"
@@ -32,7 +33,7 @@ SELECT bool_and(is_ascending) FROM (
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'names the objects that need a search path, and a plugin that the target does not allow' -Tag DataSafety {
+    It 'names the objects that need a search path, and a plugin that the target does not allow' {
         $null = Invoke-Sql "SELECT pg_create_logical_replication_slot('feed', 'test_decoding')"
         $message = ({ Test-PostgresqlSwitch 2.0 } | Should -Throw -PassThru).Exception.Message
         $null = Invoke-Sql "SELECT pg_drop_replication_slot('feed')",
@@ -44,7 +45,7 @@ SELECT bool_and(is_ascending) FROM (
         if ($hasConda) { $message | Should -BeLike '*feed has no consumer*cannot be created*output_plugin_libraries*' }
     }
 
-    It 'names what would fail only in the pause or after the switch' -Tag DataSafety {
+    It 'names what would fail only in the pause or after the switch' {
         Invoke-Sql "\include '$files/surprises.sql'"
         $message = ({ Test-PostgresqlSwitch 2.0 } | Should -Throw -PassThru).Exception.Message
         Invoke-Sql 'DROP PUBLICATION capture', 'ALTER TABLE surprises.keyless DROP CONSTRAINT violated'
@@ -59,7 +60,7 @@ SELECT bool_and(is_ascending) FROM (
         }
     }
 
-    It 'rebuilds an ltree index, and hands out higher values, after a physical copy' -Tag DataSafety {
+    It 'rebuilds an ltree index, and hands out higher values, after a physical copy' {
         $harmless = 'INSERT INTO documents DEFAULT VALUES; SET test.fails = on;', '\set ON_ERROR_STOP off',
             'REINDEX INDEX CONCURRENTLY nightly;' -join "`n"
         Switch-Postgresql 2.0 -DuringCopy "$waste $stamp $harmless"
@@ -69,24 +70,24 @@ SELECT bool_and(is_ascending) FROM (
             Should -Be 250
     }
 
-    It 'has restored a default without the settings of its database' -Tag DataSafety {
+    It 'has restored a default without the settings of its database' {
         Invoke-Sql 'INSERT INTO tagged VALUES (2)', 'SELECT tags[1] IS NULL FROM tagged' | Should -Be t, t
     }
 
-    It 'does not list a table that the pause has compared as left out' -Tag DataSafety {
+    It 'does not list a table that the pause has compared as left out' {
         $records = (Get-AppTraffic postgresql @node).Cutover.Verification
         $records.Phase | Should -Be precopy, final
         $records.NotCompared | Should -BeNullOrEmpty
     }
 
-    It 'has rebuilt the indexes that had extra or wrong entries in the source' -Tag DataSafety {
+    It 'has rebuilt the indexes that had extra or wrong entries in the source' {
         (Get-AppTraffic postgresql @node).Cutover.Verification.Repaired | Sort-Object |
             Should -Be ('expression', 'partial', 'pkey' -replace '.+', 'index public.damaged_$0 of database shop')
         $search = 'SET enable_seqscan = off', 'SELECT count(*) FROM damaged WHERE id = 5'
         (Invoke-GuestSql 1.0 $search), (Invoke-Sql $search) | Should -Be 1, 0
     }
 
-    It 'keeps the writes to a table with a dropped column, and hands out higher values, after a rollback' -Tag DataSafety {
+    It 'keeps the writes to a table with a dropped column, and hands out higher values, after a rollback' {
         $oid = Invoke-GuestSql 1.0 "SELECT oid FROM pg_database WHERE datname = 'shop'"
         Invoke-Sql "UPDATE events SET body = 'updated' WHERE n = 1", 'DELETE FROM events WHERE n BETWEEN 2 AND 11',
             "INSERT INTO words.generated VALUES (chr(233))"
@@ -96,23 +97,23 @@ SELECT bool_and(is_ascending) FROM (
         $null = Undo-AppUpgrade postgresql 2.0 @node -Force -MaxPause 3m -WarningAction Ignore
 
         Invoke-Sql "SELECT count(*), count(*) FILTER (WHERE body = 'updated') FROM events", 'SELECT plain FROM words.generated',
-            "SELECT oid FROM pg_database WHERE datname = 'shop'" | Should -Be '99990|1', e, $oid
+            "SELECT oid FROM pg_database WHERE datname = 'shop'" | Should -Be '19990|1', e, $oid
         Assert-Ascending
     }
 
-    It 'does not replicate back what is too large for the pause, and rolls back by a full copy' -Tag Recipes {
+    It 'does not replicate back what is too large for the pause, and rolls back by a full copy' {
         Wait-Cleanup
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.1 -With @{ PauseHook = 'inject.sh' })
         $null = Set-AppSetting postgresql POSTGRES_PAUSE_COPY_MB 1 @node
         if ($hasConda) { Test-PostgresqlSwitch 2.1 | Should -BeLike '*rollback will copy everything*14.5*public.events*' }
         Switch-Postgresql 2.1
-        Invoke-Sql 'DELETE FROM events WHERE n > 50000'
+        Invoke-Sql 'DELETE FROM events WHERE n > 10000'
         Switch-Postgresql 1.0 -DuringCopy "$waste $stamp"
-        Invoke-Sql 'SELECT count(*) FROM events' | Should -Be 49990
+        Invoke-Sql 'SELECT count(*) FROM events' | Should -Be 9990
         Assert-Ascending
     }
 
-    It 'names what a logical copy would change or could not load' -Tag Recipes {
+    It 'names what a logical copy would change or could not load' {
         Wait-Cleanup
         $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD logical @node
         Invoke-Sql "CREATE TABLE audit AS SELECT 'events'::regclass::oid AS subject",
@@ -128,7 +129,7 @@ SELECT bool_and(is_ascending) FROM (
         Invoke-Sql 'ALTER EXTENSION ltree DROP TABLE audit'
     }
 
-    It 'hands out higher values after a logical copy, and refuses a rollback that lowers stored WAL positions' -Tag Recipes {
+    It 'hands out higher values after a logical copy, and refuses a rollback that lowers stored WAL positions' {
         Invoke-Sql 'CREATE TABLE history (n int, obsolete int)', 'ALTER TABLE history DROP obsolete'
         Invoke-Sql 'CREATE TABLE positions (position pg_lsn DEFAULT pg_current_wal_lsn())',
             'INSERT INTO positions DEFAULT VALUES', 'CALL waste(100000)', $stamp

@@ -1,6 +1,6 @@
 -- Subscribers before 14.8 skip changes to these rows.
 CREATE TABLE events (n int, obsolete int, body text);
-INSERT INTO events SELECT n, n, repeat('x', 100) FROM generate_series(1, 100000) n;
+INSERT INTO events SELECT n, n, repeat('x', 100) FROM generate_series(1, 20000) n;
 ALTER TABLE events DROP obsolete;
 
 -- Since 18.2, the index hashes labels that are not in ASCII differently.
