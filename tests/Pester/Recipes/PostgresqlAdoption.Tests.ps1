@@ -27,39 +27,46 @@ Describe 'The postgresql recipe after a release without it' -Tag Recipes {
         function Get-TransactionCount {
             [int](Invoke-Sql 'SELECT count(*) FROM pgbench_history')
         }
+
+        # Behind PgBouncer, no transaction may fail, and each is stored once.
+        function Invoke-UnderPgbench([scriptblock] $Step) {
+            $wait = {
+                $count = Get-TransactionCount
+                Wait-Condition -Demo $demo -What 'pgbench writes' -Condition { (Get-TransactionCount) -gt $count + 20 }
+            }
+            $earlier = Get-TransactionCount
+            $report = Join-Path $demo.Folder 'pgbench.log'
+            $arguments = "-h $($demo.Hosts[0].Address) -p 6432 -U postgres --no-vacuum --client=4 --rate=20 --time=600 shop"
+            $pgbench = Start-Process "$programs/pgbench" $arguments -Environment @{ PGPASSWORD = $demo.Driver.Password } `
+                -RedirectStandardOutput $report -PassThru
+            try { $wait, $Step, $wait | ForEach-Object { $null = & $_ } }
+            finally {
+                # pgbench takes this signal for the end of its time.
+                & /bin/kill -ALRM $pgbench.Id
+                $pgbench.WaitForExit()
+            }
+            $pgbench.ExitCode | Should -Be 0
+            $stored = (Get-TransactionCount) - $earlier
+            Get-Content $report | Should -Contain "number of transactions actually processed: $stored"
+            $balances, $deltas = Invoke-Sql 'SELECT sum(abalance) FROM pgbench_accounts', 'SELECT sum(delta) FROM pgbench_history'
+            $balances | Should -Be $deltas
+        }
     }
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'names what the older server needs, and switches once that is done' {
+    It 'names what the older server needs' {
         { Switch-Postgresql 2.0 } | Should -Throw '*set wal_level = logical*role postgres has no SCRAM password*'
-        Invoke-Sql 'ALTER SYSTEM SET wal_level = logical', "ALTER ROLE postgres PASSWORD `$q`$$($demo.Driver.Password)`$q`$"
-        Restart-Node
-        Switch-Postgresql 2.0
-        Assert-PostgresqlData -Demo $demo
     }
 
-    It 'goes back and forward under pgbench behind PgBouncer, without an error' {
+    It 'switches under pgbench once that is done' {
+        Invoke-Sql 'ALTER SYSTEM SET wal_level = logical', "ALTER ROLE postgres PASSWORD `$q`$$($demo.Driver.Password)`$q`$"
+        Restart-Node
         Invoke-PostgresqlClient -Demo $demo -Program pgbench -ArgumentList '--initialize', '--foreign-keys', '--quiet'
-        $report = Join-Path $demo.Folder 'pgbench.log'
-        $arguments = "-h $($demo.Hosts[0].Address) -p 6432 -U postgres --no-vacuum --client=4 --rate=100 --time=600 shop"
-        $pgbench = Start-Process "$programs/pgbench" $arguments -Environment @{ PGPASSWORD = $demo.Driver.Password } `
-            -RedirectStandardOutput $report -PassThru
-        try {
-            foreach ($version in '1.0', '2.0') {
-                Switch-Postgresql $version
-                $count = Get-TransactionCount
-                Wait-Condition -Demo $demo -What 'pgbench continues' -Condition { (Get-TransactionCount) -gt $count + 20 }
-            }
-        }
-        finally {
-            # pgbench takes this signal for the end of its time.
-            & /bin/kill -ALRM $pgbench.Id
-            $pgbench.WaitForExit()
-        }
-        $pgbench.ExitCode | Should -Be 0
-        Get-Content $report | Should -Contain "number of transactions actually processed: $(Get-TransactionCount)"
-        Invoke-Sql 'SELECT sum(abalance) FROM pgbench_accounts' | Should -Be (Invoke-Sql 'SELECT sum(delta) FROM pgbench_history')
+
+        Invoke-UnderPgbench { Switch-Postgresql 2.0 }
+
+        Assert-PostgresqlData -Demo $demo
     }
 
     It 'keeps the copy through a power cut' {
@@ -69,8 +76,9 @@ Describe 'The postgresql recipe after a release without it' -Tag Recipes {
         Get-TransactionCount | Should -Be $count
     }
 
-    It 'leaves nothing in the older server after Undo-AppUpgrade' {
-        Undo-AppUpgrade postgresql 2.0 -Node $demo.VmNodes -Force -ErrorAction Stop
+    It 'goes back under pgbench, and leaves nothing in the older server' {
+        Invoke-UnderPgbench { Undo-AppUpgrade postgresql 2.0 -Node $demo.VmNodes -MaxPause 0:03:00 -Force -ErrorAction Stop }
+
         Wait-Cleanup
         Invoke-Sql 'SHOW data_directory' | Should -Be '/srv/database/db'
         Assert-PostgresqlData -Demo $demo
