@@ -19,12 +19,14 @@ BeforeAll {
     }
 }
 
-Describe 'Nodes with MaxSessions 1 and a sudo password' -Tag Recipes {
+Describe 'Nodes with MaxSessions 1 and a sudo password' -Tag DataSafety {
     BeforeAll {
         $marker = [guid]::NewGuid().ToString('N')
         $text = " -$marker 'a`" `$b \n %s $([char]0xE9) "
         $password = ConvertTo-Secret $text
         $hosts = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "ssh-$PID" -Nodes 2
+        # The upload must go through sudo, also where the testbed has brought the programs.
+        $hosts | ForEach-Object { Remove-Item "$($_.Folder)/usr/local/bin/vm*" -ErrorAction Ignore }
         if (-not (Test-Path /usr/bin/sudo)) {
             & env -C $TestDrive apt-get download -qq -o APT::Sandbox::User=root sudo
             $hosts | ForEach-Object { Copy-Item "$TestDrive/sudo_*.deb" "$($_.Folder)/tmp/sudo.deb" }
