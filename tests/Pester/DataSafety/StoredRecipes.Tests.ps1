@@ -36,20 +36,12 @@ BeforeAll {
     }
 }
 
-$tests = {
+$recipeTests = {
     BeforeAll {
         $server = $servers[$Recipe]
         $marks = [Collections.Generic.List[string]]::new()
-        $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Temporary
-        $node = $machine | Connect-VmNode
-        $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
         if ($server['Prepare']) { $null = Invoke-VmTestbedCommand $machine $server.Prepare }
         Set-StoredSetting $Recipe $node
-    }
-
-    AfterAll {
-        $node | Disconnect-VmNode
-        Remove-VmTestbed "stored-$PID"
     }
 
     It 'run on this daemon' {
@@ -89,8 +81,24 @@ $tests = {
     }
 }
 
-foreach ($each in $archives) {
-    $title = 'The <Recipe> release and data of <Release>'
-    if ($each.Release -eq '5edadbf') { Describe $title -Tag DataSafety -ForEach @($each) -Fixture $tests }
-    else { Describe $title -Tag Recipes -ForEach @($each) -Skip:($each.Recipe -eq 'mysql' -and $noMysql) -Fixture $tests }
+$releaseTests = {
+    BeforeAll {
+        $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Temporary
+        $node = $machine | Connect-VmNode
+        $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+    }
+
+    AfterAll {
+        $node | Disconnect-VmNode
+        Remove-VmTestbed "stored-$PID"
+    }
+
+    foreach ($each in $archives | Where-Object Release -EQ $Release) {
+        Context 'of <Recipe>' -ForEach @($each) -Skip:($each.Recipe -eq 'mysql' -and $noMysql) -Fixture $recipeTests
+    }
+}
+
+foreach ($name in $archives.Release | Select-Object -Unique) {
+    $block = @{ Name = "<Release>'s release and data"; ForEach = @{ Release = $name }; Fixture = $releaseTests }
+    if ($name -eq '5edadbf') { Describe @block -Tag DataSafety } else { Describe @block -Tag Recipes }
 }
