@@ -20,7 +20,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
         . (Join-Path $files 'Helpers.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet
         $on = @{ Application = 'postgresql'; Node = $demo.VmNodes; WarningAction = 'Ignore' }
         # A large table is one that the pause cannot copy again.
         $null = Set-AppSetting @on -Name POSTGRES_PAUSE_COPY_MB -Value 1
@@ -29,6 +29,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         $hooks = @{ PauseHook = '/bin/bash', 'plant.sh'; ReverseHook = '/bin/bash', 'plant.sh', 'recipe/copy.sh' }
         $release = New-PostgresqlRelease 2.0 -Files $plant -With $hooks
         Publish-StandbyRelease -Demo $demo -Release $release
+        Set-QuickLogin
         Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         Invoke-Sql "\include '$files/busy.sql'"
         Set-Content "$TestDrive/load.sql" '\set pick random(0, 100000)', 'CALL write(:pick)'
@@ -76,10 +77,6 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             Invoke-Sql (@('SET enable_seqscan = off') + $sql)
         }
 
-        function Invoke-Stale([string[]] $Sql) {
-            $null = Invoke-GuestSql 1.0 (@('SET default_transaction_read_only = off', 'SET synchronous_commit = off') + $Sql)
-        }
-
         # Returns the objects that the switch has reported.
         function Invoke-Switch([version] $Version, [hashtable[]] $Planted = @()) {
             foreach ($isLate in $true, $false) {
@@ -93,10 +90,6 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
                 State = "$($cutover.State)"; Reason = $cutover.Reason; Last = $cutover.Verification | Select-Object -Last 1
                 Reported = @($cutover.Verification | ForEach-Object { $_.Repaired; $_.Differences })
             }
-        }
-
-        function Wait-Ready {
-            Wait-Condition -Demo $demo -What 'a rollback is ready' -Condition { (Get-AppTraffic @on).RollbackReady }
         }
     }
 
@@ -123,11 +116,11 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             if ($outcomes['forward large'].State -eq 'Committed') { $null = Invoke-Switch 1.0 }
             $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value $methods[1]
             Invoke-Step 'forward small' 2.0
-            Wait-Ready
+            Wait-RollbackReady
             Invoke-Step 'back small' 1.0
             $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value $methods[0]
             Invoke-Step 'none' 2.0
-            Wait-Ready
+            Wait-RollbackReady
             Invoke-Step 'back large' 1.0
         }
 
@@ -155,7 +148,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
             Wait-Cleanup
             Invoke-Sql "DROP TABLE $((Invoke-Sql 'DELETE FROM seeds RETURNING name') -join ',')"
             (Invoke-Switch 2.0).State | Should -Be Committed
-            Wait-Ready
+            Wait-RollbackReady
         }
 
         It 'raises no false alarm under writes' {
@@ -167,7 +160,7 @@ Describe 'The verifier of the postgresql recipe' -Tag DataSafety {
         }
 
         It 'finds a difference in a busy table, and is then not ready for a rollback' {
-            Invoke-Stale 'DELETE FROM ledger WHERE ctid = (SELECT min(ctid) FROM ledger)'
+            Invoke-UnfencedSql 1.0 'DELETE FROM ledger WHERE ctid = (SELECT min(ctid) FROM ledger)'
             $null = Compare-AppVersion @on -Data -ErrorAction SilentlyContinue
             $traffic = Get-AppTraffic @on
             $traffic.RollbackReady | Should -BeFalse
