@@ -4,7 +4,7 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
     BeforeAll {
         . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet -Database postgres
 
         # Returns the check's output for a switch to a version, and the refusal if there is one.
         function Get-CheckResult([version] $Version) {
@@ -75,7 +75,7 @@ Describe 'The configuration of the postgresql recipe' -Tag DataSafety {
             }
             $start = @{ Start = '/bin/sh', 'run.sh' }
             Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0 $configured -With $start)
-            Invoke-Sql 'CREATE DATABASE shop' -Database postgres
+            Set-QuickLogin 1.0
         }
 
         It 'archives into a state folder, and fails to archive elsewhere' {

@@ -2,9 +2,9 @@
 
 Describe 'The postgresql recipe beside that of 0.2.0' -Tag DataSafety {
     BeforeAll {
-        . (Join-Path $PSScriptRoot 'postgresql/Helpers.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet -Database postgres
 
         $rules = @{ 'pg_hba.conf' = 'host all all 127.0.0.1/32 trust', 'host all all all scram-sha-256' }
 
@@ -21,9 +21,9 @@ Describe 'The postgresql recipe beside that of 0.2.0' -Tag DataSafety {
         function Add-Version([version] $Version) { Invoke-Sql "INSERT INTO versions VALUES ('$Version')" }
 
         Publish-DemoRelease -Demo $demo -Release (New-EarlierRelease 1.0)
-        Invoke-Sql 'CREATE DATABASE shop' -Database postgres
         Invoke-Sql 'CREATE TABLE versions (name text)'
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0 -Files $rules)
+        Set-QuickLogin
     }
 
     AfterAll { Close-Demo -Demo $demo }
