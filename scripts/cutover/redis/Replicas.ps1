@@ -7,6 +7,7 @@ function Start-RedisReplicasHost {
         Invoke-HostScript -Node $node -Path (Join-Path $PSScriptRoot 'start-member.sh') -Variable @{
             TOPOLOGY = $Demo.Driver.Topology; ADDRESS = $node.Address; PRIMARY = $Demo.Hosts[0].Address
             PASSWORD = $Demo.Driver.Password; PROGRAMS = Get-DemoProgram -Demo $Demo -Version 1.0
+            DOWN_AFTER_MS = $Demo.Driver['DownAfterMilliseconds']
         }
     }
     # A setting that differs between the servers, and that no file states.
@@ -68,8 +69,21 @@ function Invoke-RedisReplicasHandover {
     & $Command
     Assert-RedisReplicasHost -Demo $Demo -Version 1.0
     $Demo.Driver.Roles = Get-RedisLayout -Demo $Demo
+    Start-RedisWorker -Demo $Demo
+}
+
+function Start-RedisWorker {
+    param([pscustomobject] $Demo)
     $Demo.Driver.Load = Start-DemoPython cutover.redis.jobs, $Demo.Driver.Topology, $Demo.Hosts[0].Address, $Demo.Driver.Password
     if ($Demo.Driver.Load.StandardOutput.ReadLine() -ne 'started') { throw 'The workers do not start. See the error above.' }
+}
+
+function Complete-RedisWorker {
+    param([pscustomobject] $Demo)
+    $Demo.Driver.Load.StandardInput.Close()
+    $jobs = $Demo.Driver.Load.StandardOutput.ReadLine()
+    if (-not $jobs) { throw 'The workers have failed. See the error above.' }
+    Write-Done -Demo $Demo "Blocked workers and a consumer group got each of $jobs jobs once"
 }
 
 function Assert-RedisReplicasSwitch {
@@ -91,10 +105,7 @@ function Assert-RedisReplicasHost {
 
 function Invoke-RedisReplicasFailover {
     param([pscustomobject] $Demo)
-    $Demo.Driver.Load.StandardInput.Close()
-    $jobs = $Demo.Driver.Load.StandardOutput.ReadLine()
-    if (-not $jobs) { throw 'The workers have failed. See the error above.' }
-    Write-Done -Demo $Demo "Blocked workers and a consumer group got each of $jobs jobs once"
+    Complete-RedisWorker -Demo $Demo
     Stop-DemoNode -Demo $Demo -Index 0
     Write-Done -Demo $Demo 'n1 has lost power'
     $Demo.Driver.Live = $Demo.Hosts[1, 2]

@@ -39,7 +39,7 @@ class Jobs:
         else:
             server.xadd("events", {"number": number})
         self.sent.append(number)
-        time.sleep(0.02)
+        time.sleep(0.05)
 
     def pop(self, server: Any) -> None:
         if job := server.blpop("jobs", 1):
@@ -63,6 +63,9 @@ def main(*address: str) -> None:
     # RedisCluster logs each closed connection.
     logging.disable()
     jobs, stop, server = Jobs(), Event(), connect(*address)
+    # An earlier run may have left jobs.
+    for key in "jobs", "events":
+        server.delete(key)
     server.xgroup_create("events", "workers", mkstream=True)
     steps = [jobs.produce] + 3 * [jobs.pop, jobs.read]
     threads = [Thread(target=repeat, args=(step, connect(*address), stop), daemon=True) for step in steps]

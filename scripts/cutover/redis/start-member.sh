@@ -23,7 +23,7 @@ if [[ $TOPOLOGY == cluster ]]; then
         install -d -o redis -g redis "/var/lib/redis/$port"
         cp -p /etc/redis/redis{,-$port}.conf
         printf '%s\n' "port $port" "dir /var/lib/redis/$port" 'logfile ""' 'pidfile ""' 'cluster-enabled yes' \
-            "cluster-config-file nodes-$port.conf" 'cluster-node-timeout 8000' >>"/etc/redis/redis-$port.conf"
+            "cluster-config-file nodes-$port.conf" "cluster-node-timeout ${DOWN_AFTER_MS:-8000}" >>"/etc/redis/redis-$port.conf"
         start "redis-server@$port" "/etc/redis/redis-$port.conf"
     done
     exit
@@ -34,5 +34,6 @@ start redis-server /etc/redis/redis.conf
 [[ $TOPOLOGY == sentinel ]] || exit 0
 sed -i '/mymaster/d' /etc/redis/sentinel.conf
 printf '%s\n' "requirepass $PASSWORD" "sentinel monitor cache $PRIMARY 6379 2" "sentinel auth-pass cache $PASSWORD" \
-    'sentinel down-after-milliseconds cache 5000' 'sentinel failover-timeout cache 10000' >>/etc/redis/sentinel.conf
+    "sentinel down-after-milliseconds cache ${DOWN_AFTER_MS:-5000}" \
+    'sentinel failover-timeout cache 10000' >>/etc/redis/sentinel.conf
 systemctl enable --quiet --now redis-sentinel

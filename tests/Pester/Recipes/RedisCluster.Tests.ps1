@@ -1,0 +1,75 @@
+# Redis Cluster from its import to its export. Roles and slots change before, during and after switches.
+# The tests build on each other.
+
+BeforeAll {
+    . "$PSScriptRoot/RedisFleet.ps1"
+    Start-RedisFleet cluster
+}
+
+AfterAll { Stop-RedisFleet }
+
+Describe 'Redis Cluster' -Tag Recipes {
+    It 'is not imported in part' {
+        { Import-AppVersion redis @Import -Path "$TestDrive/part" -Node $Demo.VmNodes[0] -Force -ErrorAction Stop 3>$null } |
+            Should -Throw '*Import all of them*'
+    }
+
+    It 'returns to its units with the roles after a failover' {
+        Assert-Unchanged 1.0 { Import-AppVersion @On @Import -Path "$TestDrive/first" }
+        Invoke-Failover 1.0
+
+        Assert-Unchanged 1.0 { Export-AppVersion @On }
+    }
+
+    It 'is imported in place under load' { Assert-ImportUnderLoad }
+
+    It 'is rehearsed' {
+        $script:Release = New-Successor
+
+        Assert-Unchanged 1.0 { $Demo.VmNodes | Test-AppRelease $Release.Path -Rehearse -ErrorAction Stop 3>$null }
+    }
+
+    It 'is upgraded under load' {
+        Publish-StandbyRelease -Demo $Demo -Release $Release
+
+        Assert-SwitchUnderLoad forward 2.0 { Switch-AppVersion @On -Version 2.0 }
+    }
+
+    It 'aborts a switch after a failover during the copy' {
+        Assert-AbortedRollback -During (Get-FailoverScript)
+
+        Assert-RedisData -Demo $Demo
+    }
+
+    It 'aborts a switch after resharding during the copy' {
+        $to, $from, $null = Get-Primary | ForEach-Object { Send-RedisCommand $Demo $_ 'CLUSTER MYID' }
+        $reshard = "redis-cli -a $($Demo.Driver.Password) --cluster reshard $(@(Get-Primary)[0]) --cluster-slots 30"
+
+        Assert-AbortedRollback -During "$reshard --cluster-from $from --cluster-to $to --cluster-yes"
+
+        $Demo.Driver.Digest = Get-RedisDigest -Demo $Demo
+    }
+
+    It 'goes back under load with the new roles, and keeps them through a restart' {
+        Assert-SwitchUnderLoad back 1.0 { Undo-AppUpgrade @On -Version 2.0 }
+
+        Assert-Unchanged 1.0 { Restart-AppVersion @On -ObserveSec 0 }
+    }
+
+    It 'is upgraded again under load' {
+        Publish-StandbyRelease -Demo $Demo -Release $Release
+
+        Assert-SwitchUnderLoad 'forward again' 2.0 { Switch-AppVersion @On -Version 2.0 }
+    }
+
+    It 'fails over after a power cut, and has lost no acknowledged write since the import' { Assert-PowerCutUnderLoad }
+
+    It 'is exported to new units, which fail over' {
+        Restore-Power
+
+        Assert-Unchanged 2.0 { Export-AppVersion @On }
+
+        Invoke-Failover 2.0
+        Assert-RedisData -Demo $Demo
+    }
+}
