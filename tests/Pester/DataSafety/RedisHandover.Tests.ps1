@@ -171,7 +171,7 @@ Describe 'A Redis with a password and a socket, and without persistence' -Tag Da
 Describe 'The import of a Redis' -Tag DataSafety {
     It 'keeps a module with a name that Redis 8 ships' {
         $app = New-RedisApplication
-        cc -shared -fPIC '-DNAME="bf"' -o "$($Machine.Folder)/tmp/bf.so" "$PSScriptRoot/../Recipes/redis-module.c"
+        cc -shared -fPIC '-DNAME="bf"' -o "$($Machine.Folder)/tmp/bf.so" "$PSScriptRoot/redis-module.c"
         $null = Invoke-Host 'install /tmp/bf.so /etc/bf.so'
         Start-HostServer $app 'loadmodule /etc/bf.so'
 

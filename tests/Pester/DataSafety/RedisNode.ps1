@@ -28,7 +28,7 @@ function Publish-Cache {
         Environment = @{ REDIS_BIN = Get-ProgramFolder redis "$($Version.Major).0" }
     }
     foreach ($name in $With.Keys) { $parameters[$name] = $With[$name] }
-    if (-not $parameters.Recipe) { $parameters.Remove('Recipe') }
+    foreach ($name in 'Recipe', 'MigrationStart') { if (-not $parameters[$name]) { $parameters.Remove($name) } }
     $null = New-AppRelease $folder $App.Name $Version @parameters | Publish-AppVersion -Node $script:Node
     if ($NoWait) { return }
     $null = Wait-AppUpgrade $App.Name $Version -Node $script:Node -TimeoutSeconds 180 -ErrorAction Stop 6>$null

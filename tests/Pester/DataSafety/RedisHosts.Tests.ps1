@@ -1,7 +1,7 @@
 # Redis servers as operators run them are imported and exported under systemd. The tests of a block build on each other.
 
 BeforeAll {
-    . "$PSScriptRoot/SystemdHost.ps1"
+    . "$PSScriptRoot/../Recipes/SystemdHost.ps1"
     Start-SystemdHost
     $tls = 'tls-cert-file /etc/redis/tls.crt', 'tls-key-file /etc/redis/tls.key', 'tls-auth-clients no'
     $null = Invoke-Host 'cd /etc/redis; openssl req -x509 -newkey ed25519 -nodes -subj /CN=cache -keyout tls.key -out tls.crt
@@ -9,7 +9,7 @@ BeforeAll {
 
     # Starts an instance of Debian's template unit.
     function Start-Instance([string] $Name, [int] $Port, [string[]] $Config) {
-        $lines = "port $Port", "dir /var/lib/redis/$Name", 'logfile ""', 'pidfile ""' + $Config
+        $lines = "port $Port", "dir /var/lib/redis/$Name", 'logfile ""', 'pidfile ""', 'repl-diskless-sync-delay 0' + $Config
         Set-Content "$($Machine.Folder)/tmp/$Name.conf" (@(Get-Content /etc/redis/redis.conf) + $lines)
         $null = Invoke-Host "install -d -o redis -g redis -m 750 /var/lib/redis/$Name
             install -o redis -g redis -m 640 /tmp/$Name.conf /etc/redis/redis-$Name.conf; systemctl start redis-server@$Name"
@@ -20,7 +20,7 @@ BeforeAll {
 
 AfterAll { Stop-SystemdHost }
 
-Describe 'A primary with a replica, bound to the only address of its host' -Tag Recipes {
+Describe 'A primary with a replica, bound to the only address of its host' -Tag DataSafety {
     BeforeAll {
         Start-Instance primary 6401 "bind $($Machine.Address)", 'protected-mode no', 'min-replicas-to-write 1'
         Start-Instance replica 6402 "replicaof $($Machine.Address) 6401"
@@ -56,7 +56,7 @@ Describe 'A primary with a replica, bound to the only address of its host' -Tag 
     }
 }
 
-Describe 'A server with a TLS port beside its plain one' -Tag Recipes {
+Describe 'A server with a TLS port beside its plain one' -Tag DataSafety {
     It 'keeps both through an import, an upgrade and an export' {
         Start-Instance secure 6404 ($tls + 'tls-port 6403', 'tls-replication yes', 'tls-ca-cert-file /etc/redis/tls.crt')
         $client = 'redis-cli --tls --cacert /etc/redis/tls.crt -p 6403'
@@ -74,13 +74,14 @@ Describe 'A server with a TLS port beside its plain one' -Tag Recipes {
     }
 }
 
-Describe 'A server with only a TLS port, and client certificates' -Tag Recipes {
+Describe 'A server with only a TLS port, which requires client certificates since a change at run time' -Tag DataSafety {
     It 'is imported, switched in both directions and exported' {
         $null = Invoke-Host 'cd /etc/redis; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=cache -keyout rsa.key -out rsa.crt
             chown redis rsa.key'
         Start-Instance onlytls 0 'tls-port 6406', 'tls-cert-file /etc/redis/rsa.crt', 'tls-key-file /etc/redis/rsa.key',
-            'tls-ca-cert-file /etc/redis/rsa.crt', 'requirepass secret'
+            'tls-ca-cert-file /etc/redis/rsa.crt', 'tls-auth-clients no', 'requirepass secret'
         $client = 'cd /etc/redis; REDISCLI_AUTH=secret redis-cli --tls --cacert rsa.crt --cert rsa.crt --key rsa.key -p 6406'
+        Invoke-Host "$client CONFIG SET tls-auth-clients yes" | Should -Be OK
         $null = Import-Instance onlytls
         $null = Set-AppFolder onlytls Disk /var/lib/disk -Node $Node
         $null = Publish-Successor onlytls redis @{ User = 'redis'; Port = 'tcp/6406' }
@@ -92,10 +93,11 @@ Describe 'A server with only a TLS port, and client certificates' -Tag Recipes {
         $null = Export-AppVersion onlytls @On 6>$null
 
         Invoke-Host "$client LRANGE written 0 -1; $client CONFIG GET port" | Should -Be '2.0', '1.0', '2.0', port, 0
+        Invoke-Host "$client CONFIG GET tls-auth-clients" | Should -Be tls-auth-clients, yes
     }
 }
 
-Describe 'A later release without -User' -Tag Recipes {
+Describe 'A later release without -User' -Tag DataSafety {
     It 'is named by the check, and keeps the data in both directions' {
         Start-Instance plain 6405
         $null = Import-Instance plain
@@ -121,17 +123,12 @@ Describe 'A later release without -User' -Tag Recipes {
     }
 }
 
-Describe 'The import of a Redis' -Tag Recipes {
-    It 'is refused with <Name>' -ForEach @(
-        @{
-            Name = 'closedfolder'; Port = 6408; Reason = 'keeps other users from'
-            Config = 'unixsocket /var/lib/redis/closedfolder/s', 'unixsocketperm 777'
-        }
-    ) {
-        Start-Instance $Name $Port ($tls + $Config)
+Describe 'The import of a Redis' -Tag DataSafety {
+    It 'is refused if only its folder keeps other users from its socket' {
+        Start-Instance closed 6408 'unixsocket /var/lib/redis/closed/s', 'unixsocketperm 777'
 
-        { Import-Instance $Name } | Should -Throw "*$Reason*"
+        { Import-Instance closed } | Should -Throw '*keeps other users from*'
 
-        Invoke-Host "systemctl is-active redis-server@$Name" | Should -Be active
+        Invoke-Host 'systemctl is-active redis-server@closed' | Should -Be active
     }
 }

@@ -6,6 +6,8 @@ $script:Recipe = "$TestDrive/recipe"
 Copy-Item "$PSScriptRoot/../../../module/recipes/redis" $script:Recipe -Recurse
 $null = New-Item -ItemType SymbolicLink "$script:Recipe/bin/$(uname -m)/vmrecipe" -Target (Get-BuiltFile vmproxy/vmrecipe) -Force
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
+$script:Programs = @{}
+$script:Python = $null
 $script:AwkwardSecret = 'a "b\c'' $(d) &' + "`u{e9}"
 
 # Describes a server. Release 1.0 is Debian's Redis, 2.0 is Valkey, and 3.0 is Redis 8.
@@ -14,11 +16,12 @@ function New-Server([version] $Release = '1.0', [string[]] $Config = @(), [strin
     $null = New-Item -ItemType Directory "$folder/state/0"
     Set-Content "$folder/redis.conf" ($Config -join "`n") -NoNewline
     $port = Get-FreePort
+    $script:Programs[$Release] ??= Get-ProgramFolder redis $Release
     @{
         Folder = $folder; Port = $port; Password = $Secret
         Environment = @{
             VM_PATH = $folder; VM_STATE = "$folder/state/0"; VM_ADDRESS = '127.0.0.1'; VM_PREDECESSOR_ADDRESS = '127.0.0.1'
-            REDIS_PORT = $port; REDIS_PASSWORD = $Secret; REDIS_BIN = Get-ProgramFolder redis $Release
+            REDIS_PORT = $port; REDIS_PASSWORD = $Secret; REDIS_BIN = $script:Programs[$Release]
         }
     }
 }
@@ -34,35 +37,41 @@ function Start-Background([string] $Log, [string[]] $Command) {
 # Kills each process's session. Kill($true) would skip a descendant that has the id of an earlier child of this process: .NET
 # takes that id for exited until the earlier Process is disposed. Ids wrap around within minutes in CI.
 function Stop-Background([Diagnostics.Process[]] $Process = $script:Processes) {
-    foreach ($each in $Process) {
-        # Its id may belong to another session by now.
-        if ($each.HasExited) { continue }
+    # The id of one that has exited may belong to another session by now.
+    $running = $Process.Where({ -not $_.HasExited })
+    if (-not $running) { return }
+    foreach ($each in $running) {
         $each.Kill()
         $each.WaitForExit()
-        Wait-Until -Because "the processes of session $($each.Id) exit" {
-            # Every state but zombie, which lasts until init reaps it.
-            -not (pkill -KILL --echo --session $each.Id --runstates 'R,S,D,T,t')
-        }
+    }
+    Wait-Until -Because "the processes of the sessions $($running.Id) exit" {
+        # Every state but zombie, which lasts until init reaps it.
+        -not (pkill -KILL --echo --session ($running.Id -join ',') --runstates 'R,S,D,T,t')
     }
 }
 
-# Starts and activates a server. If it runs, it is killed first.
-function Start-Server([hashtable] $Server) {
-    if ($Server['Process']) { Stop-Background $Server.Process }
-    Wait-Until { $Server.Port -notin (Get-TakenPort) } -Because 'the killed server exits'
-    $log = "$($Server.Folder)/log"
-    $command = $Server['Start'] ?? "$script:Recipe/start.sh"
-    $Server.Process = Start-Background $log (@('env') + (Get-Assignment $Server.Environment) + $command)
-    Wait-Until -Because 'the server starts' {
-        if ($Server.Process.HasExited) { throw (Get-Content $log -Raw) }
-        (Send-Command $Server PING 2>$null) -eq 'PONG'
+# Starts and activates servers. One that runs is killed first.
+function Start-Server([hashtable[]] $Server, [switch] $Inactive) {
+    foreach ($each in $Server) {
+        if ($each['Process']) {
+            Stop-Background $each.Process
+            Wait-Until { $each.Port -notin (Get-TakenPort) } -Because 'the killed server exits'
+        }
+        $command = $each['Start'] ?? "$script:Recipe/start.sh"
+        $each.Process = Start-Background "$($each.Folder)/log" (@('env') + (Get-Assignment $each.Environment) + $command)
     }
-    $null = Invoke-Script activate $Server.Environment
+    foreach ($each in $Server) {
+        Wait-Until -TimeoutSeconds 120 -Because 'the server starts' {
+            if ($each.Process.HasExited) { throw (Get-Content "$($each.Folder)/log" -Raw) }
+            (Send-Command $each PING 2>$null) -eq 'PONG'
+        }
+        if (-not $Inactive) { $null = Invoke-Script activate $each.Environment }
+    }
 }
 
 # Starts two servers, and returns a cutover between them.
 function Start-Pair([hashtable] $Source, [hashtable] $Target, [string] $Direction = 'forward') {
-    $Source, $Target | ForEach-Object { Start-Server $_ }
+    Start-Server $Source, $Target
     @{ Source = $Source; Target = $Target; Direction = $Direction }
 }
 
@@ -77,7 +86,17 @@ function Get-Info([hashtable] $Server, [string] $Field) { @(Send-Command $Server
 
 function Get-Url([hashtable] $Server) { "redis://:$([uri]::EscapeDataString($Server.Password))@127.0.0.1:$($Server.Port)" }
 
-function Get-Digest([hashtable] $Server) { Invoke-DemoPython cutover.redis.digest (Get-Url $Server) }
+# The process exits when this one does, or after an error.
+function Send-Python([string] $Request) {
+    if (-not $script:Python -or $script:Python.HasExited) { $script:Python = Start-DemoPython cutover.redis.serve }
+    $script:Python.StandardInput.WriteLine($Request)
+    while ($line = $script:Python.StandardOutput.ReadLine()) { $line }
+    if ($null -eq $line) { throw "'$Request' failed. Its error is above." }
+}
+
+function Add-SampleData([hashtable] $Server) { Send-Python "sample $(Get-Url $Server) 1" }
+
+function Get-Digest([hashtable] $Server, [string] $Prefix) { Send-Python "digest $(Get-Url $Server) $Prefix" }
 
 # Returns a script's output, or throws its last line.
 function Invoke-Script([string] $Name, [hashtable] $Environment) {
@@ -105,5 +124,7 @@ function Invoke-Phase([hashtable] $Cutover, [string[]] $Phase = ('check', 'preco
 function Assert-Copied([hashtable] $Cutover) {
     Get-Info $Cutover.Target role | Should -Be master
     Start-Server $Cutover.Target
-    Get-Digest $Cutover.Target | Should -Be (Get-Digest $Cutover.Source)
+    $expected = Get-Digest $Cutover.Source
+    $expected | Should -Not -BeNullOrEmpty
+    Get-Digest $Cutover.Target | Should -Be $expected
 }

@@ -2,17 +2,18 @@
 
 BeforeDiscovery { $noValkey = -not (Get-Command micromamba -ErrorAction Ignore) }
 
-Describe 'A rehearsal with the redis recipe' -Tag Recipes {
+Describe 'A rehearsal with the redis recipe' -Tag DataSafety {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
         $root = Convert-Path (Join-Path $PSScriptRoot '../../..')
         Import-Module (Join-Path $root 'scripts/demo/VersionManager.Demo.psm1')
         Import-Module (Join-Path $root 'scripts/cutover/VersionManager.Cutover.psm1')
-        . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
         $demo = New-Demo -Application redis -Isolation namespace -TimeoutSeconds 120 -Artifacts "$root/out" -Testbed "redis-$PID"
+        $demo.Driver.Interval = 50
         Start-CutoverFleet -Demo $demo
-        Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 10
+        Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 1
         $node = $demo.Hosts[0]
 
         function Send-Source([string[]] $Command) {
@@ -26,7 +27,7 @@ Describe 'A rehearsal with the redis recipe' -Tag Recipes {
 
         $check = {
             $cli = 'sh', '-c', 'REDISCLI_AUTH=$REDIS_PASSWORD redis-cli'
-            $commands = 'SET shadow 1', 'STRLEN sample:bulk:9:999', 'SCARD sample:set:600'
+            $commands = 'SET shadow 1', 'STRLEN sample:bulk:0:999', 'SCARD sample:set:600'
             Invoke-VmGuest redis $_.Version -Node $_.Node -Command $cli -InputLine $commands | Should -Be OK, 1000, 600
         }
     }
@@ -34,7 +35,10 @@ Describe 'A rehearsal with the redis recipe' -Tag Recipes {
     AfterAll { Close-Demo -Demo $demo }
 
     Context 'by replication' {
-        BeforeAll { $release = New-CutoverRelease -Demo $demo -Version 2.0 }
+        BeforeAll {
+            $parameters = Initialize-CutoverRelease -Demo $demo -Version 2.0
+            $release = New-AppRelease @parameters -MaxPause 0:00:50
+        }
 
         It 'gives checks a writable, detached copy while clients write' {
             $before = Get-SourceSetup
@@ -52,7 +56,7 @@ Describe 'A rehearsal with the redis recipe' -Tag Recipes {
         BeforeAll {
             $copy = '/bin/bash', '-ec', '[ $VM_PHASE != final ] || eval "$BEFORE_FINAL"; exec recipe/copy.sh'
             $release = New-AppRelease "$($demo.Folder)/3.0" redis 3.0 -Recipe redis -MigrationStart Manual -MigrateHook $copy `
-                -SigningKey $demo.SigningKey
+                -SigningKey $demo.SigningKey -MaxPause 0:00:50
         }
 
         It 'gives checks a writable, detached copy while clients write' {

@@ -23,7 +23,7 @@ Describe 'The redis recipe, <Direction> from release <From> to <To>' -Tag DataSa
     AfterEach { Stop-Background }
 
     It 'replaces old data with every type, under writes' {
-        Invoke-DemoPython cutover.redis.sample (Get-Url $source) 1
+        Add-SampleData $source
         $null = Send-Command $target 'RPUSH list old', 'SELECT 7', 'SET old 1', 'ACL SETUSER revoked on', 'ACL SAVE',
             'FUNCTION LOAD "#!lua name=old\nredis.register_function(''old'', function() end)"'
         $writer = Start-Background /dev/null (@('redis-cli') + (Get-CliOption $source) + -split '-r 60000 -i 0.001 INCR counter')
@@ -59,10 +59,8 @@ Describe 'The redis recipe, <Direction> from release <From> to <To>' -Tag DataSa
     }
 
     It 'copies between servers without an append-only file' {
-        foreach ($server in $source, $target) {
-            Set-Content "$($server.Folder)/redis.conf" 'appendonly no'
-            Start-Server $server
-        }
+        Set-Content "$($source.Folder)/redis.conf", "$($target.Folder)/redis.conf" 'appendonly no'
+        Start-Server $source, $target
         @(Invoke-Phase $cutover check)[-1] | Should -BeLike '*includes a SAVE*'
         $null = Invoke-Phase $cutover precopy
         $null = Send-Command $source 'SET late 1'
@@ -157,7 +155,7 @@ Describe 'The logical copy from Valkey to Redis (needs micromamba)' -Tag DataSaf
     }
 
     It 'leaves a source that restarts with all its data after an abort' {
-        Invoke-DemoPython cutover.redis.sample (Get-Url $source) 1
+        Add-SampleData $source
         $expected = Get-Digest $source
         $source.Environment.VM_OUTCOME = 'aborted'
 

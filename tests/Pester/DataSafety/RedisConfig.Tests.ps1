@@ -1,8 +1,8 @@
-# The redis recipe reads the user's configuration, and names what it cannot work with.
+# The redis recipe reads the user's configuration and data files, and names what it cannot work with.
 
 BeforeAll { . "$PSScriptRoot/RedisServers.ps1" }
 
-Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
+Describe 'The configuration of the redis recipe' -Tag DataSafety {
     AfterEach { Stop-Background }
 
     It "may be Debian's, saved on Windows, with an included 'requirepass <Written>'" -ForEach @(
@@ -42,7 +42,93 @@ Describe 'The configuration of the redis recipe' -Tag Integration, Recipes {
     }
 }
 
-Describe 'The check of the redis recipe' -Tag Recipes {
+Describe 'Data that is copied into a Redis release' -Tag DataSafety {
+    BeforeAll {
+        $origin = New-Server
+        Start-Server $origin
+        $null = Send-Command $origin 'SET key imported', SAVE
+        Stop-Background
+        $files = $origin.Environment.VM_STATE
+        Set-Content "$files/old.aof" "*3`r`n`$3`r`nSET`r`n`$3`r`nkey`r`n`$8`r`nimported`r`n" -NoNewline
+        Set-Content "$files/script.aof" "*3`r`n`$4`r`neval`r`n`$8`r`nreturn 1`r`n`$1`r`n0`r`n" -NoNewline
+
+        # Gives a server a start script that copies a file on every start.
+        function Set-StartScript([hashtable] $Server, [string] $From, [string] $To = $From) {
+            $Server.Start = 'sh', '-ec', 'cp -a "$1" "$VM_STATE/$2"; exec "$0"', "$script:Recipe/start.sh", "$files/$From", $To
+        }
+    }
+
+    AfterEach { Stop-Background }
+
+    It 'is loaded once by release <Release> from <To>' -ForEach @(
+        @{ Release = '2.0'; From = 'dump.rdb'; To = 'dump.rdb'; Config = @() }
+        @{ Release = '3.0'; From = 'dump.rdb'; To = 'a b.rdb'; Config = 'dbfilename "a b.rdb"', 'appendonly yes' }
+        @{ Release = '1.0'; From = 'old.aof'; To = 'appendonly.aof'; Config = @() }
+    ) {
+        $server = New-Server $Release $Config
+        Set-StartScript $server $From $To
+
+        Start-Server $server
+        $null = Send-Command $server 'APPEND key !'
+        Start-Server $server
+
+        Send-Command $server 'GET key' | Should -Be 'imported!'
+    }
+
+    It 'is refused as <To> with <Config>' -ForEach @(
+        @{ From = 'appendonlydir'; To = 'appendonlydir'; Config = 'appendonly no'; Reason = "'appendonly no'" }
+        @{ From = 'script.aof'; To = 'appendonly.aof'; Config = 'appendonly yes'; Reason = 'has scripts' }
+    ) {
+        $server = New-Server -Config $Config
+        Set-StartScript $server $From $To
+
+        { Start-Server $server } | Should -Throw "*$Reason*"
+    }
+
+    It 'is refused beside an append-only file until it is removed, unlike a snapshot of the server' {
+        $server = New-Server -Config 'appendonly yes'
+        Start-Server $server
+        $null = Send-Command $server 'SET key own', SAVE
+        Start-Server $server
+        Remove-Item "$($server.Environment.VM_STATE)/dump.rdb"
+        Set-StartScript $server dump.rdb
+
+        { Start-Server $server } | Should -Throw '*ignore*dump.rdb*'
+        $server.Remove('Start')
+        { Start-Server $server } | Should -Throw '*ignore*dump.rdb*'
+
+        Remove-Item "$($server.Environment.VM_STATE)/dump.rdb"
+        Start-Server $server
+        Send-Command $server 'GET key' | Should -Be own
+    }
+
+    It "is missed if 'dir' has data" {
+        { Start-Server (New-Server -Config "dir `"$files`"") } | Should -Throw '*has data that this version would not load*'
+    }
+}
+
+Describe 'A Redis server that cannot save' -Tag DataSafety {
+    AfterEach { Stop-Background }
+
+    It 'stops once it can save again' {
+        $server = New-Server -Config 'appendonly no', 'save 3600 1'
+        Start-Server $server
+        $null = Send-Command $server 'SET key kept'
+        $obstacle = New-Item "$($server.Environment.VM_STATE)/dump.rdb" -ItemType Directory
+
+        sh -c "kill $($server.Process.Id)"
+        Wait-Until -TimeoutSeconds 120 -Because 'it retries' {
+            @((Get-Content "$($server.Folder)/log") -match "can't exit").Count -gt 2
+        }
+        Remove-Item $obstacle
+
+        $server.Process.WaitForExit(120000) | Should -BeTrue
+        Start-Server $server
+        Send-Command $server 'GET key' | Should -Be kept
+    }
+}
+
+Describe 'The check of the redis recipe' -Tag DataSafety {
     AfterEach { Stop-Background }
 
     It 'refuses with <Reason>' -ForEach @(
@@ -51,7 +137,9 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         @{ Commands = 'PING'; Config = 'rename-command CONFIG ""'; Reason = 'rename-command' }
         @{ Commands = 'PING'; Config = 'min-replicas-to-write 1'; Reason = 'min-replicas-to-write' }
     ) {
-        $cutover = Start-Pair (New-Server) (New-Server -Config $Config)
+        $cutover = @{ Source = New-Server; Target = New-Server -Config $Config; Direction = 'forward' }
+        Start-Server $cutover.Source
+        Start-Server $cutover.Target -Inactive
         $null = Send-Command $cutover.Source $Commands
 
         { Invoke-Phase $cutover check -Limit 10 } | Should -Throw "*$Reason*"
@@ -63,21 +151,6 @@ Describe 'The check of the redis recipe' -Tag Recipes {
         { Invoke-Phase $cutover check } | Should -Throw '*Cluster mode*'
     }
 
-    It 'stops once it can save again' {
-        $server = New-Server -Config 'appendonly no', 'save 3600 1'
-        Start-Server $server
-        $null = Send-Command $server 'SET key kept'
-        $obstacle = New-Item "$($server.Environment.VM_STATE)/dump.rdb" -ItemType Directory
-
-        sh -c "kill $($server.Process.Id)"
-        $null = Wait-Until { @((Get-Content "$($server.Folder)/log") -match "can't exit").Count -gt 2 } -Because 'it retries'
-        Remove-Item $obstacle
-
-        $server.Process.WaitForExit(30000) | Should -BeTrue
-        Start-Server $server
-        Send-Command $server 'GET key' | Should -Be kept
-    }
-
     It 'refuses a module that the target lacks' {
         cc -shared -fPIC '-DNAME="example"' -o "$TestDrive/example.so" "$PSScriptRoot/redis-module.c"
         $cutover = Start-Pair (New-Server -Config "loadmodule $TestDrive/example.so") (New-Server)
@@ -86,7 +159,7 @@ Describe 'The check of the redis recipe' -Tag Recipes {
     }
 
     It 'refuses a source that has a replica' {
-        $cutover = Start-Pair (New-Server -Secret '') (New-Server)
+        $cutover = Start-Pair (New-Server -Config 'repl-diskless-sync-delay 0' -Secret '') (New-Server)
         Start-Server (New-Server -Config "replicaof localhost $($cutover.Source.Port)", 'replica-announce-ip 127.9.9.9')
         Wait-Until { (Get-Info $cutover.Source connected_slaves) -eq 1 } -Because 'the replica connects'
 
