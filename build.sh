@@ -88,6 +88,12 @@ command gmond = ganglia-monitor
 command dnsmasq = dnsmasq-base'
 safety_needs='command openssl = openssl
 command pgbackrest = pgbackrest
+file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
+file /usr/share/postgresql/*/extension/pgq.control = postgresql-15-pgq3
+file /usr/share/postgresql/*/extension/periods.control = postgresql-15-periods
+file /usr/share/postgresql/*/extension/unit.control = postgresql-15-unit
+file /usr/share/postgresql/*/extension/pointcloud.control = postgresql-15-pointcloud
+file /usr/share/postgresql/*/extension/pg_track_settings.control = postgresql-15-pg-track-settings
 command xz = xz-utils'
 long_test_needs='file /usr/bin/rq = python3-rq
 command docker-registry = docker-registry
@@ -98,13 +104,7 @@ command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server
 command chromium = chromium
 command lintian = lintian
-file /usr/share/java/zookeeper.jar = zookeeper
-file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
-file /usr/share/postgresql/*/extension/pgq.control = postgresql-15-pgq3
-file /usr/share/postgresql/*/extension/periods.control = postgresql-15-periods
-file /usr/share/postgresql/*/extension/unit.control = postgresql-15-unit
-file /usr/share/postgresql/*/extension/pointcloud.control = postgresql-15-pointcloud
-file /usr/share/postgresql/*/extension/pg_track_settings.control = postgresql-15-pg-track-settings'
+file /usr/share/java/zookeeper.jar = zookeeper'
 bench_needs='command haproxy = haproxy'
 web_bench_needs='command nginx = nginx
 command wrk = wrk'

@@ -1,14 +1,15 @@
 # The tables of extensions keep their rows in logical copies, forward and back.
 
 BeforeAll {
-    $files = Convert-Path (Join-Path $PSScriptRoot 'postgresql')
+    $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
     . (Join-Path $files 'Helpers.ps1')
 
     function Start-Server([string] $Older, [string] $Newer, [string] $Script) {
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet -Database postgres
         Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0 @{} @{ POSTGRES_BIN = $Older })
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0 @{} @{ POSTGRES_BIN = $Newer })
-        $null = Invoke-Sql 'CREATE DATABASE shop', '\connect shop', "\include '$files/$Script'" postgres
+        Set-QuickLogin
+        $null = Invoke-Sql "\include '$files/$Script'"
     }
 
     function Assert-RoundTrip([string] $Method, [string] $Follows) {
@@ -48,7 +49,7 @@ Describe 'The postgresql recipe from PostGIS 3.4 to 3.6' -Tag Recipes {
     }
 }
 
-Describe "The postgresql recipe with Debian's extensions" -Tag Recipes {
+Describe "The postgresql recipe with Debian's extensions" -Tag DataSafety {
     BeforeAll {
         $demo = New-PostgresqlDemo
         $programs = Get-ProgramFolder postgresql 1.0
@@ -67,6 +68,12 @@ Describe "The postgresql recipe with Debian's extensions" -Tag Recipes {
 
     It 'keeps their rows and sequences, with reverse replication set to <_>' -ForEach 'yes', 'no' {
         Assert-RoundTrip logical $_
+    }
+
+    It 'names a table that would have other columns in the target' {
+        Wait-Cleanup
+        Invoke-Sql 'ALTER TABLE pgq.retry_queue ADD extra int'
+        { Test-PostgresqlSwitch 2.0 } | Should -Throw '*pgq.retry_queue has other columns*POSTGRES_COPY_METHOD*'
     }
 
     It 'names a table that only the target would have' {
