@@ -15,7 +15,7 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
         . (Join-Path $files 'Helpers.ps1')
         . (Join-Path $files 'Seeds.ps1')
         $demo = New-PostgresqlDemo
-        Start-CutoverFleet -Demo $demo
+        Start-PostgresqlFleet
         $method = $env:VM_COPY_METHOD ?? 'logical'
         $null = Set-AppSetting postgresql POSTGRES_COPY_METHOD $method -Node $demo.VmNodes
         $null = Set-AppSetting postgresql POSTGRES_REVERSE_REPLICATION ($method -eq 'physical' ? 'yes' : 'no') -Node $demo.VmNodes
@@ -25,7 +25,8 @@ Describe 'The postgresql recipe against an unswitched server' -Tag DataSafety {
         Publish-DemoRelease -Demo $demo -Release (New-PostgresqlRelease 1.0)
         Publish-StandbyRelease -Demo $demo -Release (New-PostgresqlRelease 2.0 -With @{ PauseHook = 'inject.sh' })
         $null = $demo.VmNodes | Wait-AppUpgrade reference 1.0 -ErrorAction Stop
-        Invoke-Sql 'CREATE DATABASE shop' -Database postgres
+        Set-QuickLogin
+        $null = Set-AppSetting postgresql TEST_DATABASE postgres -Node $demo.VmNodes -WarningAction Ignore
         $switched, $reference = 5432, 5433
         # Old builds from conda-forge lack it.
         $icu = "SELECT bool_or(collname = 'und-x-icu') FROM pg_collation"
