@@ -1,7 +1,7 @@
 # What reverse replication cannot carry never fails a client, and the rollback then copies everything. compare.sh compares all
 # data of both servers in every pause.
 
-Describe 'The postgresql recipe when reverse replication cannot go on' -Tag DataSafety {
+Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Recipes {
     BeforeAll {
         $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
         . (Join-Path $files 'Helpers.ps1')

@@ -1,6 +1,6 @@
 # Rehearsals with the postgresql recipe leave the source and its clients alone, however they end.
 
-Describe 'A rehearsal with the postgresql recipe' -Tag DataSafety {
+Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
