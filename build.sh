@@ -145,8 +145,8 @@ needs() {
         demo | faults) recipe_needs "$arguments" ;;
         compat) recipe_needs 'redis etcd' ;;
         handovers) recipe_needs 'redis postgresql' ;;
-        test | coverage | safety | pauses) recipe_needs 'redis postgresql etcd mysql' ;;
-        recipes) recipe_needs 'redis postgresql etcd mysql patroni' ;;
+        test | coverage | pauses) recipe_needs 'redis postgresql etcd mysql' ;;
+        safety | recipes) recipe_needs 'redis postgresql etcd mysql patroni' ;;
     esac
     case $task in
         test | coverage | safety | recipes | rollouts) printf '%s\n' "$rollout_needs" ;;

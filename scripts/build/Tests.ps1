@@ -56,8 +56,9 @@ function Invoke-FileSuite {
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item -LiteralPath $Suites.Results -ErrorAction Ignore
     # The long ones first, so that no suite runs alone at the end.
-    $long = 'DataSafety.Postgresql', 'DataSafety.RecipePowerCuts', 'Recipes.RedisCopy', 'DataSafety.RedisTopologies',
-        'DataSafety.MysqlVerification', 'DataSafety.PostgresqlPlanting'
+    $long = 'EtcdTls', 'MysqlDifferential', 'MysqlReplicas', 'MysqlVerification', 'Postgresql', 'PostgresqlPatroni',
+        'PostgresqlReverse', 'PostgresqlStandbys', 'RecipePowerCuts', 'RedisCopy', 'RedisTopologies', 'RolloutData' |
+        ForEach-Object { "DataSafety.$_" }
     Write-TestSummary @(Invoke-Suite ($Suites | Sort-Object { $_.Name -notin $long }, Name))
 }
 
