@@ -3,7 +3,7 @@
 
 Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Recipes {
     BeforeAll {
-        $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
+        $files = Convert-Path (Join-Path $PSScriptRoot 'postgresql')
         . (Join-Path $files 'Helpers.ps1')
         $demo = New-PostgresqlDemo
         Start-PostgresqlFleet -Database postgres

@@ -3,14 +3,14 @@
 Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
-        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
+        . (Join-Path $PSScriptRoot 'postgresql/Helpers.ps1')
+        . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
         $demo = New-PostgresqlDemo
         $demo.Driver.Interval = 100
         Start-PostgresqlFleet
         Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 1
         Set-QuickLogin 1.0
-        $null = Invoke-Sql "\include '$PSScriptRoot/../Recipes/postgresql/objects.sql'"
+        $null = Invoke-Sql "\include '$PSScriptRoot/postgresql/objects.sql'"
         $parameters = Initialize-CutoverRelease -Demo $demo -Version 2.0
         $copy = '/bin/bash', '-ec', '[ $VM_PHASE != final ] || eval "$BEFORE_FINAL"; exec recipe/copy.sh'
         $release = New-AppRelease @parameters -MigrateHook $copy
