@@ -22,7 +22,7 @@ Describe 'A primary with a synchronous standby that has no slot, and an asynchro
             Assert-PostgresqlStandbysHost -Demo $demo -Version $Version
         }
 
-        # A standby without a slot may otherwise fall behind for good on a busy machine.
+        # A standby without a slot may otherwise fall behind permanently on a busy machine.
         $null = Invoke-VmTestbedCommand $hosts 'echo wal_keep_size = 128MB | tee -a /etc/postgresql/*/main/postgresql.conf'
         Invoke-Sql 'ALTER SYSTEM RESET primary_slot_name' -At $hosts[1]
         $null = Invoke-Sql 'SELECT pg_reload_conf()' -At $hosts
