@@ -6,9 +6,11 @@ namespace VersionManager.ProxyService.Tests.Daemon;
 public sealed class SimulationTests
 {
     // scripts/Start-Simulation.ps1 runs as many seeds as one likes.
-    [Fact]
-    public Task Fleets_WhoseOperatorsContradictEachOtherWhileNodesFail_NeverLackAVersionAndAgreeInTheEnd() =>
-        SimulateAsync("storm", seeds: 20);
+    [Theory]
+    [InlineData(1)]
+    [InlineData(11)]
+    public Task Fleets_WhoseOperatorsContradictEachOtherWhileNodesFail_NeverLackAVersionAndAgreeInTheEnd(int first) =>
+        SimulateAsync("storm", seeds: 10, first);
 
     [Fact]
     public Task Cutovers_UnderFaults_NeverOpenTwoVersionsOrLoseAWrite() => SimulateAsync("cutover", seeds: 8);
@@ -16,17 +18,18 @@ public sealed class SimulationTests
     [Fact]
     public Task Rollouts_UnderPartitions_StayConfinedAndConverge() => SimulateAsync("rollout", seeds: 6);
 
-    private static async Task SimulateAsync(string scenario, int seeds)
+    private static async Task SimulateAsync(string scenario, int seeds, int first = 1)
     {
         // Beside the tests' own output: tests/X/bin/CONFIGURATION/net10.0.
         string output = AppContext
             .BaseDirectory.TrimEnd('/')
             .Replace("/ProxyService.Tests/", "/Simulation/", StringComparison.Ordinal);
+        string[] program = ["dotnet", "exec", Path.Combine(output, "Simulation.dll")];
         ToolResult result = await new ToolRunner().RunAsync(
             // It removes its files when it is told to end, and not when it is killed.
             "timeout",
-            ["--verbose", "900", "dotnet", "exec", Path.Combine(output, "Simulation.dll"), scenario, "--count", $"{seeds}"],
-            timeout: TimeSpan.FromMinutes(16),
+            ["--verbose", "280", .. program, scenario, "--seed", $"{first}", "--count", $"{seeds}"],
+            timeout: TimeSpan.FromMinutes(5),
             cancellation: NodeHarness.Cancellation
         );
         Assert.True(result.Succeeded, result.Output + result.Error);
