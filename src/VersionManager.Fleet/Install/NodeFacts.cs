@@ -99,7 +99,6 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
     {
         string tools = string.Join(" ", NodeTool.All.Where(t => t.Libraries.Count == 0).Select(t => t.Program)),
             libraries = string.Join("|", NodeTool.All.SelectMany(t => t.Libraries));
-        string operators = ShellText.Quote(connection.Layout.AllowedOperatorsPath);
         string script =
             Path
             + "echo kernel=$(uname -s); echo machine=$(uname -m); echo uid=$(id -u); "
@@ -113,10 +112,10 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
             + "echo address=$(ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \\([0-9.]*\\).*/\\1/p'); "
             + "echo networks=$(ip -4 route show table all 2>/dev/null | grep -v ' dev vg' | grep -o '^[a-z ]*100[.][0-9./]*' | grep -o '100[.].*'); "
             + "[ \"$(id -u)\" -ne 0 ] && sudo -n true 2>/dev/null && echo sudo=1; "
-            + $"echo sha256=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.DaemonPath)} | cut -d' ' -f1); "
-            + $"echo gateway=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.GatewayPath)} | cut -d' ' -f1); "
-            + $"echo signers=$(sha256sum 2>/dev/null <{ShellText.Quote(connection.Layout.AllowedSignersPath)} | cut -d' ' -f1); "
-            + $"echo operators=$(sha256sum 2>/dev/null <{operators} | cut -d' ' -f1); "
+            + $"echo sha256={DigestOf(connection.Layout.DaemonPath)}; "
+            + $"echo gateway={DigestOf(connection.Layout.GatewayPath)}; "
+            + $"echo signers={DigestOf(connection.Layout.AllowedSignersPath)}; "
+            + $"echo operators={DigestOf(connection.Layout.AllowedOperatorsPath)}; "
             + $"for t in {tools}; do echo tool.$t=$(command -v $t); done; true";
         RemoteResult result = await connection.RunAsync(script, null, cancellation).ConfigureAwait(false);
         Dictionary<string, string> values = new(StringComparer.Ordinal);
@@ -129,12 +128,16 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
         return new NodeFacts(values);
     }
 
+    // OpenSSL is several times as fast as the sha256sum of Debian 12.
+    private static string DigestOf(string path) =>
+        $"$(f={ShellText.Quote(path)}; {{ openssl dgst -sha256 -r <\"$f\" || sha256sum <\"$f\"; }} 2>/dev/null | cut -d' ' -f1)";
+
     private static string PackageProbe(NodeLayout layout) =>
         $"echo link=$(readlink {ShellText.Quote(layout.DaemonPath)}); "
         + (
             layout == NodeLayout.Default
                 ? $"[ -e {PackagedPrograms.UnitPath} ] && "
-                    + $"echo package=$(sha256sum 2>/dev/null <{PackagedPrograms.DaemonPath} | cut -d' ' -f1); "
+                    + $"echo package={DigestOf(PackagedPrograms.DaemonPath)}; "
                     + $"grep -qs '^ExecStart={layout.DaemonPath} ' {layout.UnitPath} && echo unit=1; "
                 : ""
         );
