@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using VersionManager.Contracts;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
@@ -5,7 +6,7 @@ using VersionManager.Guests.Model;
 namespace VersionManager.ProxyService.Hosting;
 
 /// <summary>What a hook wrote.</summary>
-internal static class HookOutput
+internal static partial class HookOutput
 {
     /// <summary>A check may have to name many tables.</summary>
     public const int LongestNote = 1800;
@@ -53,7 +54,11 @@ internal static class HookOutput
 
     private static bool IsWarning(string line) => line.StartsWith(WarningPrefix, StringComparison.Ordinal);
 
-    private static string Shorten(string line, int limit) => line.Length <= limit ? line : line[..limit] + "...";
+    private static string Shorten(string line, int limit) =>
+        line.Length <= limit ? line : $"{line[..limit]}...{FindingId().Match(line)}";
+
+    [GeneratedRegex(@" \[[A-Za-z0-9]{1,64}\]$")]
+    private static partial Regex FindingId();
 }
 
 /// <summary>The output of a check hook that succeeded.</summary>

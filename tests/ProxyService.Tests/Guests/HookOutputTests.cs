@@ -1,0 +1,16 @@
+using VersionManager.ProxyService.Hosting;
+
+namespace VersionManager.ProxyService.Tests.Guests;
+
+public sealed class HookOutputTests
+{
+    [Theory]
+    [InlineData(" [UnloggedTables]", "x... [UnloggedTables]")]
+    [InlineData(" [two words]", "x...")]
+    public void Report_LongWarning_KeepsOnlyAFindingsId(string end, string expected)
+    {
+        CheckReport report = HookOutput.Report(new(0, $"warning: {new string('x', 2000)}{end}\n", false));
+
+        Assert.EndsWith(expected, Assert.Single(report.Warnings), StringComparison.Ordinal);
+    }
+}
