@@ -156,6 +156,7 @@ internal static class FeatureServices
             .AddSingleton<FollowHook>()
             .AddSingleton<FollowLoop>()
             .AddSingleton<CutoverHooks>()
+            .AddSingleton<HookServers>()
             .AddSingleton<CutoverChecks>()
             .AddSingleton<CoordinatorChecks>()
             .AddSingleton<SharedDecisions>()

@@ -12,8 +12,8 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
 {
     private const UnixFileMode AnyExecute = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    // A background process may hold a hook's output open indefinitely.
-    private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(0.5);
+    /// <summary>A background process may hold a hook's output open indefinitely.</summary>
+    public static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(0.5);
 
     private bool _hasWorkingFolder;
 
@@ -106,7 +106,7 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
                 ProcessCalls.ChangeOwner(terminal, user.Id, user.Group);
             return children.Start(
                 [program, .. arguments.Skip(1)],
-                Variables(environment),
+                [.. Variables(environment).Select(variable => $"{variable.Key}={variable.Value}")],
                 pipes?.ChildEnds ?? [],
                 pipes?.Terminal
             );
@@ -118,17 +118,18 @@ internal sealed class AgentProcesses(AgentSpec spec, GuestAccount user, ChildTab
         }
     }
 
-    private static bool IsExecutable(string path) => File.Exists(path) && (File.GetUnixFileMode(path) & AnyExecute) != 0;
-
-    private string[] Variables(IReadOnlyDictionary<string, string> added)
+    /// <summary>The whole environment of a command.</summary>
+    public Dictionary<string, string> Variables(IReadOnlyDictionary<string, string> added)
     {
         var variables = new Dictionary<string, string>(StringComparer.Ordinal) { ["HOME"] = user.Home };
         if (user.Name is not null)
             variables["USER"] = variables["LOGNAME"] = user.Name;
         foreach ((string name, string value) in spec.Environment.Concat(added))
             variables[name] = value;
-        return [.. variables.Select(variable => $"{variable.Key}={variable.Value}")];
+        return variables;
     }
+
+    private static bool IsExecutable(string path) => File.Exists(path) && (File.GetUnixFileMode(path) & AnyExecute) != 0;
 
     // The rule of release.json: a path is absolute or in the release tree; a bare name that is not in the tree is looked for in
     // PATH.

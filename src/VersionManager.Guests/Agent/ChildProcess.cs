@@ -5,6 +5,8 @@ internal sealed class ChildProcess(int id, Task<int> exit)
 {
     public int Id => id;
 
+    public Task Exit => exit;
+
     public ProcessTree Tree { get; } = new(id);
 
     /// <summary>Waits for the process to exit, and returns its exit code.</summary>

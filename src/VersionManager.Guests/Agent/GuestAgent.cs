@@ -149,6 +149,7 @@ internal sealed class GuestAgent : IDisposable
             {
                 GuestCommandKind.Install => Install(),
                 GuestCommandKind.Start => Start(command),
+                GuestCommandKind.Run when command.HookServer is not null => _named.StartServer(command),
                 GuestCommandKind.Run when command.Identity is not null => _named.Run(command, said => Report(command, said)),
                 GuestCommandKind.Run when command.Attached is not null => new AttachedCommand(
                     _processes,
@@ -259,6 +260,8 @@ internal sealed class GuestAgent : IDisposable
     {
         if (command.Identity!.Name == GuestCommand.Streamed)
             _streamed.KillBefore(command.Number);
+        else if (command.Identity.Name == GuestCommand.HookServerName)
+            _named.StopServer();
         else
             _named.End(command.Identity.Name, command.Timeout);
         return CommandResult.Done;

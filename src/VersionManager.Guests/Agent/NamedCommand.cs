@@ -7,7 +7,8 @@ namespace VersionManager.Guests.Agent;
 /// again.</summary>
 /// <param name="processes">The guest's processes.</param>
 /// <param name="command">A command line with an identity.</param>
-internal sealed class NamedCommand(AgentProcesses processes, GuestCommand command)
+/// <param name="server">Runs the command if it can.</param>
+internal sealed class NamedCommand(AgentProcesses processes, GuestCommand command, HookServer? server)
 {
     /// <summary>The least time between two reports of progress: of those that come faster only the last is reported.</summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
@@ -122,6 +123,30 @@ internal sealed class NamedCommand(AgentProcesses processes, GuestCommand comman
                 Monitor.PulseAll(_turn);
             }
         });
+        return ExecuteInServer(tail) ?? ExecuteInOwnProcess(tail);
+    }
+
+    private CommandResult? ExecuteInServer(OutputTail tail)
+    {
+        lock (_turn)
+        {
+            if (_ending || server?.TryStart(command, tail) != true)
+                return null;
+            _tree = server.Tree;
+        }
+        CommandResult result = server.Collect(command.Timeout);
+        lock (_turn)
+        {
+            _tree = null;
+            // Otherwise End is about to kill the server, and would kill the next hook with it.
+            if (!_ending)
+                server.Release();
+        }
+        return result;
+    }
+
+    private CommandResult ExecuteInOwnProcess(OutputTail tail)
+    {
         using var pipes = new CommandPipes(input: null, tail.Read, tail.Read);
         ChildProcess process;
         lock (_turn)

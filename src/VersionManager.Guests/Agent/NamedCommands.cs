@@ -11,6 +11,17 @@ internal sealed class NamedCommands(AgentProcesses processes)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, NamedCommand> _commands = new(StringComparer.Ordinal);
+    private HookServer? _server;
+
+    /// <summary>Replaces the hook server, and returns when the new one is ready or has failed.</summary>
+    public CommandResult StartServer(GuestCommand command)
+    {
+        var server = new HookServer(processes, command);
+        Interlocked.Exchange(ref _server, server)?.Dispose();
+        return server.WaitUntilReady(command.Timeout);
+    }
+
+    public void StopServer() => Interlocked.Exchange(ref _server, null)?.Dispose();
 
     /// <summary>Starts a named command, or finds it again, and returns how it ended.</summary>
     /// <param name="command">A command line with an identity.</param>
@@ -26,7 +37,7 @@ internal sealed class NamedCommands(AgentProcesses processes)
             if (_commands.TryGetValue(wanted.Name, out before) && before.Run == wanted.Run)
                 named = before;
             else
-                named = _commands[wanted.Name] = new NamedCommand(processes, command);
+                named = _commands[wanted.Name] = new NamedCommand(processes, command, _server);
         }
         if (named != before)
         {

@@ -19,8 +19,8 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
     private readonly Lock _lock = new();
     private readonly StringBuilder _text = new();
 
-    /// <summary>Takes every line of a stream. Only the end of a very long line is kept: the agent's heap is small.</summary>
-    public void Read(TextReader reader)
+    /// <summary>The lines of a stream. Only the end of a very long line is kept: the agent's heap is small.</summary>
+    public static IEnumerable<string> Lines(TextReader reader)
     {
         var line = new StringBuilder();
         for (int previous = 0, next; (next = reader.Read()) >= 0; previous = next)
@@ -33,12 +33,19 @@ internal sealed class OutputTail(Action<CommandProgress> progress)
             }
             else if ((previous, next) != ('\r', '\n'))
             {
-                Add(line.ToString());
+                yield return line.ToString();
                 line.Clear();
             }
         }
         if (line.Length > 0)
-            Add(line.ToString());
+            yield return line.ToString();
+    }
+
+    /// <summary>Takes every line of a stream.</summary>
+    public void Read(TextReader reader)
+    {
+        foreach (string line in Lines(reader))
+            Add(line);
     }
 
     /// <summary>Takes a line of output.</summary>

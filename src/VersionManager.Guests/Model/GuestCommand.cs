@@ -27,8 +27,14 @@ public sealed record GuestCommand(
     /// <summary>The name under which all command lines that stream are ended together.</summary>
     public const string Streamed = "streamed";
 
-    /// <summary>The program of an attached command for agents that cannot attach. It cannot exist, so they run nothing.</summary>
+    /// <summary>The name under which the hook server is stopped. It finishes its current hook.</summary>
+    public const string HookServerName = "hook-server";
+
+    /// <summary>The program that agents see if they are too old for a command. It cannot exist, so they run nothing.</summary>
     internal const string NoProgram = "/dev/null/attach";
+
+    /// <summary>The command line of a hook server to start, in place of <see cref="Arguments"/>.</summary>
+    public IReadOnlyList<string>? HookServer { get; init; }
 
     /// <summary>A command line whose streams the agent connects to the daemon, in place of <see cref="Arguments"/>.</summary>
     public IReadOnlyList<string>? Attached { get; init; }
@@ -67,6 +73,15 @@ public sealed record GuestCommand(
         Of(GuestCommandKind.Run, timeout) with
         {
             Arguments = arguments,
+        };
+
+    /// <summary>Starts a process that runs later named commands in place of their own programs.</summary>
+    /// <param name="arguments">The program and its arguments.</param>
+    /// <param name="timeout">How long it may take to become ready.</param>
+    public static GuestCommand StartHookServer(IReadOnlyList<string> arguments, TimeSpan timeout) =>
+        Run([NoProgram], timeout) with
+        {
+            HookServer = arguments,
         };
 
     /// <summary>Runs a command line, and passes its output on while it runs. The command line and all that came of it end with

@@ -77,4 +77,5 @@ internal sealed record AgentEnd(string Reason, int ExitCode);
 [JsonSerializable(typeof(AgentEnd))]
 [JsonSerializable(typeof(CommandProgress))]
 [JsonSerializable(typeof(GuestCommandOutput))]
+[JsonSerializable(typeof(Dictionary<string, string>))]
 internal sealed partial class AgentJson : JsonSerializerContext;

@@ -10,11 +10,16 @@ namespace VersionManager.Recipes.Etcd;
 /// <summary>The commands behind the scripts in module/recipes/etcd.</summary>
 internal static class EtcdRecipe
 {
+    public static HookServer PauseHooks =>
+        new(Run, VersionPair.Prepare, ("pause", ["pause"]), ("verify", ["verify"]), ("resume", ["resume"]));
+
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
         if (command == HostPhases.Command)
             return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
+        if (command == HookServer.Command && arguments is [string marker])
+            return PauseHooks.Serve(hook, marker, Console.In);
         if (command == "start")
         {
             using var manager = new InstanceManager(hook, arguments);

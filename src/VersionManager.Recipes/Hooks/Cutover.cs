@@ -14,6 +14,8 @@ internal sealed class Cutover(Hook hook)
     /// <summary>Whether the hook runs in the target's guest, and not in the source's.</summary>
     public bool RunsInTarget => hook["VM_VERSION"] == hook["VM_MIGRATE_TO"];
 
+    public bool RunsInNewer => RunsInTarget == IsForward;
+
     public bool IsCommitted => hook["VM_OUTCOME"] == "committed";
 
     public bool IsShadow => hook["VM_SHADOW"] is not null;

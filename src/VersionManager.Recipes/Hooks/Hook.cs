@@ -18,6 +18,8 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     /// <summary>What the hook is doing. The message of a failure starts with it.</summary>
     public string? Activity { get; set; }
 
+    public PreparedConnections Prepared { get; private init; } = new();
+
     /// <summary>A variable, or null if it is absent or empty.</summary>
     public string? this[string name] => variables.GetValueOrDefault(name) is { Length: > 0 } value ? value : null;
 
@@ -33,7 +35,9 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     /// <summary>Whether an exception comes from the surroundings rather than from a defect of this program.</summary>
     public static bool IsExpected(Exception error) => error is HookException or IOException or UnauthorizedAccessException;
 
-    public Hook With(string name, string value) => new(new Dictionary<string, string>(variables) { [name] = value }, _output);
+    public Hook With(string name, string value) => With(new Dictionary<string, string>(variables) { [name] = value });
+
+    public Hook With(IReadOnlyDictionary<string, string> replacement) => new(replacement, _output) { Prepared = Prepared };
 
     public string Require(string name) => this[name] ?? throw new HookException($"{name} is not set. The daemon runs this hook.");
 

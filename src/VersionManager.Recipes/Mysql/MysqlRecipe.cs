@@ -10,11 +10,16 @@ namespace VersionManager.Recipes.Mysql;
 /// <summary>The commands behind the scripts in module/recipes/mysql.</summary>
 internal static class MysqlRecipe
 {
+    // The supervising process has the connections.
+    public static HookServer PauseHooks => new(Run, connect: null, ("verify", ["verify"]));
+
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
         if (command == HostPhases.Command)
             return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
+        if (command == HookServer.Command && arguments is [string marker])
+            return PauseHooks.Serve(hook, marker, Console.In);
         if (arguments.Length > 0)
             throw new HookException("The mysql recipe takes no arguments. Put options into the release's my.cnf.");
         var options = new Options(hook);

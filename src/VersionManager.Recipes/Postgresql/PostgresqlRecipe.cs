@@ -10,11 +10,16 @@ namespace VersionManager.Recipes.Postgresql;
 /// <summary>The commands behind the scripts in module/recipes/postgresql.</summary>
 internal static class PostgresqlRecipe
 {
+    public static HookServer PauseHooks =>
+        new(Run, Activation.Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
+
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
         if (command == HostPhases.Command)
             return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
+        if (command == HookServer.Command && arguments is [string marker])
+            return PauseHooks.Serve(hook, marker, Console.In);
         var options = new Options(hook);
         var servers = new ServerPair(options);
         if (command == "start")

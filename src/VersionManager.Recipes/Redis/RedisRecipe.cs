@@ -14,11 +14,15 @@ namespace VersionManager.Recipes.Redis;
 /// <summary>The commands behind the scripts in module/recipes/redis. Each applies to all servers of the guest.</summary>
 internal static class RedisRecipe
 {
+    public static HookServer PauseHooks => new(Run, ServerPair.Prepare);
+
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
     {
         if (command == HostPhases.Command)
             return HostPhases.Run(arguments, () => new Import(hook), () => new Export(hook));
+        if (command == HookServer.Command && arguments is [string marker])
+            return PauseHooks.Serve(hook, marker, Console.In);
         if (arguments.Length > 0)
             throw new HookException($"{command}.sh takes no arguments. Put the server's options into redis.conf.");
         if (command == "follow")

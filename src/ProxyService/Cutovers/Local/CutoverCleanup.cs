@@ -13,6 +13,7 @@ internal sealed class CutoverCleanup(
     VersionTable versions,
     TrafficReconciler reconciler,
     CutoverHooks hooks,
+    HookServers servers,
     FollowHook follow,
     CutoverEvidence evidence,
     StatusBoard board,
@@ -93,6 +94,7 @@ internal sealed class CutoverCleanup(
                             }
                             : progress
                 );
+            await servers.StopAsync(application, cutover, cancellation);
             if (runsHooks)
                 await hooks.RunAfterAsync(guest, result, "cleanup", cancellation);
             return (runsHooks && guest == newer) || !cutover.MovesClients || !versions.View.StateOf(newer).ShallRun;

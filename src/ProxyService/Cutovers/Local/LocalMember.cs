@@ -22,6 +22,7 @@ internal sealed class LocalMember(
     TrafficReconciler reconciler,
     CutoverChecks checks,
     CutoverHooks hooks,
+    HookServers servers,
     FollowHook follow,
     CutoverEvidence evidence,
     SharedDecisions decisions,
@@ -175,6 +176,7 @@ internal sealed class LocalMember(
         if (cutover.CopiesData && versions.View.TrafficOf(application).CutoverVersions.ContainsKey(cutover.Newer))
             await hooks.RunAsync(_newer, cutover, cutover.CopyHook, "precopy", cancellation);
         versions.Apply(application, new TrafficEvent.Copied(cutover.Id));
+        await servers.StartAsync(application, cutover, cancellation);
         await WaitForSourceAsync(cancellation);
     }
 

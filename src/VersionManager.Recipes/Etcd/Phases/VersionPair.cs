@@ -11,6 +11,7 @@ internal sealed class VersionPair(Options options) : IDisposable
     private readonly Server _own = new(options);
     private readonly Server _other = new(options, options.OtherGuest);
     private readonly StateFolder _older = new(options.OlderState);
+    private readonly Server? _prepared = options.Hook.Prepared.Take<Server>(SourceName(options.Hook));
 
     public Options Options => options;
 
@@ -20,7 +21,7 @@ internal sealed class VersionPair(Options options) : IDisposable
 
     public StateFolder OwnState { get; } = new(options.State);
 
-    public Server Source => Cutover.RunsInTarget ? _other : _own;
+    public Server Source => _prepared ?? (Cutover.RunsInTarget ? _other : _own);
 
     public Server Target => Cutover.RunsInTarget ? _own : _other;
 
@@ -37,6 +38,16 @@ internal sealed class VersionPair(Options options) : IDisposable
 
     public bool ReachesSource => !Cutover.RunsInTarget || Cutover.IsForward;
 
+    /// <summary>Logs in to the source for the hooks of the pause. The target starts only in the pause.</summary>
+    public static void Prepare(Hook hook)
+    {
+        if (!new Cutover(hook).RunsInNewer)
+            return;
+        Server source = new VersionPair(Options.OfHook(hook)).Source;
+        source.RequireRoot();
+        hook.Prepared.Add(SourceName(hook), source);
+    }
+
     /// <summary>Call it when every member has restored. Only one of them stands, so that the vote is not split.</summary>
     public void StartElection()
     {
@@ -50,5 +61,12 @@ internal sealed class VersionPair(Options options) : IDisposable
     {
         _own.Dispose();
         _other.Dispose();
+        // The resume hook stops the source, which would wait for its connections.
+        if (_prepared is not null && Hook["VM_PHASE"] is "pause" or "final")
+            Hook.Prepared.Add(SourceName(Hook), _prepared);
+        else
+            _prepared?.Dispose();
     }
+
+    private static string SourceName(Hook hook) => $"source of {hook["VM_CUTOVER_ID"]}";
 }

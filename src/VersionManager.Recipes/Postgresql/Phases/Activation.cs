@@ -8,6 +8,20 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// <summary>The activate and deactivate hooks.</summary>
 internal static class Activation
 {
+    /// <summary>Opens the session of the source's deactivate hook. The supervising process has those of the final copy.</summary>
+    public static void Prepare(Hook hook)
+    {
+        if (new Cutover(hook).RunsInTarget)
+            return;
+        Session session = Server.OpenAny(new Options(hook), Options.Sockets);
+        session.Execute("DO $$BEGIN /* loads PL/pgSQL */ END$$");
+        // A session in a template would make CREATE DATABASE fail.
+        if (session.Value<bool>("SELECT current_database() = 'postgres'"))
+            hook.Prepared.Add(nameof(Deactivate), session);
+        else
+            session.Dispose();
+    }
+
     public static void Activate(Options options)
     {
         if (new Patroni(options) is { IsConfigured: true, Membership: null })
@@ -32,7 +46,7 @@ internal static class Activation
         try
         {
             // A session with temporary tables commits when it exits. Behind the fence, that commit would wait forever.
-            session = options.Postmaster is null ? null : Server.OpenAny(options, Options.Sockets);
+            session = options.Postmaster is null ? null : Open(options);
             if (!Fence.IsRaised(options))
                 session?.Execute(endSessions);
         }
@@ -52,6 +66,15 @@ internal static class Activation
             if (wasActive && session is not null)
                 BackupStanza.ProtectWal(options, session);
         }
+    }
+
+    private static Session Open(Options options)
+    {
+        Session? prepared = options.Hook.Prepared.Take<Session>(nameof(Deactivate));
+        if (prepared?.Responds() == true)
+            return prepared;
+        prepared?.Dispose();
+        return Server.OpenAny(options, Options.Sockets);
     }
 
     // A final copy drops the slot and disables the subscriptions. A promoted standby has only the subscriptions.

@@ -106,19 +106,7 @@ internal sealed class FinalCopy : IDisposable
     }
 
     /// <summary>Whether these sessions belong to a cutover, and neither server has restarted since they were opened.</summary>
-    public bool CanRun(Cutover cutover)
-    {
-        try
-        {
-            _source.Execute("SELECT");
-            _target.Execute("SELECT");
-            return cutover.Id == _servers.Cutover.Id;
-        }
-        catch (HookException)
-        {
-            return false;
-        }
-    }
+    public bool CanRun(Cutover cutover) => cutover.Id == _servers.Cutover.Id && _source.Responds() && _target.Responds();
 
     public void Run(Hook hook, CancellationToken killed)
     {

@@ -51,6 +51,19 @@ internal sealed class Session : IDisposable
             }
         );
 
+    public bool Responds()
+    {
+        try
+        {
+            Execute("SELECT");
+            return true;
+        }
+        catch (HookException)
+        {
+            return false;
+        }
+    }
+
     public void Dispose()
     {
         _connection.Dispose();

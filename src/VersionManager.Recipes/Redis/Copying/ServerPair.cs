@@ -25,14 +25,26 @@ internal sealed record ServerPair(Server Source, Server Target)
     /// <summary>Changes when either server restarts.</summary>
     public string Runs => Source.Info["run_id"] + Target.Info["run_id"];
 
+    /// <summary>Opens the connections of this guest's hooks in the pause.</summary>
+    public static void Prepare(Hook hook)
+    {
+        foreach (Options options in Options.OfAllServers(hook))
+        {
+            new Server(options, isOwn: true).Prepare();
+            if (!options.Cutover.RunsInNewer)
+                continue;
+            SourceOf(options).Prepare();
+            TargetOf(options).Prepare();
+        }
+    }
+
     public static ServerPair Connect(Options options)
     {
-        Cutover cutover = options.Cutover;
-        return new(Open(!cutover.IsForward, cutover.From), Open(cutover.IsForward, cutover.To));
+        return new(Open(SourceOf(options)), Open(TargetOf(options)));
 
-        Server Open(bool isOwn, string version)
+        static Server Open(Server server)
         {
-            Server server = new Server(options, isOwn) { Label = $"version {version}" }.Connect();
+            server.Connect();
             server.Label += $" ({(server.Info.IsValkey ? "Valkey" : "Redis")} {RawText.Decode(server.Info.Release)})";
             server.WaitWhile(info => info.IsLoading);
             return server;
@@ -47,4 +59,10 @@ internal sealed record ServerPair(Server Source, Server Target)
         Variables.Copy.Text(Hook) == "logical" || isReplicated || !TargetReadsSnapshot;
 
     public void Report(double fraction, string message, long lagBytes) => Hook.Progress(fraction, message, Math.Max(0, lagBytes));
+
+    private static Server SourceOf(Options options) =>
+        new(options, !options.Cutover.IsForward) { Label = $"version {options.Cutover.From}" };
+
+    private static Server TargetOf(Options options) =>
+        new(options, options.Cutover.IsForward) { Label = $"version {options.Cutover.To}" };
 }

@@ -44,6 +44,8 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
 
     public bool HasConfig => Try("CONFIG", "GET", "port").IsOk;
 
+    private string Name => $"{Label} at {Host}:{Port}";
+
     /// <summary>A further connection that has not logged in, or null if nothing listens.</summary>
     public Connection? Dial()
     {
@@ -62,9 +64,17 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
     public bool TryOpen()
     {
         Dispose();
-        (_connection, _info) = (Dial(), null);
+        (_connection, _info) = (options.Hook.Prepared.Take<Connection>(Name), null);
+        if (_connection is null || Closes(TimeSpan.Zero))
+        {
+            Dispose();
+            _connection = Dial();
+        }
         return _connection is not null;
     }
+
+    /// <summary>Connects for the next hook that opens this server under the same label.</summary>
+    public void Prepare() => options.Hook.Prepared.Add(Name, Connect()._connection!);
 
     /// <summary>Returns the error, if any.</summary>
     public string? LogIn() =>
@@ -74,7 +84,7 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
     public Server Connect()
     {
         if (!TryOpen())
-            throw new HookException($"Cannot connect to {Label} at {Host}:{Port}. It must run and listen on all addresses.");
+            throw new HookException($"Cannot connect to {Name}. It must run and listen on all addresses.");
         if (LogIn() is not string error)
             return this;
         string variable = isOwn ? "REDIS_PASSWORD" : "REDIS_PASSWORD, or REDIS_PREDECESSOR_PASSWORD if the versions differ";

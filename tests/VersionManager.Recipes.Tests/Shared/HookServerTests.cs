@@ -1,0 +1,82 @@
+using System.Security.Cryptography;
+using System.Text.Json.Nodes;
+using VersionManager.Recipes.Etcd;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql;
+using VersionManager.Recipes.Postgresql;
+using VersionManager.Recipes.Redis;
+
+namespace VersionManager.Recipes.Tests;
+
+public sealed class HookServerTests : IDisposable
+{
+    private const string Greeting = "deactivate recipe/deactivate.sh|final recipe/copy.sh|activate recipe/activate.sh|END|";
+    private readonly string _release = Directory.CreateTempSubdirectory("vmrecipe-").FullName;
+
+    public HookServerTests()
+    {
+        Directory.CreateDirectory($"{_release}/recipe");
+        File.WriteAllText($"{_release}/recipe/copy.sh", "copy");
+        File.WriteAllText($"{_release}/recipe/.vm-recipe", $"{Convert.ToHexStringLower(SHA256.HashData("copy"u8))}  copy.sh\n");
+    }
+
+    public void Dispose() => Directory.Delete(_release, recursive: true);
+
+    [Fact]
+    public void Serve_SeveralHooks_SharesConnectionsButNoVariables() =>
+        Assert.Equal(
+            (0, $"{Greeting}copy,ü,connected|END|activate,,|END|"),
+            Serve("""{"VM_PHASE":"final","NOTE":"\u00fc"}""", """{"VM_PHASE":"activate"}""")
+        );
+
+    [Fact]
+    public void Serve_FailingHook_ExitsWithoutTheMarker() =>
+        Assert.Equal((1, $"{Greeting}why|"), Serve("""{"VM_PHASE":"final","FAIL":"why"}""", """{"VM_PHASE":"activate"}"""));
+
+    [Fact]
+    public void Serve_EditedScript_OffersNothing()
+    {
+        File.AppendAllText($"{_release}/recipe/copy.sh", "; backup");
+
+        Assert.Equal((1, $"{_release}/recipe/copy.sh was edited.|"), Serve());
+    }
+
+    [Theory]
+    [InlineData("etcd")]
+    [InlineData("mysql")]
+    [InlineData("postgresql")]
+    [InlineData("redis")]
+    public void Offers_OfARecipe_AreAllItsHooksInThePause(string recipe)
+    {
+        HookServer server = recipe switch
+        {
+            "etcd" => EtcdRecipe.PauseHooks,
+            "mysql" => MysqlRecipe.PauseHooks,
+            "postgresql" => PostgresqlRecipe.PauseHooks,
+            _ => RedisRecipe.PauseHooks,
+        };
+        IEnumerable<string> expected =
+            from hook in JsonNode.Parse(Recorded.Text($"../../module/recipes/{recipe}/recipe.json"))!["hooks"]!.AsObject()
+            let phase = hook.Key is "migrate" or "reverse" ? "final" : hook.Key
+            where phase is "pause" or "deactivate" or "final" or "verify" or "activate" or "resume"
+            select $"{phase} {string.Join(' ', hook.Value!.AsArray())}";
+
+        Assert.Equal(expected.Distinct().Order(), server.Offers.Order());
+    }
+
+    private static int Run(Hook hook, string command, string[] _)
+    {
+        if (hook["FAIL"] is string cause)
+            throw new HookException(cause);
+        hook.Print($"{command},{hook["NOTE"]},{hook.Prepared.Take<StringReader>("source")?.ReadToEnd()}");
+        return 0;
+    }
+
+    private (int, string) Serve(params string[] requests)
+    {
+        using var output = new StringWriter { NewLine = "|" };
+        var start = new Hook(new Dictionary<string, string> { ["VM_PATH"] = _release, ["NOTE"] = "start" }, output);
+        var server = new HookServer(Run, hook => hook.Prepared.Add("source", new StringReader("connected")));
+        return (start.Run(() => server.Serve(start, "END", new StringReader(string.Join('\n', requests)))), $"{output}");
+    }
+}
