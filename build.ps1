@@ -75,7 +75,11 @@ function Invoke-Build {
     param(
         # Applications with state to build, too, each in two versions.
         [ValidateSet('cfs', 'irislog')]
-        [string[]] $Sample = @()
+        [string[]] $Sample = @(),
+
+        # Programs that the task does not need. They are built only to keep an earlier build of them up to date.
+        [ValidateSet('vmgateway', 'vmrecipe')]
+        [string[]] $Unneeded = @()
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
@@ -84,18 +88,19 @@ function Invoke-Build {
     # The native compiler leaves cores idle, so the node programs are published together. They must then leave their shared
     # libraries alone.
     $alone = @{ Property = '--no-dependencies', '-p:BuildProjectReferences=false', '-p:RunAnalyzers=false' }
+    $skipped = @($Unneeded | Where-Object { -not (Test-Path -LiteralPath (Join-Path $out 'vmproxy' $_)) })
     Publish-Lane @(
-        Get-NodeProgram | ForEach-Object { , @($_ + $alone) }
-        , @((Get-RecipeProgram) + $alone)
+        (Get-NodeProgram) + (Get-RecipeProgram) | Where-Object File -NotIn $skipped | ForEach-Object { , @($_ + $alone) }
         $Sample + 'sourcerouter' | ForEach-Object { , @(Get-SampleProgram $_) }
     )
     Publish-FleetModule
+    if ($skipped) { [Console]::Error.WriteLine("This build lacks $($skipped -join ' and '). './build.sh build' completes it.") }
 }
 
 function Invoke-Test {
     param(
-        # The tests to run: Unit, Integration (on a testbed's hosts), Demo (one real upgrade of each kind), or several,
-        # separated by commas.
+        # The tests to run: Unit, Integration (real hosts, guests and routers), Demo (one real upgrade of each kind), or
+        # several, separated by commas.
         [ValidatePattern('^(Unit|Integration|Demo)(,(Unit|Integration|Demo))*$')]
         [string[]] $Tag = 'Unit,Demo'
     )
@@ -108,14 +113,9 @@ function Invoke-Test {
     Remove-Item (Join-Path $out 'test-results/*')
     # Without this, the daemon's tests would start its slower, managed build.
     $env:VMPROXY_PATH = Join-Path $out 'vmproxy/vmproxy'
-    $suites = @(
-        $Tag | ForEach-Object { New-PesterSuite $_ }
-        if ('Unit' -in $Tag) {
-            Get-ChildItem tests -Directory -Filter '*.Tests' | ForEach-Object { New-XunitSuite $_.Name }
-        }
-    )
+    $suites = @(Get-TaggedSuite $Tag)
     # The long ones first, so that no suite runs alone at the end.
-    $long = 'Pester.Integration', 'ProxyService.Tests', 'Pester.Unit', 'Pester.Demo'
+    $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'Pester.Demo', 'ProxyService.Tests'
     $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
     Write-TestSummary $results
 }
@@ -151,6 +151,7 @@ function Invoke-Coverage {
 }
 
 function Invoke-Recipes {
+    [CmdletBinding()]
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
     param(
         # The test files to run, without .Tests.ps1: wildcards, separated by commas.
@@ -200,7 +201,8 @@ function Invoke-Demo {
             'django', 'nodejs', 'grpc', 'nginx', 'shop')]
         [string] $Application = 'sourcerouter'
     )
-    Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' })
+    $unneeded = $Application -eq 'sourcerouter' ? @('vmgateway', 'vmrecipe') : @()
+    Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' }) -Unneeded $unneeded
     if ($flavor -eq 'Quick') { [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.') }
     & (Join-Path $PSScriptRoot 'scripts/Start-Demo.ps1') -Application $Application -Artifacts $out @args
 }

@@ -8,10 +8,6 @@ $script:out = Join-Path $PWD 'out'
 . (Join-Path $PSScriptRoot 'Tests.ps1')
 
 $filter = @($Class -split ',' -ne '' | ForEach-Object { '-class', $_ })
-$suites = foreach ($name in $Suite -split ',') {
-    $each = New-XunitSuite $name
-    $each.Arguments = $filter + $each.Arguments
-    $each
-}
+$suites = $Suite -split ',' | ForEach-Object { New-XunitSuite $_ -Filter $filter }
 $progress = Start-ProgressReport
 try { Invoke-FileSuite $suites } finally { $progress.Dispose() }

@@ -70,14 +70,14 @@ function Assert-Build {
 function Get-NodeProgram {
     param([string] $Runtime = (Get-HostRuntime))
     $target = @{ Destination = Get-NodeProgramFolder $Runtime; Runtime = $Runtime }
-    $target + @{ Name = 'the daemon'; Project = 'src/ProxyService' }
-    $target + @{ Name = 'the gateway'; Project = 'src/GatewayService' }
+    $target + @{ Name = 'the daemon'; Project = 'src/ProxyService'; File = 'vmproxy' }
+    $target + @{ Name = 'the gateway'; Project = 'src/GatewayService'; File = 'vmgateway' }
 }
 
 # What runs the recipes' hooks. It is not installed on nodes: each release that needs it has a copy.
 function Get-RecipeProgram {
     param([string] $Runtime = (Get-HostRuntime))
-    @{ Name = "the recipes' program"; Project = 'src/VersionManager.Recipes'
+    @{ Name = "the recipes' program"; Project = 'src/VersionManager.Recipes'; File = 'vmrecipe'
         Destination = Get-NodeProgramFolder $Runtime; Runtime = $Runtime }
 }
 
@@ -112,6 +112,7 @@ function Publish-Program {
     param(
         [string] $Name,
         [string] $Project,
+        [string] $File = (Select-Xml -Path "$Project/*.csproj" -XPath '//AssemblyName' | ForEach-Object { $_.Node.InnerText }),
         [string] $Destination,
         [string[]] $Property = @(),
         [string] $Runtime = (Get-HostRuntime)
@@ -123,7 +124,7 @@ function Publish-Program {
         # MSBuild compares times, and would compile again after a rebase, or after the analyzers ran on a library.
         $inputs = Get-InputHash $Project
         $built = [IO.File]::Exists($stamp) ? [IO.File]::ReadAllText($stamp) : ''
-        $program = Join-Path $folder (Select-Xml -Path "$Project/*.csproj" -XPath '//AssemblyName').Node.InnerText
+        $program = Join-Path $folder $File
         if ($built -eq $inputs -and [IO.File]::Exists($program)) { return }
         # The symbols of an optimized build.
         [IO.File]::Delete("$program.dbg")
@@ -183,7 +184,8 @@ function Copy-NodeProgram {
     Get-ChildItem -LiteralPath $bin -Directory -Filter 'linux-*' | Remove-Item -Recurse
     foreach ($runtime in Get-BuiltRuntime) {
         $folder = [IO.Directory]::CreateDirectory((Join-Path $bin $runtime))
-        Copy-Item -LiteralPath (Get-NodeProgramFile $runtime) -Destination $folder.FullName
+        $built = Get-NodeProgramFile $runtime | Where-Object { Test-Path -LiteralPath $_ }
+        Copy-Item -LiteralPath $built -Destination $folder.FullName
     }
 }
 

@@ -11,9 +11,9 @@ function New-Suite {
 }
 
 function New-XunitSuite {
-    param([string] $Name)
-    $program = Join-Path 'tests' "$Name/bin/Release/net10.0/$Name"
-    New-Suite -Name $Name -Program $program -Arguments @(
+    param([string] $Project, [string[]] $Filter = @(), [string] $Name = $Project)
+    New-Suite -Name $Name -Program "tests/$Project/bin/Release/net10.0/$Project" -Arguments @(
+        $Filter
         # Tests wait more than they compute, too. One that hangs is named in the log.
         '-noColor', '-noLogo', '-maxThreads', '4', '-longRunning', '300', '-result-jUnit')
 }
@@ -23,6 +23,20 @@ function New-PesterSuite {
     New-Suite -Name $Name -Program (Join-Path $PSHOME pwsh) -Arguments @(
         '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag, '-Path', $Path
         '-ResultPath')
+}
+
+# The suites of the test task. The daemon's tests with real routers and guests are integration tests.
+function Get-TaggedSuite {
+    param([string[]] $Tag)
+    $real = 'Routing', 'Floods', 'Guests' | ForEach-Object { "VersionManager.ProxyService.Tests.$_.*" }
+    $Tag | ForEach-Object { New-PesterSuite $_ }
+    if ('Integration' -in $Tag) {
+        New-XunitSuite ProxyService.Tests -Filter ($real | ForEach-Object { '-class', $_ }) -Name ProxyService.Integration
+    }
+    if ('Unit' -in $Tag) {
+        $others = $real | ForEach-Object { '-class-', $_ }
+        Get-ChildItem tests -Directory -Filter '*.Tests' -Name | ForEach-Object { New-XunitSuite $_ -Filter $others }
+    }
 }
 
 # One suite for each file with one of the tags: together they would exceed a suite's time limit.
@@ -108,8 +122,10 @@ function Start-Suite {
     '-c', $line, 'suite', $Suite.Log, $Suite.TimeLimit, $Suite.Program + $Suite.Arguments + $Suite.Results |
         ForEach-Object { $start.ArgumentList.Add($_) }
     # Short-lived .NET processes spend a quarter of their CPU time on recompiling. Only the suites that compute gain from it.
-    if ($Suite.Name -in 'ProxyService.Tests', 'GatewayService.Tests') { $start.Environment['DOTNET_TC_CallCounting'] = '0' }
-    elseif ($Suite.Name -notlike '*.Tests') { $start.Environment['DOTNET_TC_CallCountThreshold'] = '1000' }
+    if ($Suite.Name -in 'ProxyService.Integration', 'GatewayService.Tests') { $start.Environment['DOTNET_TC_CallCounting'] = '0' }
+    elseif ($Suite.Name -notlike '*.Tests' -or $Suite.Name -eq 'ProxyService.Tests') {
+        $start.Environment['DOTNET_TC_CallCountThreshold'] = '1000'
+    }
     foreach ($name in $Suite.Environment.Keys) { $start.Environment[$name] = $Suite.Environment[$name] }
     $Suite.Clock = Start-Step $Suite.Name
     $Suite.Process = [Diagnostics.Process]::Start($start)

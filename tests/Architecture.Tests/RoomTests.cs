@@ -1,8 +1,12 @@
+using System.Collections.Concurrent;
+
 namespace Architecture.Tests;
 
 /// <summary>The rooms of each project know only those below them, in the order of docs/internals/source-layout.md.</summary>
 public sealed class RoomTests
 {
+    private static readonly ConcurrentDictionary<string, Reference[]> s_references = [];
+
     public static TheoryData<string> Projects => [.. RoomTable.All.Select(table => table.Project)];
 
     [Fact]
@@ -47,7 +51,7 @@ public sealed class RoomTests
 
     private static IEnumerable<string> Upward(RoomTable table) =>
         (
-            from reference in new SourceTree(table.Project).References()
+            from reference in s_references.GetOrAdd(table.Project, project => [.. new SourceTree(project).References()])
             let user = table.RoomOf(reference.From)
             let used = table.RoomOf(reference.To)
             where user is not null && used is not null && user != used && !table.IsBelow(used, user)

@@ -1,6 +1,6 @@
 using VersionManager.ProxyService.Hosting;
 
-namespace VersionManager.ProxyService.Tests.Guests;
+namespace VersionManager.ProxyService.Tests.Hosting;
 
 public sealed class HookOutputTests
 {
