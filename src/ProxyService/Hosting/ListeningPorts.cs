@@ -40,11 +40,10 @@ internal static class ListeningPorts
         try
         {
             // The kernel walks the host's whole hash table for each list, which takes about 10 ms of a handover's pause.
-            foreach (string list in Lists.Where(list => missing.Any(port => IsIn(list, port))))
+            foreach (string list in ListsInUse(process).Where(list => missing.Any(port => IsIn(list, port))))
             {
                 string path = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/net/{list}");
-                if (File.Exists(path))
-                    found.UnionWith(Parse(File.ReadLines(path).Where(line => wanted.IsMatch(line)), onLoopback));
+                found.UnionWith(Parse(File.ReadLines(path).Where(line => wanted.IsMatch(line)), onLoopback));
                 missing.ExceptWith(found);
             }
             return found;
@@ -53,6 +52,21 @@ internal static class ListeningPorts
         {
             return ImmutableHashSet<ManagedPort>.Empty;
         }
+    }
+
+    /// <summary>The lists that are not empty in the network of a process, by the kernel's counters.</summary>
+    public static IEnumerable<string> ListsInUse(int process)
+    {
+        string path = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/net/sockstat");
+        string[][] counters =
+        [
+            .. new[] { path, path + "6" }.Where(File.Exists).SelectMany(File.ReadLines).Select(line => line.Split(' ')),
+        ];
+        return Lists.Where(list =>
+            counters.Any(words =>
+                words is [string name, "inuse", not "0", ..] && name.Equals(list + ":", StringComparison.OrdinalIgnoreCase)
+            )
+        );
     }
 
     /// <summary>The ports in lines that the command line printed. A socket of the loopback address takes no flows of

@@ -40,6 +40,8 @@ internal sealed class ListenWait(
             return [];
         long began = clock.GetTimestamp();
         long? first = null;
+        // Until then, the default version's ports decide nothing, and listing them is expensive.
+        TimeSpan firstLimit = new[] { timeout ?? options.ListenDeadline, options.PortPatience, options.LostPortPatience }.Min();
         while (true)
         {
             IReadOnlySet<ManagedPort> listening = await ListeningAsync(key, ports, cancellation);
@@ -50,6 +52,11 @@ internal sealed class ListenWait(
             {
                 first = clock.GetTimestamp();
                 reachable();
+            }
+            if (clock.GetElapsedTime(began) < firstLimit)
+            {
+                await PauseAsync(began, cancellation);
+                continue;
             }
             // The default version may have started a moment ago, and still open its ports.
             IReadOnlySet<ManagedPort> served = await ServedAsync(key, ports, cancellation);

@@ -36,8 +36,10 @@ public sealed class ListeningPortsTests
         ];
         IReadOnlySet<ManagedPort> loopback = ListeningPorts.Find(process.Id, asked, onLoopback: true);
         IReadOnlySet<ManagedPort> localhost = ListeningPorts.Find(process.Id, asked, onLoopback: true, onlyLocalhost: true);
+        string[] read = [.. ListeningPorts.ListsInUse(process.Id)];
         process.Kill();
 
+        Assert.Equal(["tcp", "tcp6", "udp"], read);
         Assert.Equal([Tcp(7001)], localhost);
         Assert.Equal([Tcp(7001), Tcp(7003)], loopback.OrderBy(port => port.Port));
         foreach (IReadOnlySet<ManagedPort> found in answers)
