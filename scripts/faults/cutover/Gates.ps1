@@ -5,8 +5,9 @@ function Add-HookGate {
     param([pscustomobject] $Demo, [hashtable] $Parameters)
     $recipe = Get-Content (Get-DemoArtifact -Demo $Demo -Path "module/VersionManager/recipes/$($Demo.Application)/recipe.json") |
         ConvertFrom-Json -AsHashtable
-    Copy-Item (Join-Path $PSScriptRoot 'gate.sh') $Parameters.Path
+    Copy-Item -LiteralPath "$PSScriptRoot/gate.sh", "$PSScriptRoot/gate-server.sh" -Destination $Parameters.Path
     $wrapped = $Parameters.Clone()
+    $wrapped.Environment += @{ BASH_ENV = '$VM_PATH/gate-server.sh' }
     foreach ($hook in 'check', 'migrate', 'reverse', 'pause', 'deactivate', 'verify', 'activate', 'resume', 'cleanup') {
         $wrapped["${hook}Hook"] = @('gate.sh') + ($Parameters["${hook}Hook"] ?? $recipe.hooks[$hook] ?? 'true')
     }

@@ -2,8 +2,10 @@
 # Wraps a hook, so that the fault suite can hold a cutover in the hook's phase (Gates.ps1).
 # usage: gate.sh HOOK [ARGUMENT...]
 gate=/tmp/fault-gate/$VM_PHASE
-[ -d "$gate" ] || exec "$@"
-if rm "$gate/skip-once" 2>/dev/null; then exec "$@"; fi
+if [ ! -d "$gate" ] || rm "$gate/skip-once" 2>/dev/null; then
+    "$@"
+    exit
+fi
 
 # The suite opens the gate by removing its folder.
 hold() {
