@@ -25,10 +25,11 @@ function New-PesterSuite {
         '-ResultPath')
 }
 
-# The suites of the test task. The daemon's tests with real routers and guests are integration tests.
+# The suites of the test task. The daemon's tests with real routers and guests, or many daemons, are integration tests.
 function Get-TaggedSuite {
     param([string[]] $Tag)
-    $real = 'Routing', 'Floods', 'Guests' | ForEach-Object { "VersionManager.ProxyService.Tests.$_.*" }
+    $real = 'Routing.', 'Floods.', 'Guests.', 'Daemon.Simulation', 'Releases.PowerCut', 'State.MissingField' |
+        ForEach-Object { "VersionManager.ProxyService.Tests.$_*" }
     $Tag | ForEach-Object { New-PesterSuite $_ }
     if ('Integration' -in $Tag) {
         New-XunitSuite ProxyService.Tests -Filter ($real | ForEach-Object { '-class', $_ }) -Name ProxyService.Integration
