@@ -7,4 +7,4 @@ generator=../tests/ProxyService.Tests/Guests/Parity/generate_image.py
     ../tests/Pester/DataSafety "$generator"
 /usr/bin/python3 -m mypy --config-file cutover/setup.cfg clients cutover faults web "$generator"
 MYPYPATH=shop/app /usr/bin/python3 -m mypy --config-file cutover/setup.cfg shop/app
-/usr/bin/python3 -B -m unittest clients.checker.test_checks
+/usr/bin/python3 -B -m unittest clients.checker.test_checks faults.handover.test_tracing

@@ -18,7 +18,7 @@ from typing import Any, TypeVar
 
 from cutover.hold_write import lease
 from faults.handover.processes import Node, read, status
-from faults.handover.tracing import SYSCALL, Tracee
+from faults.handover.tracing import SYSCALL, Tracee, freeze
 
 T = TypeVar("T")
 
@@ -65,7 +65,9 @@ class Gate:
         def find() -> int | None:
             return next((one.pid for one in self._node.holders() if not one.is_fork and one.pid not in self._seen), None)
 
-        self._hold(self._wait(find))
+        server = self._wait(find)
+        self._seen.add(server)
+        self._held += freeze(server)
 
     def failed_server(self) -> None:
         """The next server hangs until the timeout, and then does not get the signal that stops it."""

@@ -1,6 +1,7 @@
 """Holds a process with ptrace(2). Unlike after SIGSTOP, its parent notices nothing, and systemd's SIGCONT does not wake it."""
 
 import ctypes
+import glob
 import os
 import signal
 import time
@@ -56,3 +57,14 @@ class Tracee:
 
     def _request(self, request: int, data: int = 0) -> bool:
         return bool(_libc.ptrace(request, self.pid, None, ctypes.c_void_p(data)) == 0)
+
+
+def freeze(pid: int) -> list[Tracee]:
+    """Stops all threads, the main one first. One that ran on would take the process's signals before they are seen."""
+    threads = [Tracee(pid)]
+    threads[0].interrupt()
+    for path in glob.glob(f"/proc/{pid}/task/*"):
+        if (thread := int(os.path.basename(path))) != pid:
+            threads.append(Tracee(thread))
+            threads[-1].interrupt()
+    return threads
