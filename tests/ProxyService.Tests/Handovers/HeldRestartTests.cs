@@ -152,6 +152,37 @@ public sealed class HeldRestartTests
         File.Delete(hang);
     }
 
+    [Fact]
+    public async Task Revert_OfAnExportWhoseServiceHangs_SaysSo_AndLetsNoClientReachIt()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Release(One));
+        await node.UntilOpenAsync(One);
+        string hang = Path.Combine(node.Root, "hang");
+        File.Create(hang).Dispose();
+        var plan = new HostPlan(Stop: ["sh", "-c", "while [ -e $0 ]; do sleep 0.1; done", hang], Start: ["true"]);
+        var info = new HandoverInfo("1", "db", One.Version, HandoverKind.Export, HandoverStatus.Running);
+        HandoverTable table = node.Get<HandoverTable>();
+        table.Save(new HandoverRecord(info, new(HandoverKind.Export, One.Version, Plan: plan), HasPaused: true));
+        ManagedPort port = ManagedPort.Parse("tcp/7410");
+        node.Get<PortRegistry>().Register("db", One.Version, [port], PortSource.Manifest, takesFromHost: true);
+
+        node.Get<HandoverRunner>().Recover();
+        await node.Get<HandoverGuest>().StopAsync(One, TestContext.Current.CancellationToken);
+        node.Get<HandoverRunner>().Resume();
+        await node.UntilAsync(() =>
+        {
+            node.Clock.Advance(TimeSpan.FromSeconds(1));
+            return table.Find("db")!.Info is { Obstacle: "Waiting for the stop of the host's service." };
+        });
+
+        await node.UntilAsync(() => node.DataPath.Table is { Ports.Count: 1, Guests.Count: 0 });
+
+        File.Delete(hang);
+        Assert.Equal(HandoverStatus.Failed, (await EndOfAsync(node)).State);
+        await node.UntilOpenAsync(One);
+    }
+
     private static async Task StartObservedAsync(NodeHarness node)
     {
         await node.SendAsync("POST", Route, """{"kind":"Restart","observeSeconds":3600}""");
