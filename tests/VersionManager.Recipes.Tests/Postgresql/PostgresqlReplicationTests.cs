@@ -94,6 +94,7 @@ public sealed class PostgresqlReplicationTests
             (feed with { IsOnStandby = true }, "SlotNotCarried", "SlotNotCarried"),
             (feed with { Slot = slot with { IsTemporary = true } }, "SlotNotCarried", "SlotNotCarried"),
             (feed with { Slot = slot with { IsTwoPhase = true } }, "SlotNotCarried", "SlotNotCarried"),
+            (feed with { IsBlocked = true }, "SlotBlocked", "SlotBlocked"),
             (feed with { SourcePosition = 99 }, "SlotAhead", "SlotAhead"),
             (feed with { IsManagedByPatroni = true }, "SlotDroppedByPatroni", "SlotDroppedByPatroni"),
             (feed with { TargetPosition = 100 + (1 << 30) }, "SlotNeedsReset", "SlotRenamed"),

@@ -47,7 +47,12 @@ internal sealed class ConsumerCheck(ServerPair servers)
         const string AllTables = "SELECT 1 FROM pg_publication WHERE puballtables";
         if (servers.Cutover.IsShadow)
             return ConsumerDecision.Rehearsal(servers.Request, slot, Psql(slot).With("-c", AllTables).Run().Length > 0);
-        ConsumerFacts facts = Observe(slot) with { PluginError = servers.Source.IsStandby ? null : TryPlugin(slot) };
+        ConsumerFacts facts = Observe(slot);
+        if (!facts.IsOnStandby)
+        {
+            bool isBlocked = servers.Target.Value<bool>("SELECT EXISTS (SELECT FROM pg_prepared_xacts)");
+            facts = facts with { IsBlocked = isBlocked, PluginError = isBlocked ? null : TryPlugin(slot) };
+        }
         return ConsumerDecision.Findings(servers.Request, facts);
     }
 

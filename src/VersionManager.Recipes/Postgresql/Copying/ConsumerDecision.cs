@@ -14,6 +14,9 @@ internal sealed record ConsumerFacts(ConsumerSlot Slot, decimal SourcePosition, 
 
     /// <summary>Why the target could not create such a slot.</summary>
     public string? PluginError { get; init; }
+
+    /// <summary>Whether the target has a prepared transaction, for whose end a new slot would wait.</summary>
+    public bool IsBlocked { get; init; }
 }
 
 /// <summary>Decides whether the consumer of a logical slot can go on after the switch, and under which name.</summary>
@@ -53,6 +56,10 @@ internal static class ConsumerDecision
         "replication slot {name} cannot be created on the target: {error}",
         "(install {plugin} there, and list it in output_plugin_libraries if the target has that setting)"
     );
+    public static readonly Rule SlotBlocked = Rule.Refusal(
+        "replication slot {name} cannot be created while the target has a prepared transaction",
+        "(find it in pg_prepared_xacts there, and commit it or roll it back)"
+    );
     public static readonly Rule SlotSeesRehearsal = Rule.Refusal(
         "replication slot {name} would get the recipe's tables through a publication of all tables, which stops a subscription",
         SlotRepeats.Remedy
@@ -81,6 +88,7 @@ internal static class ConsumerDecision
         Finding[] refusals =
         [
             .. Obstacle(request, facts),
+            .. SlotBlocked.When(facts.IsBlocked, slot.Name),
             .. SlotPluginFails.When(facts.PluginError is not null, slot.Name, facts.PluginError, slot.Plugin),
         ];
         return refusals is [] ? [name == slot.Name ? SlotContinues.Of(name) : SlotRenamed.Of(slot.Name, name)] : refusals;
