@@ -190,4 +190,11 @@ public sealed class PostgresqlImportPlanTests
         Assert.Equal(Own, ServerLock.Enable(Locked));
         Assert.Equal("# auto\n\ndisabled\n", ServerLock.Enable(Locked, "disabled"));
     }
+
+    [Theory]
+    [InlineData(Home, $"{Home}/bin/a.sh %p", false)]
+    [InlineData(Home, $"{Home}/bin/a.sh %p {Home}", true)]
+    [InlineData($"{Home}/%f", $"cp %p '{Home}/%f'", true)]
+    public void Archiver_Command_NamesOnlyWholePaths(string path, string command, bool expected) =>
+        Assert.Equal(expected, ArchiverFacts.Names(command, path));
 }

@@ -35,7 +35,7 @@ internal sealed record ArchiverFacts(string[] Scripts, ArchiveFolder[] Folders, 
                 !IsProgram(path)
                 && account.Command("test", "-d", folder, "-a", "-w", folder, "-a", "!", "-e", $"{folder}/PG_VERSION").TryText()
                     is not null
-            select new ArchiveFolder(folder, command.Contains(path, StringComparison.Ordinal));
+            select new ArchiveFolder(folder, Names(command, path));
         return new(scripts, [.. folders.Distinct()], text != command);
 
         string Grep(string options, string pattern, string[] files) =>
@@ -46,6 +46,9 @@ internal sealed record ArchiverFacts(string[] Scripts, ArchiveFolder[] Folders, 
 
     public static IEnumerable<string> Paths(string text) =>
         text.Split(" \t\n'\"<>=;&|()".ToCharArray()).Where(word => word is ['/', _, ..]).Distinct();
+
+    /// <summary>A prefix of another path, such as that of the command's script, does not count.</summary>
+    public static bool Names(string command, string path) => Paths(command).Contains(path);
 
     private static bool IsProgram(string path) => File.Exists(path) && Libc.IsExecutable(path);
 }
