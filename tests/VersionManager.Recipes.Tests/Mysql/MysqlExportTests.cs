@@ -74,4 +74,11 @@ public sealed class MysqlExportTests
     [InlineData("[1]", "", null)]
     public void Guest_StartsWithTheRecordedValues(string started, string stated, string? values) =>
         Assert.Equal(values is null ? null : Words(values), GuestFiles.ParseConfigured(started, stated)?.ToArray());
+
+    [Fact]
+    public void RecipeFiles_IncludeTheLedger_ButNotReplacedData()
+    {
+        Assert.Contains("verified", HostServer.RecipeFiles);
+        Assert.DoesNotContain("replaced", HostServer.RecipeFiles);
+    }
 }

@@ -7,7 +7,7 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 /// <summary>A server of the host. The node stores an imported one in the variables ORIGIN_*, whose format must stay.</summary>
 internal sealed record HostServer(Account Account, string Programs, string Data, string Port, string Socket)
 {
-    private static readonly string[] RecipeFiles =
+    public static readonly string[] RecipeFiles =
     [
         "control",
         "copied",
@@ -17,6 +17,7 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
         "progress",
         "started",
         "tmp",
+        "verified",
         "login",
     ];
 
