@@ -92,4 +92,13 @@ public sealed class PostgresqlSurroundingsTests
         Says("shop: no uuidv7. Change or drop it", Setbacks.Rejection("1.0", "shop", "no uuidv7"));
         Says("METHOD. [DefinitionRejected]", Setbacks.Rejection("1.0", "shop", "set POSTGRES_COPY_METHOD"));
     }
+
+    [Fact]
+    public void Warnings_OfTheServer_PrecedeThoseOfDatabases()
+    {
+        var database = new Finding("OfDatabase", Severity.Warning, "in database shop, a table has no key");
+        Finding[] found = [database, ConsumerDecision.SlotRenamed.Of("b", "c"), ConsumerDecision.SlotContinues.Of("a")];
+
+        Expect("SlotRenamed SlotContinues OfDatabase", Check.ServerFirst(found));
+    }
 }

@@ -89,4 +89,23 @@ public sealed class RedisStartTests : IDisposable
             ("BindChanges", local.Compare("A", "127.0.0.1", "B", "*", false))
         );
     }
+
+    [Theory]
+    [InlineData("no", "", FileShare.None, "AofIgnored")]
+    [InlineData("yes", "file", FileShare.None, "OldAofIgnored")]
+    [InlineData("yes", "", FileShare.Read, "AofWithScripts")]
+    public void OldLog_IsScannedOnlyIfItWouldBeLoaded(string appendOnly, string manifest, FileShare share, string id)
+    {
+        Directory.CreateDirectory($"{_folder}/appendonlydir");
+        File.WriteAllText($"{_folder}/appendonlydir/appendonly.aof.manifest", manifest);
+        File.WriteAllText($"{_folder}/appendonly.aof", "*3\r\n$4\r\nEVAL\r\n");
+        File.WriteAllText($"{_folder}/redis.conf", $"appendonly {appendOnly}");
+        Options options = Options.OfAllServers(HookOf($"VM_PATH={_folder}", $"VM_STATE={_folder}"))[0];
+        // Scanning a file that is not shared throws an IOException.
+        using FileStream held = File.Open($"{_folder}/appendonly.aof", FileMode.Open, FileAccess.Read, share);
+
+        HookException error = Assert.Throws<HookException>(() => new DataImport(options, isFirstStart: true).Run());
+
+        Assert.EndsWith($"[{id}]", error.Message, StringComparison.Ordinal);
+    }
 }

@@ -35,8 +35,7 @@ internal sealed class Check(ServerPair servers)
             _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
         _findings.AddRange(new ConsumerCheck(servers).Run());
         // The last line is truncated for display, so the hook's output also lists the findings.
-        // Only the first warnings are shown, and those of many databases must not displace the server's.
-        foreach (Finding finding in _findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal)))
+        foreach (Finding finding in ServerFirst(_findings))
             _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {finding}".ReplaceLineEndings(" "));
         if (Summarize(Severity.Refusal) is { Length: > 0 } problems)
             throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {problems}.");
@@ -44,6 +43,10 @@ internal sealed class Check(ServerPair servers)
             new Trial(servers, isLogical: method == CopyMethod.Logical).Run();
         _hook.Print($"{Summarize(Severity.Note)}.");
     }
+
+    /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
+    public static IEnumerable<Finding> ServerFirst(IEnumerable<Finding> findings) =>
+        findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal));
 
     private static T Read<T>(Server server, string script, JsonTypeInfo<T> type) =>
         JsonSerializer.Deserialize(RawText.Decode(server.Psql().Scripts(script).Run()), type)!;
