@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Etcd.Checks;
+using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Etcd.Verification;
 
 namespace VersionManager.Recipes.Tests;
@@ -71,5 +72,12 @@ public sealed class EtcdFindingsTests
         bool isComparable = compacted == 5 && keys > 0;
         Assert.Equal(isComparable && hash != 1 ? 1 : 0, findings.Differences.Count);
         Assert.Equal(isComparable ? 0 : 1, findings.NotCompared.Count);
+    }
+
+    [Fact]
+    public void Login_Failure_NamesTheSecret()
+    {
+        Assert.Contains("Set the secret ETCD_ROOT_PASSWORD", Session.NoRootPassword.Of().Message);
+        Assert.Contains("Cannot log in with ETCD_ROOT_PASSWORD: denied.", Session.LoginFails.Of("denied").Message);
     }
 }

@@ -145,4 +145,8 @@ public sealed class MysqlImportTests
     private static string Ids(ImportFacts facts) => ImportRules.Check(facts, "db").Ids();
 
     private static HostPlan Plan(ImportFacts facts) => ImportPlan.Decide(facts, new([], null), false, null);
+
+    [Fact]
+    public void Login_Failure_NamesTheCauseAndTheSecret() =>
+        Assert.Contains("Denied. Set MYSQL_ROOT_PASSWORD", Import.LoginFailsOnHost.Of("Denied.").Message);
 }

@@ -1,7 +1,9 @@
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
+using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
@@ -89,6 +91,8 @@ public sealed class PostgresqlSurroundingsTests
         Rule[] named = [Setbacks.RoleRejected, Setbacks.ArchiveIncomplete, Setbacks.UnusedScopeRemains];
         Assert.All(plain, rule => Says("CAUSE", rule.Of("CAUSE")));
         Assert.All(named, rule => Says("CAUSE", rule.Of("1.0", "CAUSE")));
+        Says("Cannot connect to version 1.0: CAUSE. Check", Server.LoginFails.Of("1.0", "CAUSE"));
+        Says("as postgres: CAUSE. If", ServerFacts.LoginFailsOnHost.Of("postgres", "CAUSE"));
         Says("shop: no uuidv7. Change or drop it", Setbacks.Rejection("1.0", "shop", "no uuidv7"));
         Says("METHOD. [DefinitionRejected]", Setbacks.Rejection("1.0", "shop", "set POSTGRES_COPY_METHOD"));
     }

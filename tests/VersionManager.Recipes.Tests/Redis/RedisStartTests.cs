@@ -108,4 +108,11 @@ public sealed class RedisStartTests : IDisposable
 
         Assert.EndsWith($"[{id}]", error.Message, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Login_Failure_NamesTheServer()
+    {
+        Assert.Contains("out of A. Set a password", Server.LoginProtected.Of("A").Message);
+        Assert.Equal("Cannot use A: NOPERM", Server.LoginFails.Of("A", "NOPERM").Message);
+    }
 }

@@ -2,6 +2,7 @@ using Etcdserverpb;
 using Grpc.Core;
 using Grpc.Net.Client;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Servers;
 
@@ -14,6 +15,12 @@ internal sealed class LoginException(string message) : HookException(message);
 /// </summary>
 internal sealed class Session(Port port, string? password) : IDisposable
 {
+    public static readonly Rule NoRootPassword = Rule.Refusal(
+        "Authentication is enabled.",
+        "Set the secret ETCD_ROOT_PASSWORD with Set-AppSetting on every node."
+    );
+    public static readonly Rule LoginFails = Rule.Refusal("Cannot log in with ETCD_ROOT_PASSWORD: {error}.");
+
     private static readonly string[] Denials =
     [
         "user name is empty",
@@ -95,11 +102,7 @@ internal sealed class Session(Port port, string? password) : IDisposable
     private string LogIn()
     {
         if (password is null)
-        {
-            throw new LoginException(
-                "Authentication is enabled. Set the secret ETCD_ROOT_PASSWORD with Set-AppSetting on every node."
-            );
-        }
+            throw new LoginException($"{NoRootPassword.Of()}");
         try
         {
             var request = new AuthenticateRequest { Name = "root", Password = password };
@@ -107,7 +110,7 @@ internal sealed class Session(Port port, string? password) : IDisposable
         }
         catch (RpcException error) when (error.StatusCode is StatusCode.InvalidArgument or StatusCode.Unknown)
         {
-            throw new LoginException($"Cannot log in with ETCD_ROOT_PASSWORD: {error.Status.Detail}.");
+            throw new LoginException($"{LoginFails.Of(error.Status.Detail)}");
         }
     }
 }

@@ -19,6 +19,11 @@ internal sealed class Import(Hook hook) : IImport
         "SELECT source_uuid FROM performance_schema.replication_connection_status WHERE service_state = 'ON'";
     private const string WrittenFiles = "SELECT CONCAT(@@secure_file_priv, '/.'), @@slow_query_log_file, @@general_log_file";
 
+    public static readonly Rule LoginFailsOnHost = Rule.Refusal(
+        "Cannot log in to the server. {problem}",
+        "Set MYSQL_ROOT_PASSWORD, and MYSQL_ROOT_USER for another account, with Set-AppSetting."
+    );
+
     public HostPlan Discover()
     {
         var service = ServiceFacts.Observe(hook);
@@ -102,9 +107,6 @@ internal sealed class Import(Hook hook) : IImport
                 problem = error.Message;
             }
         }
-        throw new HookException(
-            $"Cannot log in to the server. {problem} "
-                + "Set MYSQL_ROOT_PASSWORD, and MYSQL_ROOT_USER for another account, with Set-AppSetting."
-        );
+        throw new HookException($"{LoginFailsOnHost.Of(problem)}");
     }
 }

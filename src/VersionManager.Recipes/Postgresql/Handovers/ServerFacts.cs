@@ -4,6 +4,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -74,6 +75,11 @@ internal sealed record ServerFacts(
                 FROM pg_hba_file_rules r));
         """;
 
+    public static readonly Rule LoginFailsOnHost = Rule.Refusal(
+        "Cannot query the server on its socket as {user}: {error}.",
+        "If it needs another superuser or a password, set POSTGRES_USER or POSTGRES_PASSWORD with Set-AppSetting."
+    );
+
     /// <summary>A parameter that the query names, or that is always set.</summary>
     public string this[string name] => Parameters.First(parameter => parameter.Name == name).Value;
 
@@ -96,10 +102,7 @@ internal sealed record ServerFacts(
         }
         catch (HookException error)
         {
-            throw new HookException(
-                $"Cannot query the server on its socket as {process.Account.User}: {error.Message}. If it needs another "
-                    + "superuser or a password, set POSTGRES_USER or POSTGRES_PASSWORD with Set-AppSetting."
-            );
+            throw new HookException($"{LoginFailsOnHost.Of(process.Account.User, error.Message)}");
         }
     }
 

@@ -2,6 +2,7 @@ using System.Text.Unicode;
 using Npgsql;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Servers;
 
@@ -13,6 +14,12 @@ internal sealed class Server
 {
     /// <summary>The server-wide text settings that are copied. The others hold paths, commands and libraries.</summary>
     public const string PortableSettings = "^(synchronous_standby_names|primary_conninfo|primary_slot_name|cluster_name)$";
+
+    public static readonly Rule LoginFails = Rule.Refusal(
+        "Cannot connect to version {version}: {error}.",
+        "Check POSTGRES_USER, POSTGRES_PASSWORD (after a change, POSTGRES_PREVIOUS_PASSWORD too), and that version's "
+            + "listen_addresses and pg_hba.conf."
+    );
 
     /// <summary>
     /// These override the settings of databases and roles, so that both servers print values alike, triggers stay quiet, and no
@@ -87,10 +94,7 @@ internal sealed class Server
                 }
             }
         }
-        throw new HookException(
-            $"Cannot connect to version {version}: {first!.Message}. Check POSTGRES_USER, POSTGRES_PASSWORD (after a change, "
-                + "POSTGRES_PREVIOUS_PASSWORD too), and that version's listen_addresses and pg_hba.conf."
-        );
+        throw new HookException($"{LoginFails.Of(version, first!.Message)}");
     }
 
     /// <summary>One short session, without the connection that <see cref="Connect"/> costs.</summary>

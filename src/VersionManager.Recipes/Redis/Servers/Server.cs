@@ -1,11 +1,18 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Protocol;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Servers;
 
 /// <summary>The hooks' session with this guest's server, or with the one at the predecessor's address.</summary>
 internal sealed class Server(Options options, bool isOwn) : IDisposable
 {
+    public static readonly Rule LoginProtected = Rule.Refusal(
+        "Protected mode keeps clients out of {server}.",
+        "Set a password, or 'protected-mode no'."
+    );
+    public static readonly Rule LoginFails = Rule.Refusal("Cannot use {server}: {error}");
+
     private Connection? _connection;
     private Connection? _prepared;
     private Info? _info;
@@ -91,9 +98,9 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
         throw new HookException(
             error.Split(' ')[0] switch
             {
-                "DENIED" => $"Protected mode keeps clients out of {Label}. Set a password, or 'protected-mode no'.",
+                "DENIED" => $"{LoginProtected.Of(Label)}",
                 "NOAUTH" or "WRONGPASS" => $"The password for {Label} is missing or wrong. Set {variable}.",
-                _ => $"Cannot use {Label}: {error}",
+                _ => $"{LoginFails.Of(Label, error)}",
             }
         );
     }
