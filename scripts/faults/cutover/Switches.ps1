@@ -26,7 +26,11 @@ function Wait-FleetSwitch {
 # Switches without a fault. This must succeed at the first attempt.
 function Invoke-FleetSwitch {
     param([pscustomobject] $Fleet, [pscustomobject] $Coordinator, [version] $Version)
+    $guest = Get-GuestProcessId -Node $Coordinator -Application $Fleet.Demo.Application -Version 2.0
+    $served = "/proc/$guest/root/tmp/served-final"
+    [IO.File]::Delete($served)
     $command = Start-FleetSwitch -Fleet $Fleet -Coordinator $Coordinator -Version $Version -MaxPause $Fleet.Timeout
     $result = Wait-FleetSwitch -Fleet $Fleet -Command $command -Version $Version
     if ($result.Errors) { throw "The switch to $Version failed without a fault: $($result.Errors)" }
+    if (-not [IO.File]::Exists($served)) { throw "The switch to $Version did not use the recipe's hook server." }
 }

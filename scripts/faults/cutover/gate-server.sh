@@ -17,7 +17,7 @@ receive() {
 }
 
 # shellcheck disable=SC2317 # gate.sh calls it.
-forward() { printf '%s\n' "$request" >&4 && receive; }
+forward() { printf '%s\n' "$request" >&4 && receive && { true 2>/dev/null >"/tmp/served-$VM_PHASE" || true; }; }
 
 offers=$(receive) || { echo "$offers" && exit 1; }
 printf '%s\n' "${offers// recipe\// gate.sh recipe/}" "$marker"
