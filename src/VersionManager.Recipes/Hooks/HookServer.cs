@@ -30,7 +30,14 @@ internal sealed class HookServer(
     public int Serve(Hook start, string marker, TextReader requests)
     {
         RequireUnedited(Path.Join(start.Require("VM_PATH"), "recipe"));
-        connect?.Invoke(start);
+        try
+        {
+            connect?.Invoke(start);
+        }
+        catch (Exception error) when (Hook.IsExpected(error))
+        {
+            // A hook that needs the connection tries again, and reports the cause.
+        }
         foreach (string offer in Offers)
             start.Print(offer);
         start.Print(marker);

@@ -12,6 +12,7 @@ public sealed class HookServerTests : IDisposable
 {
     private const string Greeting = "deactivate recipe/deactivate.sh|final recipe/copy.sh|activate recipe/activate.sh|END|";
     private readonly string _release = Directory.CreateTempSubdirectory("vmrecipe-").FullName;
+    private Action<Hook> _connect = hook => hook.Prepared.Add("source", new StringReader("connected"));
 
     public HookServerTests()
     {
@@ -32,6 +33,14 @@ public sealed class HookServerTests : IDisposable
     [Fact]
     public void Serve_FailingHook_ExitsWithoutTheMarker() =>
         Assert.Equal((1, $"{Greeting}why|"), Serve("""{"VM_PHASE":"final","FAIL":"why"}""", """{"VM_PHASE":"activate"}"""));
+
+    [Fact]
+    public void Serve_FailedConnection_LeavesConnectingToTheHooks()
+    {
+        _connect = _ => throw new HookException("wrong password");
+
+        Assert.Equal((0, $"{Greeting}copy,,|END|"), Serve("""{"VM_PHASE":"final"}"""));
+    }
 
     [Fact]
     public void Serve_EditedScript_OffersNothing()
@@ -76,7 +85,7 @@ public sealed class HookServerTests : IDisposable
     {
         using var output = new StringWriter { NewLine = "|" };
         var start = new Hook(new Dictionary<string, string> { ["VM_PATH"] = _release, ["NOTE"] = "start" }, output);
-        var server = new HookServer(Run, hook => hook.Prepared.Add("source", new StringReader("connected")));
+        var server = new HookServer(Run, _connect);
         return (start.Run(() => server.Serve(start, "END", new StringReader(string.Join('\n', requests)))), $"{output}");
     }
 }

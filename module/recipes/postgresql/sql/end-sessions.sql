@@ -1,4 +1,4 @@
--- Ends the client sessions that are older than this one, and the workers of replaced databases. Waits until they are gone.
+-- Ends the client sessions that began before this statement, and the workers of replaced databases. Waits for their exit.
 DO $$
 BEGIN
     LOOP

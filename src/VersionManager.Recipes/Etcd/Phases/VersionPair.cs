@@ -61,7 +61,7 @@ internal sealed class VersionPair(Options options) : IDisposable
     {
         _own.Dispose();
         _other.Dispose();
-        // The resume hook stops the source, which would wait for its connections.
+        // The next hook needs the source, too.
         if (_prepared is not null && Hook["VM_PHASE"] is "pause" or "final")
             Hook.Prepared.Add(SourceName(Hook), _prepared);
         else

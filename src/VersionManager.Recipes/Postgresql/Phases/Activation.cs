@@ -11,9 +11,10 @@ internal static class Activation
     /// <summary>Opens the session of the source's deactivate hook. The supervising process has those of the final copy.</summary>
     public static void Prepare(Hook hook)
     {
-        if (new Cutover(hook).RunsInTarget)
+        var options = new Options(hook);
+        if (new Cutover(hook).RunsInTarget || !Fence.IsConfigured(options))
             return;
-        Session session = Server.OpenAny(new Options(hook), Options.Sockets);
+        Session session = Server.OpenAny(options, Options.Sockets);
         session.Execute("DO $$BEGIN /* loads PL/pgSQL */ END$$");
         // A session in a template would make CREATE DATABASE fail.
         if (session.Value<bool>("SELECT current_database() = 'postgres'"))
