@@ -188,7 +188,7 @@ Describe 'The check of the redis recipe' -Tag DataSafety {
         $cutover = Start-Pair (New-Server) (New-Server)
         $cutover.Target.Environment.REDIS_PASSWORD = 'changed'
 
-        { Invoke-Phase $cutover check } | Should -Throw '*Set REDIS_PASSWORD.'
+        { Invoke-Phase $cutover check } | Should -Throw '*Set REDIS_PASSWORD. ?LoginDenied?'
         Invoke-Phase $cutover activate, cleanup | Should -BeLike '*WRONGPASS*'
     }
 

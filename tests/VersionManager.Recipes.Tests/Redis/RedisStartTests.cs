@@ -114,5 +114,6 @@ public sealed class RedisStartTests : IDisposable
     {
         Assert.Contains("out of A. Set a password", Server.LoginProtected.Of("A").Message);
         Assert.Equal("Cannot use A: NOPERM", Server.LoginFails.Of("A", "NOPERM").Message);
+        Assert.Contains("for A is missing or wrong. Set B.", Server.LoginDenied.Of("A", "B").Message);
     }
 }

@@ -12,6 +12,7 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
         "Set a password, or 'protected-mode no'."
     );
     public static readonly Rule LoginFails = Rule.Refusal("Cannot use {server}: {error}");
+    public static readonly Rule LoginDenied = Rule.Refusal("The password for {server} is missing or wrong.", "Set {variable}.");
 
     private Connection? _connection;
     private Connection? _prepared;
@@ -99,7 +100,7 @@ internal sealed class Server(Options options, bool isOwn) : IDisposable
             error.Split(' ')[0] switch
             {
                 "DENIED" => $"{LoginProtected.Of(Label)}",
-                "NOAUTH" or "WRONGPASS" => $"The password for {Label} is missing or wrong. Set {variable}.",
+                "NOAUTH" or "WRONGPASS" => $"{LoginDenied.Of(Label, variable)}",
                 _ => $"{LoginFails.Of(Label, error)}",
             }
         );
