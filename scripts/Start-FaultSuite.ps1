@@ -73,7 +73,11 @@ param(
 
     # The number of nodes in a cutover of a recipe, if not three. A seed then chooses other nodes.
     [ValidateRange(2, 3)]
-    [int] $Nodes
+    [int] $Nodes,
+
+    # Milliseconds between the requests of each client in a cutover. By default, the clients take most of a slow machine.
+    [ValidateRange(1, 1000)]
+    [int] $Pause
 )
 
 Set-StrictMode -Version 3.0
@@ -85,5 +89,5 @@ Import-Module (Join-Path $PSScriptRoot 'faults/VersionManager.Faults.psm1')
 $Fault = @($Fault -split ',' | Where-Object { $_ })
 $passed = Invoke-FaultSuite -Application $Application -Seed $Seed -Count $Count -Minutes $Minutes -Fault $Fault -Calm:$Calm `
     -RunsPerFleet $RunsPerFleet -Artifacts $Artifacts -TimeoutFactor $TimeoutFactor -Handovers:$Handovers -Topology $Topology `
-    -Nodes $Nodes
+    -Nodes $Nodes -Pause $Pause
 if (-not $passed) { exit 1 }

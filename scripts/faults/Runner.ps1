@@ -14,7 +14,8 @@
 function Invoke-FaultSuite {
     param(
         [string] $Application, [int] $Seed, [int] $Count, [int] $Minutes, [string[]] $Fault, [switch] $Calm,
-        [int] $RunsPerFleet, [string] $Artifacts, [double] $TimeoutFactor, [switch] $Handovers, [string] $Topology, [int] $Nodes
+        [int] $RunsPerFleet, [string] $Artifacts, [double] $TimeoutFactor, [switch] $Handovers, [string] $Topology, [int] $Nodes,
+        [int] $Pause
     )
     $isCutover = $Application -ne 'irislog'
     if ($Handovers -and $Application -notin 'redis', 'postgresql') { throw '-Handovers needs -Application redis or postgresql.' }
@@ -29,6 +30,10 @@ function Invoke-FaultSuite {
     if ($Nodes) {
         if ($scenario -ne $script:cutoverScenario) { throw '-Nodes needs a recipe, without -Handovers or -Topology.' }
         $scenario = $scenario + @{ Nodes = $Nodes }
+    }
+    if ($Pause) {
+        if ($Handovers -or -not $isCutover) { throw '-Pause needs a recipe, without -Handovers.' }
+        $scenario = $scenario + @{ Pause = $Pause }
     }
     if ($Calm -and $isCutover) { throw "-Calm needs -Application irislog. For cutovers without faults, run './build.sh demo'." }
     $known = @($scenario.Faults.Keys)
@@ -69,6 +74,7 @@ function Invoke-FaultSuite {
         $repeat = "./build.sh faults$(if ($isCutover) { " -Application $Application" })$(if ($Handovers) { ' -Handovers' })"
         if ($Topology) { $repeat += " -Topology $Topology" }
         if ($Nodes) { $repeat += " -Nodes $Nodes" }
+        if ($Pause) { $repeat += " -Pause $Pause" }
         $only = if ($Fault) { " -Fault $($Fault -join ',')" }
         foreach ($run in $failed) { Write-Host "Repeat a failed run: $repeat -Seed $($run.Seed) -Count 1$only" }
     }

@@ -6,7 +6,8 @@ function Invoke-CutoverPlan {
     if ((Wait-FleetSettled -Fleet $Fleet) -ne $Run.From) {
         Invoke-FleetSwitch -Fleet $Fleet -Coordinator $Run.Coordinator -Version $Run.From
     }
-    $interval = $Fleet.Scenario.Faults[$Run.Fault]['IntervalMilliseconds'] ?? $Fleet.Scenario['IntervalMilliseconds'] ?? 25
+    $interval = $Fleet.Scenario['Pause'] ?? $Fleet.Scenario.Faults[$Run.Fault]['IntervalMilliseconds'] ??
+        $Fleet.Scenario['IntervalMilliseconds'] ?? 25
     Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds $interval `
         -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
