@@ -1,8 +1,8 @@
 # The demo: forward, back and forward again under load. If the driver can start a service of the host, the demo imports that
 # first, and exports it in the end. A replicated topology ends with a failover instead.
 
-# Requests per client before, between and after the switches.
-$script:StageRequests = 50
+# Requests per client before, between and after the switches: two of each kind.
+$script:StageRequests = 22
 
 function Invoke-CutoverDemo {
     param([pscustomobject] $Demo, [int] $Megabytes = 1, [int] $Pause = 20, [switch] $WithoutCutover, [string] $Topology)

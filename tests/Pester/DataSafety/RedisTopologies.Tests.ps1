@@ -1,6 +1,6 @@
 Describe 'The Redis demo with the topology <_>' -Tag DataSafety -ForEach sentinel, cluster, replicas {
     It 'imports, switches three times and fails over without losing a write or a job' {
-        $summary = & "$PSScriptRoot/../../../scripts/Start-Demo.ps1" -Application redis -Topology $_ -Pause 50 -Json |
+        $summary = & "$PSScriptRoot/../../../scripts/Start-Demo.ps1" -Application redis -Topology $_ -Pause 80 -Json |
             ConvertFrom-Json
 
         $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'

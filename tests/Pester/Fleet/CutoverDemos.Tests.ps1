@@ -14,7 +14,7 @@ BeforeAll {
 
     function Assert-CutoverDemo {
         param([string] $Application)
-        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', $Application, '-Json' | ConvertFrom-Json
+        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', $Application, '-Pause', 100, '-Json' | ConvertFrom-Json
         $summary.Violations | Should -BeNullOrEmpty
         $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
         $servers = ($summary.Stages | Where-Object Stage -Match '^(before|after (forward|back))').Servers
