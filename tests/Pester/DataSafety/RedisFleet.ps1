@@ -103,4 +103,9 @@ function Restore-Power {
     $On.Node = $Demo.VmNodes
     $Demo.Driver.Live = $Demo.Hosts
     Assert-RedisReplicasHost -Demo $Demo -Version 2.0
+    Wait-Condition -Demo $Demo -What 'no primary counts a connection from before the power cut' -Condition {
+        $layout = -split (Get-RedisLayout -Demo $Demo)
+        $counts = $layout -like 'connected_slaves:*' -replace '\D'
+        ($counts | Measure-Object -Sum).Sum -eq @($layout -eq 'role:slave').Count
+    }
 }
