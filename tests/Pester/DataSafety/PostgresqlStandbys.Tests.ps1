@@ -124,7 +124,7 @@ Describe 'A primary with a synchronous standby that has no slot, and an asynchro
         ($report.Stages | Where-Object Stage -EQ 'after failover').Servers | Should -BeLike '*(n2)'
     }
 
-    It 'returns to its units, the primary first, once the lost member is excluded' -Tag Recipes {
+    It 'returns to its units, the primary first, once the lost member is excluded' -Tag DataSafety {
         { $nodes[2, 1] | Export-AppVersion @on 6>$null } | Should -Throw '*would lose its quorum*'
         $null = $nodes[1, 2] | Switch-AppVersion @on -Version 1.0 -Exclude $hosts[0].Address 6>$null
 
