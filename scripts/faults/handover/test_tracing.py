@@ -21,6 +21,7 @@ class FreezeTests(unittest.TestCase):
             server.stdout.readline()
             threads = freeze(server.pid)
             server.terminate()
+            # Gives a thread that still runs time to take the signal. A pass does not depend on this wait.
             time.sleep(0.2)
             is_seen = threads[0].is_told_to_stop()
             for thread in reversed(threads):
