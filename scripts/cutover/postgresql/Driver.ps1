@@ -42,8 +42,24 @@ function Get-PostgresqlEndpoint {
     }
 }
 
+# The demo's password with one round of SCRAM instead of 4,096.
+function New-QuickScramSecret {
+    param([pscustomobject] $Demo)
+    $salt = [guid]::NewGuid().ToByteArray()
+    $key = [Security.Cryptography.Rfc2898DeriveBytes]::Pbkdf2([string]$Demo.Driver.Password, $salt, 1, 'SHA256', 32)
+    $client, $server = 'Client Key', 'Server Key' |
+        ForEach-Object { , [Security.Cryptography.HMACSHA256]::HashData($key, [Text.Encoding]::ASCII.GetBytes($_)) }
+    $parts = $salt, [Security.Cryptography.SHA256]::HashData([byte[]]$client), $server |
+        ForEach-Object { [Convert]::ToBase64String([byte[]]$_) }
+    'SCRAM-SHA-256$1:{0}${1}:{2}' -f $parts
+}
+
 function Set-PostgresqlData {
     param([pscustomobject] $Demo, [int] $Megabytes)
+    # Logins would take a third of the fault suite's CPU time.
+    if ($Demo.Driver['Crashes']) {
+        Invoke-PostgresqlScript -Demo $Demo -Name 'passwords.sql' -Variable "secret=$(New-QuickScramSecret -Demo $Demo)"
+    }
     Invoke-PostgresqlScript -Demo $Demo -Name 'grow.sql' -Variable "megabytes=$Megabytes"
     $Demo.Driver.Digest = "$(Invoke-PostgresqlScript -Demo $Demo -Name 'digest.sql')"
 }

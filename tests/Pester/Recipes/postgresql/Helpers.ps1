@@ -18,16 +18,10 @@ function Start-PostgresqlFleet {
 
 function Get-TestDatabase { $demo.Driver['Database'] ?? 'shop' }
 
-# A copy logs in very often. This stores the superuser's password with one round of SCRAM instead of 4,096.
+# A copy logs in very often.
 function Set-QuickLogin {
     param([version[]] $Version = ('1.0', '2.0'))
-    $salt = [guid]::NewGuid().ToByteArray()
-    $key = [Security.Cryptography.Rfc2898DeriveBytes]::Pbkdf2([string]$demo.Driver.Password, $salt, 1, 'SHA256', 32)
-    $client, $server = 'Client Key', 'Server Key' |
-        ForEach-Object { , [Security.Cryptography.HMACSHA256]::HashData($key, [Text.Encoding]::ASCII.GetBytes($_)) }
-    $parts = $salt, [Security.Cryptography.SHA256]::HashData([byte[]]$client), $server |
-        ForEach-Object { [Convert]::ToBase64String([byte[]]$_) }
-    $secret = 'SCRAM-SHA-256$1:{0}${1}:{2}' -f $parts
+    $secret = New-QuickScramSecret -Demo $demo
     foreach ($each in $Version) { Invoke-UnfencedSql $each "ALTER ROLE postgres PASSWORD '$secret'" -Database postgres }
 }
 

@@ -1,0 +1,2 @@
+ALTER ROLE postgres PASSWORD :'secret';
+ALTER ROLE shop PASSWORD :'secret';
