@@ -8,7 +8,9 @@ namespace VersionManager.Guests.Agent;
 /// up the guest's process limit.</summary>
 internal sealed class CommandPipes : IDisposable
 {
-    private readonly List<Thread> _readers = [];
+    private static readonly TimeSpan BacklogTimeout = TimeSpan.FromSeconds(10);
+
+    private readonly List<(Thread Thread, SafeFileHandle? Pipe)> _readers = [];
 
     public CommandPipes(string? input, Action<TextReader> output, Action<TextReader> error) =>
         ChildEnds = [Feed(input), Read(AsText(output)), Read(AsText(error))];
@@ -25,7 +27,7 @@ internal sealed class CommandPipes : IDisposable
     public CommandPipes(PseudoTerminal terminal, Action<Stream> input, Action<Stream> output)
     {
         AgentThread.Start("input", () => input(terminal.Master));
-        _readers.Add(AgentThread.Start("output", () => output(terminal.Master)));
+        _readers.Add((AgentThread.Start("output", () => output(terminal.Master)), null));
         ChildEnds = [terminal.Slave, terminal.Slave, terminal.Slave];
         Terminal = terminal.Path;
     }
@@ -36,12 +38,14 @@ internal sealed class CommandPipes : IDisposable
     /// <summary>The command's standard input, output and error.</summary>
     public IReadOnlyList<SafeFileHandle> ChildEnds { get; }
 
-    /// <summary>Waits for the rest of the output after the command has exited, up to the timeout for each stream.</summary>
+    /// <summary>Waits for the rest of the output after the command has exited.</summary>
+    /// <param name="timeout">For each stream that another process keeps open. A reader that is only slow gets longer.</param>
     public void Drain(TimeSpan timeout)
     {
         Dispose();
-        foreach (Thread reader in _readers)
-            reader.Join(timeout);
+        foreach ((Thread reader, SafeFileHandle? pipe) in _readers)
+            if (!reader.Join(timeout) && pipe is not null && !ProcessCalls.HasWriter(pipe))
+                reader.Join(BacklogTimeout);
     }
 
     /// <summary>Closes the agent's copies of the child's ends. Each thread closes its own end.</summary>
@@ -94,7 +98,7 @@ internal sealed class CommandPipes : IDisposable
     private SafeFileHandle Read(Action<Stream> consume)
     {
         var pipe = StandardPipe.Create();
-        _readers.Add(Serve("output", pipe.Reader, FileAccess.Read, consume));
+        _readers.Add((Serve("output", pipe.Reader, FileAccess.Read, consume), pipe.Reader));
         return pipe.Writer;
     }
 }

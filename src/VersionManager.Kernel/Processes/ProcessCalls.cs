@@ -208,6 +208,13 @@ internal static unsafe partial class ProcessCalls
     /// <summary>A descriptor that becomes readable when the process ends; -1 when there is no such process.</summary>
     public static int OpenProcess(int pid) => (int)LibC.SystemCall(OpenProcessCall, pid, 0, 0);
 
+    /// <summary>Whether a process has the other end of a pipe open.</summary>
+    public static bool HasWriter(SafeHandle reader)
+    {
+        Tmds.Linux.pollfd state = new() { fd = (int)reader.DangerousGetHandle() };
+        return poll(&state, 1, 0) == 0;
+    }
+
     /// <summary>Waits until the process behind <see cref="OpenProcess"/>'s descriptor has ended; closes the descriptor.</summary>
     public static void WaitAndClose(int descriptor)
     {

@@ -42,12 +42,19 @@ public sealed class GuestHookTests
         Assert.Contains("err\n", result.Output, StringComparison.Ordinal);
         Assert.Equal([new CommandProgress(0.5, "half way"), new CommandProgress(0.75, "nearly")], progress);
 
-        CommandResult late = await node.Guests.RunAsync(
-            guest,
-            GuestCommand.Run(["sh", "-c", "echo begun; sleep 1000"], TimeSpan.FromMilliseconds(500)),
-            Cancellation
-        );
-        Assert.True(late.TimedOut);
+        // On a busy machine, the timeout can expire before the shell has printed anything. The file shows that it has.
+        CommandResult late;
+        var timeout = TimeSpan.FromMilliseconds(250);
+        do
+        {
+            timeout *= 2;
+            late = await node.Guests.RunAsync(
+                guest,
+                GuestCommand.Run(["sh", "-c", "echo begun; : >/tmp/begun; sleep 1000"], timeout),
+                Cancellation
+            );
+            Assert.True(late.TimedOut);
+        } while (timeout.TotalSeconds < 16 && await node.ShellAsync(guest, "ls /tmp/begun || true") != "/tmp/begun");
         Assert.Equal("begun\n", late.Output);
         Assert.Equal("none", await node.ShellAsync(guest, "grep -l sleep /proc/[0-9]*/comm 2>/dev/null || echo none"));
 
