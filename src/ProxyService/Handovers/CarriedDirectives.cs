@@ -60,6 +60,9 @@ internal sealed class CarriedDirectives(UnitStatus from, UnitStatus to, params s
         directive is { Section: "Service", Kind: DirectiveKind.Resource }
         && !own.OfType<string>().Any(prefix => directive.Name.StartsWith(prefix, StringComparison.Ordinal))
         && !to.Directives.Any(later =>
-            later.Name == directive.Name && later.File != to["FragmentPath"] && Path.GetFileName(later.File) != FileName
+            later.Name == directive.Name
+            && !later.AddsToList
+            && later.File != to["FragmentPath"]
+            && Path.GetFileName(later.File) != FileName
         );
 }

@@ -9,9 +9,10 @@ namespace VersionManager.ProxyService.Handovers;
 internal static partial class UnitDifferences
 {
     private const int GuestOpenFiles = 65536;
+    private static readonly string[] AddressFilters = ["IPAddressDeny", "IPAddressAllow"];
 
     /// <summary>Adds the differences to the plan of an import.</summary>
-    /// <param name="plan">The plan. Without a recipe, it has the release's user and variables.</param>
+    /// <param name="plan">The plan. Without a recipe, it has the release's user, variables and stop timeout.</param>
     /// <param name="unit">The running unit.</param>
     /// <param name="hasRecipe">Whether a recipe has made the plan, and so has compared the users.</param>
     /// <param name="settings">The names of the application's settings.</param>
@@ -52,7 +53,6 @@ internal static partial class UnitDifferences
                 set[DirectiveKind.Sandbox].Select(directive => directive.Name)
             ),
         ];
-        string user = unit["User"] is "" ? "root" : unit["User"];
         string?[] warnings =
         [
             $"{unit["BoundBy"]} {unit["RequisiteOf"]}".Trim() is [_, ..] bound
@@ -60,13 +60,12 @@ internal static partial class UnitDifferences
                 : null,
             unit["RequiredBy"] is "" ? null : $"At boot, {unit["RequiredBy"]} may start before the imported server is ready.",
             unit["NeedDaemonReload"] == "yes" ? $"The files of {unit.Id} were edited, and systemd will reload them." : null,
-            unit["IPAddressDeny"] is ""
-                ? null
-                : $"The address filter of {unit.Id} (IPAddressDeny) does not apply to a guest. Use the host's firewall.",
-            .. hasRecipe ? [] : differences,
-            hasRecipe || NameOf(user) == NameOf(plan.User ?? user)
-                ? null
-                : $"{unit.Id} runs as {user}, but the release as {plan.User}, who will own new files.",
+            // An allow list alone has its deny list in a slice.
+            AddressFilters.FirstOrDefault(name => unit[name] != "")
+                is { } filter
+                ? $"The address filter of {unit.Id} ({filter}) does not apply to a guest. Use the host's firewall."
+                : null,
+            .. hasRecipe ? [] : differences.Concat(CompareRelease(plan, unit)),
         ];
         return plan with
         {
@@ -77,6 +76,21 @@ internal static partial class UnitDifferences
 
     /// <summary>The variables that an environment file sets.</summary>
     public static IEnumerable<string> NamesIn(string text) => Names(FileLine().Matches(text));
+
+    private static IEnumerable<string> CompareRelease(HostPlan plan, UnitStatus unit)
+    {
+        string user = unit["User"] is "" ? "root" : unit["User"];
+        if (NameOf(user) != NameOf(plan.User ?? user))
+            yield return $"{unit.Id} runs as {user}, but the release as {plan.User}, who will own new files.";
+        else if (unit["Group"] is [_, ..] group && GroupOf($"{user}:{group}") != GroupOf(plan.User ?? user))
+            yield return $"{unit.Id} has the group {group}, but the release's new files and sockets get another.";
+        if (plan.StopTimeoutSeconds is null && unit.Directives.Any(set => set.Name is "TimeoutSec" or "TimeoutStopSec"))
+            yield return $"The stop timeout of {unit.Id} is {unit["TimeoutStopUSec"]}, but the release has the node's default. "
+                + "If the service needs that time to save its data, use New-AppRelease -StopTimeoutSec.";
+    }
+
+    private static uint? GroupOf(string account) =>
+        account.Split(':') is [_, var group] ? Number(group) ?? HostUser.FindGroup(group) : HostUser.Find(NameOf(account))?.Group;
 
     private static IEnumerable<string> Names(MatchCollection matches) =>
         matches.Select(match => match.Groups["name"]).Where(name => name.Success).Select(name => name.Value);

@@ -28,6 +28,9 @@ internal sealed partial record UnitDirective(string File, string Section, string
         : Name is "Environment" or "EnvironmentFile" ? DirectiveKind.Environment
         : DirectiveKind.Other;
 
+    /// <summary>Whether earlier assignments to its name stay in effect.</summary>
+    public bool AddsToList => Name is "IPAddressAllow" or "IPAddressDeny" or "SupplementaryGroups" && Value != "";
+
     public static IEnumerable<UnitDirective> Parse(string file, string text)
     {
         string section = "",

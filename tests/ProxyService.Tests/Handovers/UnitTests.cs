@@ -50,6 +50,36 @@ public sealed class UnitTests
         Assert.Equal(hasRecipe ? 0 : 2, plan.Warnings!.Count);
     }
 
+    [Theory]
+    [InlineData("", "root", null, "stop timeout of db.service is 10min")]
+    [InlineData("Group=33", "root", 600, "has the group 33")]
+    [InlineData("Group=33", "0:33", 600, null)]
+    [InlineData("Group=root", "root", 600, null)]
+    [InlineData("IPAddressAllow=10.0.0.0/8", "root", 600, "(IPAddressAllow) does not apply")]
+    public void Import_OfARelease_WarnsOfWhatItChanges(string shown, string user, int? stopSeconds, string? warning)
+    {
+        UnitStatus unit = UnitStatus.Parse($"Id=db.service\nTimeoutStopUSec=10min\n{shown}") with
+        {
+            Directives = [new("/lib/db", "Service", "TimeoutStopSec", "600")],
+        };
+
+        HostPlan plan = UnitDifferences.AddTo(new(User: user, StopTimeoutSeconds: stopSeconds), unit, hasRecipe: false, []);
+
+        Assert.Equal(warning is null ? 0 : 1, plan.Warnings!.Count);
+        Assert.All(plan.Warnings, text => Assert.Contains(warning!, text));
+    }
+
+    [Theory]
+    [InlineData("localhost", true)]
+    [InlineData("", false)]
+    public void Export_CarriesAnAllowList_UnlessAnotherDropInResetsIt(string other, bool isCarried)
+    {
+        UnitStatus from = Imported with { Directives = [new("/lib/db", "Service", "IPAddressAllow", "10.0.0.0/8")] };
+        UnitStatus to = New with { Directives = [new("/etc/10.conf", "Service", "IPAddressAllow", other)] };
+
+        Assert.Equal(isCarried, new CarriedDirectives(from, to).DropIn is not null);
+    }
+
     [Fact]
     public void Export_CarriesLimitsInOrder_AndNamesTheRest()
     {
