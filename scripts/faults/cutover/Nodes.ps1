@@ -28,7 +28,7 @@ function Get-UnsettledReason {
     param([pscustomobject] $Node, [string] $Application)
     $traffic = Get-NodeTraffic -Node $Node -Application $Application
     if (-not $traffic) { return 'the daemon does not respond' }
-    if ($traffic.isPaused) { return "clients are paused: $(ConvertTo-Json $traffic -Compress)" }
+    if ($traffic.isPaused) { return "clients are paused: $(ConvertTo-Json $traffic -Depth 9 -Compress)" }
     if (Get-NodeVersion -Node $Node | Where-Object state -NE 'Running') { return 'a version is not running' }
     $health = Get-NodeAnswer -Node $Node -Path '/v1/health'
     if (-not $health -or $health.Status -ge 300) { return "the daemon is unhealthy: $(ConvertTo-Json $health -Compress)" }
