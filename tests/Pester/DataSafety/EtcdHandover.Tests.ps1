@@ -158,7 +158,7 @@ Describe 'A single member' -Tag DataSafety {
     }
 }
 
-Describe 'A member with a configuration file and no unit' -Tag Recipes {
+Describe 'A member with a configuration file and no unit' -Tag DataSafety {
     BeforeAll {
         Start-EtcdHost 1 -NoSystemd
         Set-HostFile 0 /etc/etcd.yml @(

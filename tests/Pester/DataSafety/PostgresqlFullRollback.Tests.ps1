@@ -1,9 +1,9 @@
 # What reverse replication cannot carry never fails a client, and the rollback then copies everything. compare.sh compares all
 # data of both servers in every pause.
 
-Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Recipes {
+Describe 'The postgresql recipe when reverse replication cannot go on' {
     BeforeAll {
-        $files = Convert-Path (Join-Path $PSScriptRoot 'postgresql')
+        $files = Convert-Path (Join-Path $PSScriptRoot '../Recipes/postgresql')
         . (Join-Path $files 'Helpers.ps1')
         $demo = New-PostgresqlDemo
         Start-PostgresqlFleet -Database postgres
@@ -29,7 +29,7 @@ Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Reci
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'lets DDL through, reports it, and then rolls back by a full copy' {
+    It 'lets DDL through, reports it, and then rolls back by a full copy' -Tag DataSafety {
         $oid = Get-OlderOid
         Switch-Postgresql 2.0
         Invoke-Sql 'CREATE TABLE late AS SELECT 1 AS n', 'UPDATE late SET n = 2',
@@ -45,7 +45,7 @@ Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Reci
         Invoke-Sql 'TABLE late' | Should -Be 2
     }
 
-    It 'frees the WAL that a stuck older version retains, and rolls back by a full copy' {
+    It 'frees the WAL that a stuck older version retains, and rolls back by a full copy' -Tag DataSafety {
         Wait-Cleanup
         Switch-Postgresql 2.0
         Wait-RollbackReady
@@ -61,7 +61,7 @@ Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Reci
         Invoke-Sql 'TRUNCATE samples'
     }
 
-    It 'names the table and error that stall the older version, and rolls back by a full copy' {
+    It 'names the table and error that stall the older version, and rolls back by a full copy' -Tag Recipes {
         Wait-Cleanup
         $vetoed = 'cannot apply public.picky in database postgres: vetoed'
         $rows = [int](Invoke-Sql 'SELECT count(*) FROM picky')
@@ -75,7 +75,7 @@ Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Reci
         Invoke-Sql 'SELECT count(*) FROM picky' | Should -Be ($rows + 1)
     }
 
-    It 'ends replication when the older version rejects a migration' {
+    It 'ends replication when the older version rejects a migration' -Tag Recipes {
         Wait-Cleanup
         Switch-Postgresql 2.0
         Invoke-UnfencedSql 1.0 'INSERT INTO veto VALUES (1), (1)'
@@ -85,7 +85,7 @@ Describe 'The postgresql recipe when reverse replication cannot go on' -Tag Reci
         Switch-Postgresql 1.0
     }
 
-    It 'lets databases be dropped, renamed and copied, and rolls back by a full copy' {
+    It 'lets databases be dropped, renamed and copied, and rolls back by a full copy' -Tag Recipes {
         Wait-Cleanup
         'one', 'two', 'three' | ForEach-Object { Invoke-Sql "CREATE DATABASE $_", "\connect $_", $lists }
         Switch-Postgresql 2.0

@@ -1,16 +1,16 @@
 # Rehearsals with the postgresql recipe leave the source and its clients alone, however they end.
 
-Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
+Describe 'A rehearsal with the postgresql recipe' {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        . (Join-Path $PSScriptRoot 'postgresql/Helpers.ps1')
-        . (Join-Path $PSScriptRoot 'Rehearsals.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
         $demo = New-PostgresqlDemo
         $demo.Driver.Interval = 100
         Start-PostgresqlFleet
         Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 1
         Set-QuickLogin 1.0
-        $null = Invoke-Sql "\include '$PSScriptRoot/postgresql/objects.sql'"
+        $null = Invoke-Sql "\include '$PSScriptRoot/../Recipes/postgresql/objects.sql'"
         $parameters = Initialize-CutoverRelease -Demo $demo -Version 2.0
         $copy = '/bin/bash', '-ec', '[ $VM_PHASE != final ] || eval "$BEFORE_FINAL"; exec recipe/copy.sh'
         $release = New-AppRelease @parameters -MigrateHook $copy
@@ -40,7 +40,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
 
     AfterAll { Close-Demo -Demo $demo }
 
-    It 'gives checks a writable, detached copy while clients write, and lets a statement run through the final copy' {
+    It 'gives checks a detached copy while clients write, and lets a statement run through the final copy' -Tag DataSafety {
         $statement = 'SELECT pg_sleep(600)'
         $running = "SELECT count(*) FROM pg_stat_activity WHERE query = '$statement' AND state = 'active'"
         Set-BeforeFinal ('PGPASSWORD=$POSTGRES_PASSWORD psql -h $VM_PREDECESSOR_ADDRESS -c "' + $statement + '" shop & ' +
@@ -60,7 +60,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
         Assert-CleanSource
     }
 
-    It 'fails if the copy differs from the source' {
+    It 'fails if the copy differs from the source' -Tag DataSafety {
         # The later tests do not need this database, and are quicker without it.
         Invoke-Sql (Invoke-Sql "SELECT format('DROP DATABASE %I', datname) FROM pg_database WHERE datname LIKE 'a=b%'")
         $script:schema = Get-Schema
@@ -73,7 +73,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
         Assert-CleanSource
     }
 
-    Context 'that is interrupted' {
+    Context 'that is interrupted' -Tag Recipes {
         BeforeAll { Set-BeforeFinal 'until [ -e /tmp/continue ]; do sleep 0.1; done' }
 
         AfterAll { Set-BeforeFinal 'true' }
@@ -121,7 +121,7 @@ Describe 'A rehearsal with the postgresql recipe' -Tag Recipes {
         }
     }
 
-    Context 'that is followed by an upgrade with -Keep' {
+    Context 'that is followed by an upgrade with -Keep' -Tag DataSafety {
         It 'loses nothing' {
             Invoke-Sql 'CREATE TABLE kept (n int PRIMARY KEY)', 'INSERT INTO kept VALUES (1), (2)'
             Invoke-UnderLoad $demo -Switches 1 {

@@ -1,13 +1,13 @@
 # The postgresql recipe takes over from a release that was made without it. Both run the same major version.
 
-Describe 'The postgresql recipe after a release without it' -Tag Recipes {
+Describe 'The postgresql recipe after a release without it' -Tag DataSafety {
     BeforeAll {
-        . (Join-Path $PSScriptRoot 'postgresql/Helpers.ps1')
+        . (Join-Path $PSScriptRoot '../Recipes/postgresql/Helpers.ps1')
         $demo = New-PostgresqlDemo
         Start-CutoverFleet -Demo $demo
         $programs = Get-DemoProgram -Demo $demo -Version 1.0
         $tree = (New-Item -ItemType Directory (Join-Path $demo.Folder 'own')).FullName
-        Copy-Item (Join-Path $PSScriptRoot 'postgresql/own-start.sh') $tree
+        Copy-Item (Join-Path $PSScriptRoot '../Recipes/postgresql/own-start.sh') $tree
         $older = New-AppRelease $tree -Application postgresql -Version 1.0 -Start 'own-start.sh' -User postgres -Port tcp/5432 `
             -State '/srv/database' -Environment @{ POSTGRES_BIN = $programs } -SigningKey $demo.SigningKey `
             -HealthHook "$programs/pg_isready", '--host=/tmp'
