@@ -59,6 +59,24 @@ Describe 'Invoke-AppUpgrade' -Tag Unit {
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
     }
 
+    It 'refuses a node with <Fault>' -ForEach @(
+        @{ Fault = 'no coordinator'; Clusters = , 'a1'; Prefixes = , '/a/' }
+        @{ Fault = 'another etcd cluster'; Clusters = 'a1', 'b2'; Prefixes = '/a/', '/a/' }
+        @{ Fault = 'another etcd prefix'; Clusters = 'a1', 'a1'; Prefixes = '/a/', '/b/' }
+    ) {
+        foreach ($index in 0..($Clusters.Count - 1)) {
+            $info = New-FakeNodeInfo "192.0.2.$($index + 1)" | ConvertFrom-Json -AsHashtable
+            $info.capabilities += 'app-health', 'rollouts', 'route-gates'
+            $info.coordinator = @{ endpoints = , 'etcd'; prefix = $Prefixes[$index]; files = @() }
+            $probe = @{ endpoint = 'etcd'; clusterId = $Clusters[$index] }
+            Set-FakeAnswer $nodes[$index] 'GET /v1/node' (ConvertTo-Json $info -Depth 3)
+            Set-FakeAnswer $nodes[$index] 'GET /v1/coordinator' (ConvertTo-Json @($probe))
+        }
+
+        { Invoke-AppUpgrade @quick } | Should -Throw '*different coordinator settings*ro1*ro2*' -ErrorId 'PreflightFailed,*'
+        Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
+    }
+
     It 'fails for an empty pipeline' {
         { @() | Invoke-AppUpgrade $folder } | Should -Throw -ErrorId 'NoNodeConnected,*'
     }

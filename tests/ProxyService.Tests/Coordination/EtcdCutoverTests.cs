@@ -79,6 +79,25 @@ public sealed class EtcdCutoverTests(EtcdCluster etcd) : IClassFixture<EtcdClust
         await Task.WhenAll(_nodes.Select(node => node.UntilOpenAsync(Two)));
     }
 
+    [Fact]
+    public async Task LostDecision_AfterRestartsWithoutEtcd_WaitsForTheOperator()
+    {
+        await StartAsync(_store, _store);
+        await LeaveInDoubtAsync();
+        for (int index = 0; index < _nodes.Count; index++)
+        {
+            // The new daemon has no coordinator, as after Install-VmNode -NoCoordinator.
+            await using NodeHarness old = _nodes[index];
+            _nodes[index] = await old.KilledAndStartedAgainAsync();
+        }
+        foreach (NodeHarness node in _nodes)
+            await node.UntilAsync(() => node.Get<StatusBoard>().Of("db").Failures.ContainsKey(SharedDecisions.Work));
+        Assert.All(_nodes, node => Assert.True(node.Traffic().IsPaused));
+
+        Assert.Equal(Id, (await _nodes[0].SwitchAsync(Two)).Id);
+        await Task.WhenAll(_nodes.Select(node => node.UntilOpenAsync(Two)));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
