@@ -64,6 +64,18 @@ public sealed class ShadowRoutingTests(ShadowNetwork network) : IClassFixture<Sh
         }
     }
 
+    [Fact]
+    public async Task Connect_ToAPeerWhoseDaemonIsDown_ReachesNoRealVersion()
+    {
+        using RoutedNode peer = await network.StartNodeAsync("c", IPAddress.Parse("10.77.9.5"));
+        using IDisposable active = peer["1.0"].ServeTagged(7000, "active");
+        peer.Router.Kill();
+
+        // The peer's rules outlive its daemon, so a connection without a header would succeed.
+        Assert.Equal("active", await TagAsync(network.A.Namespace, peer.Address, 7000));
+        await AssertRefusedAsync(Shadow, peer.Address, 7000);
+    }
+
     [Theory]
     [InlineData(25)]
     [InlineData(7000)]
