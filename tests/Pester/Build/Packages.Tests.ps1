@@ -1,4 +1,5 @@
-# build.sh installs packages without starting or enabling services. See package-sandbox.sh for the commands used here.
+# build.sh installs packages without starting or enabling services, and vmproxy's own package spares guests and data.
+# See package-sandbox.sh for the commands used here.
 
 BeforeAll {
     function Invoke-Sandbox {
@@ -44,5 +45,35 @@ Describe 'Package installation by build.sh' -Tag Recipes {
             'build 2>&1 | cat >&2 || echo failed', $status, 'services'
             'rm /run/before-dependency', "$Repair >&2", $status, 'services'
         ) | Should -Be 'failed', 'unpacked', 'installed'
+    }
+}
+
+Describe "The Debian package's maintainer scripts" -Tag Integration {
+    It 'refuse a removal while guests run' {
+        Invoke-Sandbox 'fake_node /usr/bin/vmproxy', 'mkdir /run/vmproxy/guests/1', 'maintain prerm remove' |
+            Should -Be 'prerm failed'
+    }
+
+    It 'stop an idle daemon, and keep data and keys through a purge' {
+        Invoke-Sandbox @(
+            'fake_node /usr/bin/vmproxy', 'maintain prerm remove', 'maintain postrm remove', 'maintain postrm purge'
+            'cat /var/lib/vmproxy/data /etc/vmproxy/key'
+        ) | Should -Be @(
+            'stop vmproxy.service vmproxy-guests.service', 'uninstall-network', 'disable --quiet vmproxy.service', 'data', 'key'
+        )
+    }
+
+    It 'leave a copied daemon alone' {
+        Invoke-Sandbox @(
+            'fake_node /opt/vmproxy/vmproxy', 'ln -sf /opt/vmproxy/vmproxy /usr/local/bin', 'maintain postinst configure'
+            'maintain prerm remove', 'maintain postrm remove', 'maintain postrm purge', 'readlink /usr/local/bin/vmproxy'
+        ) | Should -Be '/opt/vmproxy/vmproxy'
+    }
+
+    It 'restart the daemon in an upgrade only if the new one can take over' {
+        Invoke-Sandbox @(
+            'fake_node /usr/bin/vmproxy', 'mkdir /run/vmproxy/guests/1', 'maintain prerm upgrade', 'maintain postrm upgrade'
+            'touch /run/rejected', 'maintain postinst configure', 'rm /run/rejected', 'maintain postinst configure'
+        ) | Should -Be 'check', 'postinst failed', 'check', 'restart vmproxy.service'
     }
 }

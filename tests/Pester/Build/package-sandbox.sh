@@ -72,6 +72,31 @@ services() {
     cat /run/invoked
 }
 
+# Fakes a node with data, whose service runs the given program. "vmproxy check" fails if /run/rejected exists.
+fake_node() {
+    mkdir -p /run/{fakes,systemd/system,vmproxy/guests} /{etc,var/lib}/vmproxy
+    echo data >/var/lib/vmproxy/data
+    echo key >/etc/vmproxy/key
+    tee /run/fakes/{systemctl,deb-systemd-invoke,vmproxy} >/dev/null <<END
+#!/bin/sh
+case \$1 in
+    show) echo 'ExecStart={ path=$1 ; }' ;;
+    is-active | daemon-reload) ;;
+    *) echo "\$*" >>/run/invoked ;;
+esac
+[ "\$1" != check ] || [ ! -e /run/rejected ]
+END
+    chmod +x /run/fakes/*
+    PATH=/run/fakes:$PATH
+}
+
+# Runs a maintainer script of vmproxy's package, and lists its calls of the fakes and its failure.
+maintain() {
+    "scripts/build/debian/$1" "$2" >&2 || echo "$1 failed" >>/run/invoked
+    cat /run/invoked
+    : >/run/invoked
+}
+
 mount -t tmpfs -o mode=755 sandbox /run
 for folder in /etc /usr /var /lib /sbin; do
     [ ! -L $folder ] || continue
