@@ -28,7 +28,8 @@ internal sealed record PortOwner(string Port, string Program, string? Unit)
             throw new RefusalException(
                 ProblemCode.HandoverBlocked,
                 $"{Port} belongs to {Unit}, not to {plan.DescribeService()}.",
-                $"Leave the port out of the release, or disable {Unit} and restart the service so that it opens the port itself."
+                "Leave the port out of the release. If the service can open it itself, and nothing else needs that unit, "
+                    + $"you can instead stop and disable {Unit}, and restart the service."
             );
         string warning =
             $"{Port} belongs to {Unit ?? Program}, outside {plan.DescribeService()}. The import fails unless both stop together.";

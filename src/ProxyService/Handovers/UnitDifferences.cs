@@ -83,7 +83,8 @@ internal static partial class UnitDifferences
         if (NameOf(user) != NameOf(plan.User ?? user))
             yield return $"{unit.Id} runs as {user}, but the release as {plan.User}, who will own new files.";
         else if (unit["Group"] is [_, ..] group && GroupOf($"{user}:{group}") != GroupOf(plan.User ?? user))
-            yield return $"{unit.Id} has the group {group}, but the release's new files and sockets get another.";
+            yield return $"{unit.Id} has the group {group}, but the release's new files and sockets get another. "
+                + $"Use New-AppRelease -User {user}:{group}.";
         if (plan.StopTimeoutSeconds is null && unit.Directives.Any(set => set.Name is "TimeoutSec" or "TimeoutStopSec"))
             yield return $"The stop timeout of {unit.Id} is {unit["TimeoutStopUSec"]}, but the release has the node's default. "
                 + "If the service needs that time to save its data, use New-AppRelease -StopTimeoutSec.";

@@ -52,7 +52,7 @@ public sealed class UnitTests
 
     [Theory]
     [InlineData("", "root", null, "stop timeout of db.service is 10min")]
-    [InlineData("Group=33", "root", 600, "has the group 33")]
+    [InlineData("Group=33", "root", 600, "-User root:33")]
     [InlineData("Group=33", "0:33", 600, null)]
     [InlineData("Group=root", "root", 600, null)]
     [InlineData("IPAddressAllow=10.0.0.0/8", "root", 600, "(IPAddressAllow) does not apply")]
@@ -140,5 +140,6 @@ public sealed class UnitTests
         var error = Assert.Throws<RefusalException>(() => new PortOwner("tcp/4369", "systemd", unit).Check(new("db.service")));
 
         Assert.Equal("tcp/4369 belongs to epmd.socket, not to db.service.", error.Title);
+        Assert.Contains("stop and disable epmd.socket", error.Detail);
     }
 }

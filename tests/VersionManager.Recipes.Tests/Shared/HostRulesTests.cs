@@ -20,6 +20,10 @@ public sealed class HostRulesTests
     public void DataDisk_WarnsOfAnotherMount(string mount, string ids) =>
         Assert.Equal(ids, new DataDisk(mount, "/").Check("db").Ids());
 
+    [Fact]
+    public void DataDisk_AdvisesAWholeCommand() =>
+        Assert.Contains("Set-AppFolder db Disk PATH", Assert.Single(new DataDisk("/srv", "/").Check("db")).Message);
+
     [Theory]
     [InlineData(false, "0777", "SocketGuardedByFolder")]
     [InlineData(false, "0775", "")]
