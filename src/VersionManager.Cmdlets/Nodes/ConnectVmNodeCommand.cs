@@ -181,6 +181,8 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
 
     private async Task<VmNode> ConnectAsync(ListedNode node, CancellationToken cancellation)
     {
+        // Another runspace's attempt may have other options, or have begun while the host was down.
+        await NodeRegistry.Shared.WaitForAttemptAsync(node.Name, cancellation).ConfigureAwait(false);
         bool differs = await DiffersAsync(node.Name, node.Options, cancellation).ConfigureAwait(false);
         bool hasNewPassword =
             NodeRegistry.Shared.Find(node.Name) is { } there && _sudoPassword?.IsSameAs(there.Options.SudoPassword) == false;

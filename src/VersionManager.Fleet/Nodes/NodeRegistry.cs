@@ -93,6 +93,15 @@ internal sealed class NodeRegistry
     public VmNode? FindTwin(VmNode node) =>
         node.Id is null ? null : Nodes.FirstOrDefault(n => n.Id is not null && n.Id != node.Id && n.IPAddress == node.IPAddress);
 
+    /// <summary>Waits for the end of an attempt to connect that is under way, whatever its result.</summary>
+    public Task WaitForAttemptAsync(string name, CancellationToken cancellation)
+    {
+        lock (_gate)
+            return _nodes.GetValueOrDefault(name) is { } attempt
+                ? Task.WhenAny(attempt).WaitAsync(cancellation)
+                : Task.CompletedTask;
+    }
+
     /// <summary>Connects to a node, or returns its open connection. One that is replaced stays open until the new one is
     /// up.</summary>
     /// <param name="name">The node's name.</param>

@@ -108,6 +108,21 @@ Describe 'Connect-VmNode' -Tag Unit {
         finally { $access.Port = $node.port }
     }
 
+    It 'does not inherit the failure of an attempt in another runspace' {
+        $silent = [Net.Sockets.TcpListener]::new([Net.IPAddress]::Loopback, 0)
+        $silent.Start()
+        try {
+            $other = $access + @{ TimeoutSec = 3 }
+            $other.Port = $silent.LocalEndpoint.Port
+            $first = Start-InSession { param($other) Connect-VmNode @other } -ArgumentList $other
+            $null = Wait-Until { $silent.Pending() } -Because 'the first attempt has begun'
+
+            (Connect-VmNode @access -ErrorAction Stop).IsConnected | Should -BeTrue
+            "$($first.Result().Errors)" | Should -BeLike '*did not answer in 3 s*'
+        }
+        finally { $silent.Stop() }
+    }
+
     It 'refuses a host with another key, where new keys are accepted: <_>' -ForEach $false, $true {
         $known = Join-Path $TestDrive 'known_hosts'
         Set-Content $known "[127.0.0.1]:$($node.port) $(Get-Content "$($node.wrongKeyFile).pub")"
