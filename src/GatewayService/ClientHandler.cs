@@ -32,7 +32,7 @@ internal sealed partial class ClientHandler(
         try
         {
             RouteSnapshot? routes;
-            Patience? retries = null;
+            RetryTimeout? retries = null;
             while ((routes = await door.WaitForVersionAsync(context)) is not null)
             {
                 if (await assets.TryServeAsync(context, routes.ReadOrder[0]))
@@ -43,7 +43,7 @@ internal sealed partial class ClientHandler(
                     return;
                 if (routes.TryFallBack(context))
                     continue;
-                retries ??= new Patience(hold.Longest, time);
+                retries ??= new RetryTimeout(hold.Longest, time);
                 if (!await retries.PauseAsync(routes.Replaced, context.RequestAborted))
                 {
                     await ClientProblems.NoVersion(hold.Settle).WriteAsync(context.Response);

@@ -7,9 +7,9 @@ public static class StateLock
 
     /// <summary>Takes the lock <paramref name="path"/>; disposing of the result releases it.</summary>
     /// <param name="path">The lock's file, which is created if it is missing.</param>
-    /// <param name="patience">How long to wait for the process that has the lock. The wait blocks the thread.</param>
+    /// <param name="timeout">How long to wait for the process that has the lock. The wait blocks the thread.</param>
     /// <exception cref="IOException">Another process still has the lock, or the file cannot be written.</exception>
-    public static IDisposable Take(string path, TimeSpan patience = default)
+    public static IDisposable Take(string path, TimeSpan timeout = default)
     {
         long started = TimeProvider.System.GetTimestamp();
         while (true)
@@ -18,7 +18,7 @@ public static class StateLock
             {
                 return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
             }
-            catch (IOException) when (TimeProvider.System.GetElapsedTime(started) < patience)
+            catch (IOException) when (TimeProvider.System.GetElapsedTime(started) < timeout)
             {
                 // The kernel has no wait with a time-out for such a lock.
                 Thread.Sleep(Pause);

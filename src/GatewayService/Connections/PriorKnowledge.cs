@@ -10,7 +10,7 @@ namespace VersionManager.GatewayService.Connections;
 /// </summary>
 internal static class PriorKnowledge
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PrefaceTimeout = TimeSpan.FromSeconds(30);
 
     private static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
@@ -37,7 +37,7 @@ internal static class PriorKnowledge
     private static async Task<bool?> BeginsWithPrefaceAsync(PipeReader input, CancellationToken closed)
     {
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(closed);
-        limited.CancelAfter(Patience);
+        limited.CancelAfter(PrefaceTimeout);
         while (true)
         {
             ReadResult result = await input.ReadAsync(limited.Token);

@@ -23,8 +23,8 @@ internal sealed class ReadForwarder(
     /// </returns>
     public async Task<bool> ForwardAsync(ClientRequest request)
     {
-        var patience = new Patience(hold.Longest, time);
-        var settling = new Patience(hold.Settle, time);
+        var retries = new RetryTimeout(hold.Longest, time);
+        var settling = new RetryTimeout(hold.Settle, time);
         bool passBusy = request.Routes.IsSingle;
         RouteSnapshot? brokeUnder = null;
         for (RouteSnapshot current = request.Routes; request.IsSameBy(current); current = routes.Current.For(request.Context))
@@ -61,7 +61,7 @@ internal sealed class ReadForwarder(
                 busy = attempts.Exists(attempt => attempt.End == ReadEnd.Busy);
             if (busy || attempts.Exists(attempt => attempt.IsConnection))
             {
-                bool goOn = await (unreachable ? patience : settling).PauseAsync(current.Replaced, request.Aborted);
+                bool goOn = await (unreachable ? retries : settling).PauseAsync(current.Replaced, request.Aborted);
                 // A busy version's last answer is the application's own, and reaches the client.
                 passBusy = !goOn || current.IsSingle;
                 if (goOn || busy)

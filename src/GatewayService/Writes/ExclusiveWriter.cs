@@ -29,7 +29,7 @@ internal sealed class ExclusiveWriter(
         write.Recall();
         HttpContext context = write.Request.Context;
         RouteSnapshot current = routes.Current.For(context);
-        var retries = new Patience(hold.Longest, time);
+        var retries = new RetryTimeout(hold.Longest, time);
         while (NeedsSending(write, current))
         {
             bool wasUnreachable = write.Results.Values.Any(result => result.Outcome == WriteOutcome.Unsent);

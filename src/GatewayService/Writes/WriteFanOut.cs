@@ -62,8 +62,8 @@ internal sealed class WriteFanOut(
 
     private async Task SendToAllAsync(Write write)
     {
-        var patience = new Patience(hold.Longest, time);
-        var settling = new Patience(hold.Settle, time);
+        var retries = new RetryTimeout(hold.Longest, time);
+        var settling = new RetryTimeout(hold.Settle, time);
         while (true)
         {
             // Each round uses the versions that run by then: the write may have waited for its turn, or for a version.
@@ -83,9 +83,9 @@ internal sealed class WriteFanOut(
             switch (step)
             {
                 case WriteStep.Wait:
-                    if (await queue.WaitAsync(current.Replaced, patience.Left, Abandon(write)))
+                    if (await queue.WaitAsync(current.Replaced, retries.Left, Abandon(write)))
                     {
-                        RetryAfterHold(write, patience);
+                        RetryAfterHold(write, retries);
                         continue;
                     }
                     await failure.FailAsync(write);
@@ -102,7 +102,7 @@ internal sealed class WriteFanOut(
                 // Without the write, a version that is soon back would be of no use to go back to.
                 case WriteStep.Acknowledge
                     when await queue.WaitAsync(current.Replaced, routes.WaitForReturning(hold.Return), CancellationToken.None):
-                    RetryAfterHold(write, patience);
+                    RetryAfterHold(write, retries);
                     continue;
                 case WriteStep.Acknowledge:
                     if (!routes.TryAcknowledge(write.Committed(), out bool marked))
@@ -111,7 +111,7 @@ internal sealed class WriteFanOut(
                         await memory.SaveAsync();
                     await answer.AcknowledgeAsync(write, current);
                     return;
-                case WriteStep.Fail when await SettleAsync(write, current, patience, settling):
+                case WriteStep.Fail when await SettleAsync(write, current, retries, settling):
                     continue;
                 case WriteStep.Refuse:
                     await answer.RefuseAsync(write, current);
@@ -160,7 +160,7 @@ internal sealed class WriteFanOut(
     /// Gives a version whose connection failed a moment to leave the routes or come back, then retries where that is safe.
     /// </summary>
     /// <returns>False when there is nothing to wait for.</returns>
-    private static async Task<bool> SettleAsync(Write write, RouteSnapshot current, Patience patience, Patience settling)
+    private static async Task<bool> SettleAsync(Write write, RouteSnapshot current, RetryTimeout retries, RetryTimeout settling)
     {
         Version[] lost =
         [
@@ -178,7 +178,7 @@ internal sealed class WriteFanOut(
         // A node where no version can be reached is like one without versions.
         bool unreachable = write.Results.Values.All(result => result.Outcome == WriteOutcome.Unsent);
         bool goOn = unreachable
-            ? await patience.PauseAsync(current.Replaced, Abandon(write))
+            ? await retries.PauseAsync(current.Replaced, Abandon(write))
             : await settling.PauseAsync(current.Replaced, CancellationToken.None);
         if (!goOn)
             return false;
@@ -187,7 +187,7 @@ internal sealed class WriteFanOut(
     }
 
     /// <summary>Forgets connection failures from before a hold, so that a restarted version gets the write.</summary>
-    private static void RetryAfterHold(Write write, Patience timeout)
+    private static void RetryAfterHold(Write write, RetryTimeout timeout)
     {
         // A write that crashes its guest each time must not be repeated forever.
         if (timeout.Left > TimeSpan.Zero)

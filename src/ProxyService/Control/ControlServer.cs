@@ -28,7 +28,7 @@ internal sealed class ControlServer(
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite;
 
     // Long polls last minutes; their clients ask again.
-    private static readonly TimeSpan StopPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
 
     private readonly string _gatewaySocket = gatewayFolders.DaemonSocket;
     private WebApplication? _application;
@@ -79,7 +79,7 @@ internal sealed class ControlServer(
     {
         if (_application is null)
             return;
-        using var late = new CancellationTokenSource(StopPatience);
+        using var late = new CancellationTokenSource(StopTimeout);
         await _application.StopAsync(late.Token);
         await _application.DisposeAsync();
         File.Delete(settings.Socket);

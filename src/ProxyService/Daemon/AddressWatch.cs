@@ -23,7 +23,7 @@ internal sealed class AddressWatch(
 ) : SupervisedLoop(clock)
 {
     // A network manager that restarts takes addresses away for a moment.
-    private const int Patience = 3;
+    private const int MissLimit = 3;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
@@ -37,7 +37,7 @@ internal sealed class AddressWatch(
     {
         await Task.Delay(Interval, Clock, stoppingToken);
         _missing = isThere() ? 0 : _missing + 1;
-        if (_missing < Patience)
+        if (_missing < MissLimit)
             return;
         NodeNetwork now = await discover(stoppingToken);
         if (now.Address.Equals(network.Address))

@@ -4,7 +4,7 @@ namespace VersionManager.ProxyService.Daemon;
 internal static class DaemonHost
 {
     // Operations under way are left to the next daemon; no service should take that long to stop.
-    private static readonly TimeSpan StopPatience = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Builds a daemon, which does nothing until it is started.</summary>
     /// <param name="parts">The parts that differ between daemons.</param>
@@ -14,7 +14,7 @@ internal static class DaemonHost
         HostApplicationBuilder builder = Host.CreateEmptyApplicationBuilder(
             new HostApplicationBuilderSettings { ApplicationName = "vmproxy", ContentRootPath = "/" }
         );
-        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopPatience);
+        builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = StopTimeout);
         builder.Services.AddDaemon(parts);
         configure?.Invoke(builder.Services);
         return builder.Build();

@@ -102,7 +102,7 @@ internal static class FeatureServices
             .AddSingleton<TombstoneAdmission>()
             .AddAlias<IReleaseVerdicts, VersionTable>()
             .AddWith<MarkTable>(parts.Upgrades.HeedMarks, parts.Upgrades.MarkedDrain)
-            .AddWith<MarkRound>(parts.Upgrades.MarkPatience)
+            .AddWith<MarkRound>(parts.Upgrades.MarkTimeout)
             .AddWith<PortRegistry>(parts.Network.Address);
 
     private static void AddGateways(IServiceCollection services, DaemonParts parts)

@@ -16,7 +16,7 @@ namespace VersionManager.ProxyService.Daemon;
 /// <summary>The node's guests, as operations use them.</summary>
 internal sealed class GuestHost : IGuestHost
 {
-    private static readonly TimeSpan ListeningPatience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ListeningTimeout = TimeSpan.FromSeconds(10);
 
     private readonly GuestManager _guests;
     private readonly SettingStore _settings;
@@ -107,7 +107,7 @@ internal sealed class GuestHost : IGuestHost
                 onLoopback,
                 onlyLocalhost: onLoopback && guest.Spec.Manifest.LoopbackClients
             );
-        var command = GuestCommand.Run(ListeningPorts.Command(ports), ListeningPatience);
+        var command = GuestCommand.Run(ListeningPorts.Command(ports), ListeningTimeout);
         // Not redacted: a short secret could match a port number.
         CommandResult result = await ExplainAsync(() => _guests.RunAsync(guest, command, cancellation));
         return ListeningPorts.Parse(result.Output.Split('\n'), onLoopback);

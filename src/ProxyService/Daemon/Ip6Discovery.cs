@@ -9,7 +9,7 @@ internal static class Ip6Discovery
 {
     // Whether packets that leave an interface meet rules.
     private static readonly Version FirstKernel = new(5, 16);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10),
+    private static readonly TimeSpan DiscoveryTimeout = TimeSpan.FromSeconds(10),
         Pace = TimeSpan.FromSeconds(0.5);
 
     /// <summary>The node's place in its IPv6 network; or why guests can have none, for the operator.</summary>
@@ -22,7 +22,7 @@ internal static class Ip6Discovery
     {
         if (Environment.OSVersion.Version < FirstKernel)
             return (null, $"Guests have no IPv6: that needs Linux {FirstKernel} or newer.");
-        for (TimeSpan waited = default; waited < Patience; waited += Pace)
+        for (TimeSpan waited = default; waited < DiscoveryTimeout; waited += Pace)
         {
             if (await Ip6Network.DiscoverAsync(tools, uplink, cancellation) is { } found)
                 return (found, null);

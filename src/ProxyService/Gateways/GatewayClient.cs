@@ -10,7 +10,7 @@ namespace VersionManager.ProxyService.Gateways;
 /// </summary>
 internal sealed class GatewayClient : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly HttpClient _http;
 
@@ -43,7 +43,7 @@ internal sealed class GatewayClient : IDisposable
         )
         {
             BaseAddress = new Uri("http://gateway/"),
-            Timeout = Patience,
+            Timeout = RequestTimeout,
         };
     }
 

@@ -29,7 +29,7 @@ internal sealed class GatewayStarter(
     private const string ProgramDaemonFolder = "/run/vm/gateways";
     private const uint Nobody = 65534;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Starts a process.</summary>
     /// <param name="spec">What it shall be.</param>
@@ -51,7 +51,7 @@ internal sealed class GatewayStarter(
         using Process process = tools.Start(options.Launcher[0], [.. options.Launcher.Skip(1), "launch-gateway", plan]);
         process.StandardInput.Close();
         using var limited = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limited.CancelAfter(Patience);
+        limited.CancelAfter(StartTimeout);
         // The launcher keeps this stream until it has become the gateway: its end, with nothing said, says that it has.
         Task<string> output = process.StandardOutput.ReadToEndAsync(limited.Token);
         string error = await process.StandardError.ReadToEndAsync(limited.Token);

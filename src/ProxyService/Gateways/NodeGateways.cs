@@ -13,7 +13,7 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
         IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, GatewayClient> _clients = new(StringComparer.Ordinal);
 
@@ -36,7 +36,7 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
 
     /// <inheritdoc/>
     public Task WaitUntilCurrentAsync(string application, CancellationToken cancellation) =>
-        WaitForAsync(application, table.Of(application).Sequence, Patience, cancellation);
+        WaitForAsync(application, table.Of(application).Sequence, ApplyTimeout, cancellation);
 
     /// <inheritdoc/>
     public async Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation)
@@ -75,7 +75,7 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
         if (!fleet.IsUp(key.Application))
             return;
         // The gateway refuses while its routes have the version.
-        await WaitForAsync(key.Application, table.Of(key.Application).Sequence, Patience, cancellation);
+        await WaitForAsync(key.Application, table.Of(key.Application).Sequence, ApplyTimeout, cancellation);
         await TellAsync(key, client => client.ForgetAsync(key.Version, cancellation), cancellation);
     }
 

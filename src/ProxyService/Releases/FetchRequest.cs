@@ -51,6 +51,6 @@ internal sealed record FetchBounds(long File, long Total)
 }
 
 /// <summary>An upgrade's terms for fetching.</summary>
-/// <param name="Patience">How long the source may be silent.</param>
+/// <param name="StallTimeout">How long the source may be silent.</param>
 /// <param name="Received">Gets the number of bytes of each block that arrived. Called on any thread.</param>
-internal sealed record FetchTerms(TimeSpan Patience, Action<int> Received);
+internal sealed record FetchTerms(TimeSpan StallTimeout, Action<int> Received);

@@ -26,7 +26,7 @@ internal sealed class RsyncFetcher(
         await using ConfinedRsync started = Start(request, relay.Path);
         Process rsync = started.Process;
         // rsync's own time-out is not enough: it counts its own keep-alive writes as activity, even when nobody receives them.
-        using var watch = new StallWatch(request.Terms.Patience, clock, () => relay.BytesReceived + RsyncWork.Of(rsync.Id));
+        using var watch = new StallWatch(request.Terms.StallTimeout, clock, () => relay.BytesReceived + RsyncWork.Of(rsync.Id));
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation, watch.Stalled);
         // rsync may write a longer file than the source had said. The limit is not for its command, which has connected by then.
         void Limit()
@@ -50,7 +50,7 @@ internal sealed class RsyncFetcher(
         {
             throw new SourceException(
                 SourceFault.Stalled,
-                $"Node {request.Source} sent nothing of {request.Release} for {request.Terms.Patience.TotalSeconds:0} s."
+                $"Node {request.Source} sent nothing of {request.Release} for {request.Terms.StallTimeout.TotalSeconds:0} s."
             );
         }
         finally
@@ -81,7 +81,7 @@ internal sealed class RsyncFetcher(
             // Times are not preserved, so equal size and time mean nothing: always compare content.
             "--ignore-times",
             // Makes rsync send keep-alives during the long copy of a large file, at half this time. That must be longer than the
-            // longest patience, since the watch counts keep-alives as progress.
+            // longest timeout, since the watch counts keep-alives as progress.
             "--timeout=180",
         ];
         if (request.Resumes)

@@ -15,7 +15,7 @@ internal sealed class SourceConnector(SyncConnect connect, SyncOptions options, 
     /// <exception cref="SourceException">The node does not answer, does not have the release, or has no free slot.</exception>
     public async Task<PeerStream> ConnectAsync(IPAddress source, ReleaseKey release, CancellationToken cancellation)
     {
-        using var deadline = new Deadline(options.ConnectPatience, clock, cancellation);
+        using var deadline = new Deadline(options.ConnectTimeout, clock, cancellation);
         try
         {
             return await connect(source, SyncServer.Purpose, release, deadline.Token);
@@ -24,7 +24,7 @@ internal sealed class SourceConnector(SyncConnect connect, SyncOptions options, 
         {
             throw new SourceException(
                 SourceFault.Unreachable,
-                $"Node {source} did not answer within {options.ConnectPatience.TotalSeconds:0} s.",
+                $"Node {source} did not answer within {options.ConnectTimeout.TotalSeconds:0} s.",
                 e
             );
         }

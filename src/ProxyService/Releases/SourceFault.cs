@@ -6,7 +6,7 @@ internal enum SourceFault
     /// <summary>The node could not be reached, or its stream ended too early.</summary>
     Unreachable,
 
-    /// <summary>The node was silent for longer than <see cref="SyncOptions.Patience"/>.</summary>
+    /// <summary>The node was silent for longer than <see cref="SyncOptions.StallTimeout"/>.</summary>
     Stalled,
 
     /// <summary>The node has no free slot. This is no failure: it is asked again.</summary>

@@ -30,7 +30,7 @@ internal sealed class SyncNotice(SyncConnect connect, SyncOptions options, TimeP
 
     private async Task TellAsync(ReleaseKey release, IPAddress node, CancellationToken cancellation)
     {
-        using var deadline = new Deadline(options.ConnectPatience, clock, cancellation);
+        using var deadline = new Deadline(options.ConnectTimeout, clock, cancellation);
         await using PeerStream stream = await connect(node, Purpose, release, deadline.Token);
     }
 }

@@ -19,7 +19,7 @@ internal sealed record SyncOptions
     public TimeSpan SlotLinger { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>How long a source may take to answer a stream.</summary>
-    public TimeSpan ConnectPatience { get; init; } = TimeSpan.FromSeconds(3);
+    public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(3);
 
     /// <summary>How long a source may be silent before the sync turns to another one.</summary>
     public TimeSpan StallLimit { get; init; } = TimeSpan.FromSeconds(5);
@@ -32,5 +32,5 @@ internal sealed record SyncOptions
     /// for longer than <see cref="StallLimit"/>; if every source was silent for too long, all get twice the time in the next
     /// attempt.
     /// </summary>
-    public TimeSpan Patience(int attempt) => new Backoff(StallLimit, MaximalStallLimit).After(attempt);
+    public TimeSpan StallTimeout(int attempt) => new Backoff(StallLimit, MaximalStallLimit).After(attempt);
 }

@@ -16,7 +16,7 @@ internal sealed class UsageReport(
 )
 {
     // A gateway that does not answer is left out.
-    private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>Every version that runs or was used, of one application or of all.</summary>
     public async Task<IReadOnlyList<AppUsageInfo>> ReadAsync(string? application, CancellationToken cancellation)
@@ -85,5 +85,5 @@ internal sealed class UsageReport(
     }
 
     private Task<GatewayUsage?> AskAsync(string application, CancellationToken cancellation) =>
-        Deadline.TryGetAsync(token => gateways.UsageAsync(application, token), GatewayPatience, clock, cancellation);
+        Deadline.TryGetAsync(token => gateways.UsageAsync(application, token), GatewayTimeout, clock, cancellation);
 }

@@ -7,7 +7,7 @@ namespace VersionManager.ProxyService.Reporting;
 /// <summary>Adds the gateways' divergences.</summary>
 internal sealed class VersionDivergences(IGateways gateways, TimeProvider clock)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>The versions, each with the number of its divergences; null where the application has no gateway that
     /// answers.</summary>
@@ -35,5 +35,5 @@ internal sealed class VersionDivergences(IGateways gateways, TimeProvider clock)
     }
 
     private Task<DivergenceList?> AskAsync(string application, CancellationToken cancellation) =>
-        Deadline.TryGetAsync(token => gateways.DivergencesAsync(application, token), Patience, clock, cancellation);
+        Deadline.TryGetAsync(token => gateways.DivergencesAsync(application, token), GatewayTimeout, clock, cancellation);
 }

@@ -71,7 +71,7 @@ internal sealed class ShadowGuests(
         await listening.WaitForUpstreamAsync(asShadow, began, timeout, cancellation);
         if (manifest.Hooks.Health is { } hook)
         {
-            TimeSpan left = timeout - clock.GetElapsedTime(began) ?? options.HealthPatience(attempt: 1, hasServed: false);
+            TimeSpan left = timeout - clock.GetElapsedTime(began) ?? options.ReadinessTimeout(attempt: 1, hasServed: false);
             await health.WaitAsync(shadow.Guest, hook, left, cancellation);
         }
     }

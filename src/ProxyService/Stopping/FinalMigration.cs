@@ -59,7 +59,7 @@ internal sealed class FinalMigration(
     public async Task WaitForReadsAsync(ReleaseKey key, Version successor, CancellationToken cancellation)
     {
         if (store.Find(key)?.Manifest.Gateway is not null)
-            await Deadline.TryWaitAsync(UntilReadAsync, options.ReadPatience, clock, cancellation);
+            await Deadline.TryWaitAsync(UntilReadAsync, options.ReadTimeout, clock, cancellation);
 
         async Task UntilReadAsync(CancellationToken token)
         {

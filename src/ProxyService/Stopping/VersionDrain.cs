@@ -30,7 +30,7 @@ internal sealed class VersionDrain(
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
     private static readonly TimeSpan LongestInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan SuccessorPatience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan SuccessorTimeout = TimeSpan.FromSeconds(60);
 
     /// <summary>Returns when nothing uses the version any more, or at <see cref="VersionState.Stopping.DrainUntil"/>. Before, a
     /// version that another node's mark has ended goes on serving until clients have another one.</summary>
@@ -118,7 +118,7 @@ internal sealed class VersionDrain(
         {
             if (!isKnown && KnowsSuccessor(view, key))
                 (isKnown, since) = (true, clock.GetTimestamp());
-            if (clock.GetElapsedTime(since) >= SuccessorPatience)
+            if (clock.GetElapsedTime(since) >= SuccessorTimeout)
             {
                 if (isKnown)
                     break;

@@ -11,7 +11,7 @@ namespace VersionManager.ProxyService.Stopping;
 internal sealed class VersionRollback(VersionTable versions, StopRunner stops, IGateways gateways, TimeProvider clock)
 {
     private const int DrainSeconds = 10;
-    private static readonly TimeSpan GatewayPatience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
     /// Begins the rollback. When this returns, messages without a header go to the older version, and the newer one's mark is on
@@ -60,7 +60,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
 
     private async Task<DateTimeOffset?> MissedSinceAsync(string application, Version? version)
     {
-        using var late = new CancellationTokenSource(GatewayPatience, clock);
+        using var late = new CancellationTokenSource(GatewayTimeout, clock);
         try
         {
             if (version is not null)

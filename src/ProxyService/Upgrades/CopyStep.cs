@@ -78,7 +78,7 @@ internal sealed class CopyStep(
     private async Task LearnMarksAsync(UpgradeContext context, IPAddress source, CancellationToken cancellation)
     {
         await ((Task)marks.ExchangeAsync(source, context.Key.Application))
-            .WaitAsync(options.MarkPatience, clock, cancellation)
+            .WaitAsync(options.MarkTimeout, clock, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }

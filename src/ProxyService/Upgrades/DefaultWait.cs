@@ -9,13 +9,13 @@ namespace VersionManager.ProxyService.Upgrades;
 /// </summary>
 internal sealed class DefaultWait(VersionTable versions, UpgradeOptions options, TimeProvider clock)
 {
-    /// <summary>Returns when the default version serves, is the given one or an older one, or the patience is over.</summary>
+    /// <summary>Returns when the default version serves, is the given one or an older one, or the timeout expires.</summary>
     /// <param name="key">The version that runs already.</param>
     /// <param name="cancellation">Gives up.</param>
     public Task WaitAsync(ReleaseKey key, CancellationToken cancellation) =>
         Deadline.TryWaitAsync(
             token => versions.WaitAsync(view => !IsAwaited(view, key), token),
-            options.DefaultPatience,
+            options.DefaultVersionTimeout,
             clock,
             cancellation
         );

@@ -41,7 +41,7 @@ internal sealed class ListenWait(
         long began = clock.GetTimestamp();
         long? first = null;
         // Until then, the default version's ports decide nothing, and listing them is expensive.
-        TimeSpan firstLimit = new[] { timeout ?? options.ListenDeadline, options.PortPatience, options.LostPortPatience }.Min();
+        TimeSpan firstLimit = new[] { timeout ?? options.ListenDeadline, options.PortTimeout, options.LostPortTimeout }.Min();
         while (true)
         {
             IReadOnlySet<ManagedPort> listening = await ListeningAsync(key, ports, cancellation);
@@ -72,14 +72,14 @@ internal sealed class ListenWait(
                         + "If it opens some ports only at times, as a cluster's leader does, give the release a health hook."
                 );
             }
-            TimeSpan patience = lost.Length == 0 ? options.PortPatience : options.LostPortPatience;
+            TimeSpan portTimeout = lost.Length == 0 ? options.PortTimeout : options.LostPortTimeout;
             if (first is null && clock.GetElapsedTime(began) >= timeout)
             {
                 await RejectLoopbackAsync(key, silent, cancellation);
                 throw NotListening(key, silent, timeout.Value);
             }
             bool mustOpenOne = first is null && timeout is not null;
-            if (!mustOpenOne && (lost.Length == 0 || mayLose) && clock.GetElapsedTime(first ?? began) >= patience)
+            if (!mustOpenOne && (lost.Length == 0 || mayLose) && clock.GetElapsedTime(first ?? began) >= portTimeout)
                 return silent;
             await PauseAsync(began, cancellation);
         }
@@ -106,7 +106,7 @@ internal sealed class ListenWait(
                 return;
             TimeSpan elapsed = clock.GetElapsedTime(began);
             // Some start scripts first run a temporary server on loopback.
-            if (elapsed >= (timeout ?? options.PortPatience))
+            if (elapsed >= (timeout ?? options.PortTimeout))
                 await RejectLoopbackAsync(release.Key, closed, cancellation);
             if (elapsed >= limit)
                 throw NotListening(release.Key, closed, limit);

@@ -29,10 +29,10 @@ internal sealed class PeerWait(
     public async Task WaitAsync(ReleaseKey key, Release release, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();
-        TimeSpan patience = options.PeerPatience + TimeSpan.FromSeconds(release.Bytes / SlowestPace);
+        TimeSpan timeout = options.PeerTimeout + TimeSpan.FromSeconds(release.Bytes / SlowestPace);
         for (int attempt = 1; await BehindAsync(key).WaitAsync(cancellation) is { Count: > 0 } behind; attempt++)
         {
-            if (clock.GetElapsedTime(began) >= patience)
+            if (clock.GetElapsedTime(began) >= timeout)
             {
                 UpgradeLog.PeersBehind(log, key.ToString(), string.Join(", ", behind));
                 return;

@@ -42,7 +42,7 @@ internal sealed class RegisterStep(
             await healthy.WaitAsync(
                 context.Key,
                 health,
-                left ?? options.HealthPatience(context.Attempt, context.Release.HasServed),
+                left ?? options.ReadinessTimeout(context.Attempt, context.Release.HasServed),
                 cancellation
             );
         }

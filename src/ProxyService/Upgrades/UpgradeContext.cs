@@ -6,8 +6,8 @@ namespace VersionManager.ProxyService.Upgrades;
 /// <summary>What the steps of one attempt hand on to each other.</summary>
 /// <param name="record">The upgrade as it is remembered.</param>
 /// <param name="sources">The nodes that the release may come from.</param>
-/// <param name="patience">How long a node may be silent while it sends.</param>
-internal sealed class UpgradeContext(UpgradeRecord record, SourceCandidates sources, TimeSpan patience)
+/// <param name="stallTimeout">How long a node may be silent while it sends.</param>
+internal sealed class UpgradeContext(UpgradeRecord record, SourceCandidates sources, TimeSpan stallTimeout)
 {
     private long _received = record.Info.BytesReceived;
 
@@ -26,7 +26,7 @@ internal sealed class UpgradeContext(UpgradeRecord record, SourceCandidates sour
     public SourceCandidates Sources { get; } = sources;
 
     /// <summary>How the release is fetched.</summary>
-    public FetchTerms Terms => new(patience, count => Interlocked.Add(ref _received, count));
+    public FetchTerms Terms => new(stallTimeout, count => Interlocked.Add(ref _received, count));
 
     public Isolation? Isolation { get; } = record.Isolation;
 

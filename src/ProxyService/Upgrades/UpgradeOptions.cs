@@ -26,7 +26,7 @@ internal sealed record UpgradeOptions
     public TimeSpan MarkedDrain { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a starting daemon, or an upgrade, waits for the marks that peers know.</summary>
-    public TimeSpan MarkPatience { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan MarkTimeout { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>How long a guest must have run to count as proven: when a proven one ends, attempts are counted anew.</summary>
     public TimeSpan Proven { get; init; } = TimeSpan.FromMinutes(1);
@@ -43,22 +43,22 @@ internal sealed record UpgradeOptions
 
     /// <summary>How long an upgrade waits for the other managed ports: from the application's start, and again from the first
     /// port at which it listens. Some programs open a port only once they have found their peers, and some only send.</summary>
-    public TimeSpan PortPatience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan PortTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The same for managed ports at which the default version listens, where the release has a health hook. Without one
     /// they must open until <see cref="ListenDeadline"/>.</summary>
-    public TimeSpan LostPortPatience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan LostPortTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long clients stay with the older version at most because other nodes do not run the newer one yet, besides
     /// the time in which it comes over a slow link. One of them may never run it.</summary>
-    public TimeSpan PeerPatience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan PeerTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long clients wait for the default version, which is being started again, before they come to an older one
     /// that runs.</summary>
-    public TimeSpan DefaultPatience { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan DefaultVersionTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a stop waits until every node reads from the version that stays.</summary>
-    public TimeSpan ReadPatience { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan ReadTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>How long fetching a release may take, and how long verifying one that is here.</summary>
     public TimeSpan SyncDeadline { get; init; } = TimeSpan.FromMinutes(15);
@@ -67,7 +67,7 @@ internal sealed record UpgradeOptions
     public TimeSpan StepDeadline { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>The longest time in which an application may become healthy, in any attempt.</summary>
-    public TimeSpan MaximalHealthPatience { get; init; } = TimeSpan.FromHours(1);
+    public TimeSpan MaximalReadinessTimeout { get; init; } = TimeSpan.FromHours(1);
 
     /// <summary>How much longer a guest may take to boot, since the root that its release has may have to be unpacked.</summary>
     public TimeSpan UnpackDeadline { get; init; } = TimeSpan.FromMinutes(5);
@@ -76,7 +76,7 @@ internal sealed record UpgradeOptions
     /// <param name="attempt">The attempt, 1 for the first.</param>
     /// <param name="hasServed">Whether the version has served before. Then it may have much to recover, or wait for peers that
     /// come back: each attempt gives it twice the time of the one before.</param>
-    public TimeSpan HealthPatience(int attempt, bool hasServed) => Doubled(StepDeadline - HealthTimeout, attempt, hasServed);
+    public TimeSpan ReadinessTimeout(int attempt, bool hasServed) => Doubled(StepDeadline - HealthTimeout, attempt, hasServed);
 
     /// <summary>The release's own startup timeout, which grows in the same way; null if it has none.</summary>
     public TimeSpan? StartupTimeout(Release release, int attempt) =>
@@ -101,12 +101,12 @@ internal sealed record UpgradeOptions
             // The copy step verifies a release that is here already.
             UpgradeStep.Copy or UpgradeStep.Sync => SyncDeadline,
             UpgradeStep.Boot => UnpackDeadline + StepDeadline,
-            UpgradeStep.Register => ListenDeadline + PortPatience + MaximalHealthPatience + HealthTimeout,
+            UpgradeStep.Register => ListenDeadline + PortTimeout + MaximalReadinessTimeout + HealthTimeout,
             // Migrations have deadlines and attempts of their own.
             UpgradeStep.Migrate => Timeout.InfiniteTimeSpan,
             _ => StepDeadline,
         };
 
     private TimeSpan Doubled(TimeSpan first, int attempt, bool hasServed) =>
-        new Backoff(first, MaximalHealthPatience).After(hasServed ? attempt : 1);
+        new Backoff(first, MaximalReadinessTimeout).After(hasServed ? attempt : 1);
 }

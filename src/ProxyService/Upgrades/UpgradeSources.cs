@@ -25,7 +25,7 @@ internal sealed class UpgradeSources(
         turns.TakeAsync(key.Application, candidates, cancellation);
 
     /// <summary>How long a source may be silent in an attempt.</summary>
-    public TimeSpan StallTimeout(int attempt) => options.Patience(attempt);
+    public TimeSpan StallTimeout(int attempt) => options.StallTimeout(attempt);
 
     /// <summary>Deletes what was fetched so far.</summary>
     public void Abandon(ReleaseKey key) => sync.Abandon(key);

@@ -6,17 +6,21 @@ namespace VersionManager.Cmdlets;
 /// <summary>Updates the description of a connected node.</summary>
 internal static class Describe
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks the node's daemon; a node without a daemon, or with one that is silent, is still a node.</summary>
     public static async Task TryAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
     {
         try
         {
-            if (await Deadline.TryWaitAsync(node.RefreshAsync, Patience, TimeProvider.System, cancellation).ConfigureAwait(false))
+            if (
+                await Deadline
+                    .TryWaitAsync(node.RefreshAsync, RefreshTimeout, TimeProvider.System, cancellation)
+                    .ConfigureAwait(false)
+            )
                 return;
             output.WriteWarning(
-                $"{node.Name}: it did not answer within {Patience.TotalSeconds:0} s. What is shown of it may be out of date. "
+                $"{node.Name}: it did not answer within {RefreshTimeout.TotalSeconds:0} s. The status shown may be out of date. "
                     + "Test-VmNode says what is wrong with it."
             );
         }

@@ -14,8 +14,8 @@ namespace VersionManager.DataPath.Routing;
 internal sealed class PeerInquiries(PeerTable peers, PeerConnector connector, BackgroundTasks background, Func<IOffload?> offload)
 {
     // A host that accepts the connection is not silent, however busy it is: it must not be taken for one without a daemon.
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(3),
-        Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3),
+        ResponseTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Dictionary<uint, Inquiry> _open = [];
 
@@ -48,7 +48,7 @@ internal sealed class PeerInquiries(PeerTable peers, PeerConnector connector, Ba
     private async Task AskAsync(uint host, IOffload? agreement, CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Patience);
+        late.CancelAfter(ResponseTimeout);
         try
         {
             await using PeerStream stream = await connector.ConnectAsync(
@@ -57,7 +57,7 @@ internal sealed class PeerInquiries(PeerTable peers, PeerConnector connector, Ba
                 application: null,
                 version: null,
                 late.Token,
-                ConnectPatience
+                ConnectTimeout
             );
             End(host, PeerState.Node);
             if (agreement is null)

@@ -10,7 +10,7 @@ internal sealed class NodeConnection : IDisposable
 {
     // Of a command that says nothing, before the host is asked whether it is still there. One without power ends no connection,
     // and TCP gives up after a quarter of an hour.
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
 
     private readonly SshSessionPool _sessions;
     private SudoPassword? _sudoPassword;
@@ -194,7 +194,7 @@ internal sealed class NodeConnection : IDisposable
         {
             while (true)
             {
-                await Task.Delay(Patience, over).ConfigureAwait(false);
+                await Task.Delay(SilenceTimeout, over).ConfigureAwait(false);
                 try
                 {
                     using SshExecStream stream = await SshExecStream.OpenAsync(client, "true", over).ConfigureAwait(false);

@@ -12,7 +12,7 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
     private static readonly TimeSpan KeepAlive = TimeSpan.FromSeconds(30);
 
     // Of a step on a connection that is up. It ends the connection, and a busy host may take long to begin a command.
-    private static readonly TimeSpan StepPatience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(2);
 
     private readonly HostKeyCheck _check = HostKeyCheck.For(settings);
 
@@ -55,7 +55,7 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
                 .Unwrap()
                 .ConfigureAwait(false);
             _check.Remember();
-            info.Timeout = StepPatience;
+            info.Timeout = StepTimeout;
             return client;
         }
         catch (Exception error)

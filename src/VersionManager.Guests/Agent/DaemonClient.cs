@@ -27,13 +27,13 @@ internal static class DaemonClient
     /// <param name="method">Such as GET.</param>
     /// <param name="path">Such as <c>/v1/guest/spec</c>.</param>
     /// <param name="body">JSON; null for none.</param>
-    /// <param name="patience">How long the daemon may be silent.</param>
+    /// <param name="timeout">How long the daemon may be silent.</param>
     /// <exception cref="SocketException">The daemon cannot be reached, or is silent for too long.</exception>
     /// <exception cref="IOException">What it answers is not HTTP.</exception>
-    public static DaemonAnswer Send(string method, string path, byte[]? body, TimeSpan patience)
+    public static DaemonAnswer Send(string method, string path, byte[]? body, TimeSpan timeout)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.ReceiveTimeout = socket.SendTimeout = (int)patience.TotalMilliseconds;
+        socket.ReceiveTimeout = socket.SendTimeout = (int)timeout.TotalMilliseconds;
         socket.NoDelay = true;
         socket.Connect(Daemon);
         string head = string.Create(

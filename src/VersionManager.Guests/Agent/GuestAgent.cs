@@ -24,7 +24,7 @@ internal sealed class GuestAgent : IDisposable
 
     // Longer than any stop timeout: a daemon that sends SIGTERM kills the guest when the release's timeout expires.
     private static readonly TimeSpan SignalledStopTimeout = TimeSpan.FromDays(1);
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10),
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10),
         PollWait = TimeSpan.FromSeconds(30);
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(20), TimeSpan.FromSeconds(1));
 
@@ -57,7 +57,11 @@ internal sealed class GuestAgent : IDisposable
     public static GuestAgent Connect(LogPipe log) =>
         new(
             log,
-            Persist("/v1/guest/spec", Patience, answer => JsonSerializer.Deserialize(answer.Body, AgentJson.Default.AgentSpec))!
+            Persist(
+                "/v1/guest/spec",
+                RequestTimeout,
+                answer => JsonSerializer.Deserialize(answer.Body, AgentJson.Default.AgentSpec)
+            )!
         );
 
     /// <summary>What the daemon says of the guest.</summary>
@@ -130,7 +134,7 @@ internal sealed class GuestAgent : IDisposable
                     CultureInfo.InvariantCulture,
                     $"/v1/guest/command?after={last}&wait={PollWait.TotalSeconds}&stage={_stage}"
                 ),
-                PollWait + Patience,
+                PollWait + RequestTimeout,
                 answer => answer.Body.Length == 0 ? null : JsonSerializer.Deserialize(answer.Body, AgentJson.Default.GuestCommand)
             );
             if (command is null)
@@ -329,7 +333,7 @@ internal sealed class GuestAgent : IDisposable
         {
             try
             {
-                DaemonClient.Send("POST", path, body, Patience);
+                DaemonClient.Send("POST", path, body, RequestTimeout);
                 return;
             }
             catch (Exception error) when (error is SocketException or IOException)
@@ -339,13 +343,13 @@ internal sealed class GuestAgent : IDisposable
         }
     }
 
-    private static T? Persist<T>(string path, TimeSpan patience, Func<DaemonAnswer, T?> read)
+    private static T? Persist<T>(string path, TimeSpan timeout, Func<DaemonAnswer, T?> read)
     {
         for (int attempt = 1; ; attempt++)
         {
             try
             {
-                DaemonAnswer answer = DaemonClient.Send("GET", path, body: null, patience);
+                DaemonAnswer answer = DaemonClient.Send("GET", path, body: null, timeout);
                 if (answer.Succeeded)
                     return read(answer);
             }

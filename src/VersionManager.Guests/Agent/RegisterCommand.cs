@@ -8,7 +8,7 @@ namespace VersionManager.Guests.Agent;
 /// <summary><c>vmproxy register PROTOCOL/PORT...</c>: registers managed ports from inside a guest (paper, section 4.2).</summary>
 public static class RegisterCommand
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Registers each port, or unregisters each.</summary>
     /// <param name="ports">Such as <c>tcp/7000</c>.</param>
@@ -53,7 +53,7 @@ public static class RegisterCommand
     {
         try
         {
-            DaemonAnswer answer = DaemonClient.Send(method, "/v1/ports/" + port, null, Patience);
+            DaemonAnswer answer = DaemonClient.Send(method, "/v1/ports/" + port, null, RequestTimeout);
             if (answer.Succeeded)
                 return null;
             Problem? problem = JsonSerializer.Deserialize(answer.Body, ContractsJson.Default.Problem);

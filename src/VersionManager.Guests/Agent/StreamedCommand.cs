@@ -19,7 +19,7 @@ internal sealed class StreamedCommand(AgentProcesses processes, StreamedCommands
     private const int Piece = 8 * 1024;
     private static readonly TimeSpan AskEvery = TimeSpan.FromSeconds(1),
         // The reader may be slow. The daemon says when it has left.
-        Patience = TimeSpan.FromMinutes(5);
+        SendTimeout = TimeSpan.FromMinutes(5);
 
     private volatile bool _isAbandoned;
 
@@ -72,7 +72,7 @@ internal sealed class StreamedCommand(AgentProcesses processes, StreamedCommands
                     "POST",
                     $"/v1/guest/command/{command.Number.ToString(CultureInfo.InvariantCulture)}/output",
                     JsonSerializer.SerializeToUtf8Bytes(part, AgentJson.Default.GuestCommandOutput),
-                    Patience
+                    SendTimeout
                 )
                 .Succeeded;
         }

@@ -63,7 +63,7 @@ public sealed class AnnouncementFloodTests
             configure: parts =>
                 parts with
                 {
-                    Syncs = new SyncOptions { ConnectPatience = TimeSpan.FromMilliseconds(100) },
+                    Syncs = new SyncOptions { ConnectTimeout = TimeSpan.FromMilliseconds(100) },
                     SyncConnect = async (peer, purpose, release, cancellation) =>
                     {
                         if (!peer.Equals(Attacker))

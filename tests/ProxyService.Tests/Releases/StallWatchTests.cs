@@ -38,8 +38,8 @@ public sealed class StallWatchTests
     [InlineData(4, 40)]
     [InlineData(5, 60)]
     [InlineData(90, 60)]
-    public void Patience_OfAnAttempt_DoublesUpToAMinute(int attempt, double seconds) =>
-        Assert.Equal(seconds, new SyncOptions().Patience(attempt).TotalSeconds);
+    public void StallTimeout_OfAnAttempt_DoublesUpToAMinute(int attempt, double seconds) =>
+        Assert.Equal(seconds, new SyncOptions().StallTimeout(attempt).TotalSeconds);
 
     private StallWatch Watch() => new(TimeSpan.FromSeconds(5), _clock, () => Interlocked.Read(ref _progress));
 

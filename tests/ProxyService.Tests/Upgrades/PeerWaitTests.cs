@@ -31,7 +31,7 @@ public sealed class PeerWaitTests
     public async Task Default_WhileARelayedPeerLacksTheNewVersion_IsTheOlderOne(PathReason reason)
     {
         var peers = new FakePeers();
-        var options = new UpgradeOptions { PeerPatience = TimeSpan.FromHours(1) };
+        var options = new UpgradeOptions { PeerTimeout = TimeSpan.FromHours(1) };
         await using NodeHarness node =
                 await NodeHarness.StartAsync(peers, "10.0.0.1", options, parts => parts with { Clock = TimeProvider.System }),
             peer = await NodeHarness.StartAsync(peers, "10.0.0.2");
@@ -59,9 +59,7 @@ public sealed class PeerWaitTests
     [Fact]
     public async Task Default_WhereAPeerNeverRunsTheNewVersion_MovesInTheEnd()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(
-            new UpgradeOptions { PeerPatience = TimeSpan.FromSeconds(3) }
-        );
+        await using NodeHarness node = await NodeHarness.StartAsync(new UpgradeOptions { PeerTimeout = TimeSpan.FromSeconds(3) });
         await BeginAsync(node);
         await node.UpgradeAsync(Two.Key, UpgradeState.Succeeded);
         Assert.True(node.Version(Two.Key)!.IsDefault);
@@ -70,9 +68,7 @@ public sealed class PeerWaitTests
     [Fact]
     public async Task Version_ThatEndsMeanwhile_GetsNoClients()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(
-            new UpgradeOptions { PeerPatience = TimeSpan.FromSeconds(3) }
-        );
+        await using NodeHarness node = await NodeHarness.StartAsync(new UpgradeOptions { PeerTimeout = TimeSpan.FromSeconds(3) });
         await BeginAsync(node);
         var booting = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var go = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -152,8 +152,8 @@ public sealed class RestartTests
     [InlineData(3, true, 200)]
     [InlineData(40, true, 3600)]
     [InlineData(3, false, 50)]
-    public void HealthPatience_OfAVersionThatHasServed_GrowsWithEachAttempt(int attempt, bool hasServed, int seconds) =>
-        Assert.Equal(TimeSpan.FromSeconds(seconds), new UpgradeOptions().HealthPatience(attempt, hasServed));
+    public void ReadinessTimeout_OfAVersionThatHasServed_GrowsWithEachAttempt(int attempt, bool hasServed, int seconds) =>
+        Assert.Equal(TimeSpan.FromSeconds(seconds), new UpgradeOptions().ReadinessTimeout(attempt, hasServed));
 
     private static Task<NodeHarness> StartAsync() =>
         NodeHarness.StartAsync(new UpgradeOptions { Retry = new RetryPolicy(MaximalAttempts) });

@@ -12,7 +12,7 @@ public sealed class StartupTests
     [Fact]
     public async Task Upstream_ThatOpensLate_IsAwaited()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(new UpgradeOptions { PortPatience = TimeSpan.Zero });
+        await using NodeHarness node = await NodeHarness.StartAsync(new UpgradeOptions { PortTimeout = TimeSpan.Zero });
         int probes = 0;
         node.Guests.Listens = (_, port) => port.Port == 8000 && ++probes == 5;
         await node.RunAsync(WebRelease.Of("1.0"));

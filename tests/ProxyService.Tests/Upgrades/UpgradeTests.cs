@@ -16,10 +16,10 @@ public sealed class UpgradeTests
     private static readonly TestRelease One = TestRelease.Of("router", "1.0");
     private static readonly TestRelease Two = TestRelease.Of("router", "2.0", WithHooks);
 
-    private static readonly UpgradeOptions ShortOfPatience = new()
+    private static readonly UpgradeOptions ShortTimeouts = new()
     {
-        PortPatience = TimeSpan.FromMilliseconds(100),
-        LostPortPatience = TimeSpan.FromMilliseconds(200),
+        PortTimeout = TimeSpan.FromMilliseconds(100),
+        LostPortTimeout = TimeSpan.FromMilliseconds(200),
     };
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Application_WithAHealthHook_NeedsNotOpenAPortThatTheLeaderAloneOpens()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(ShortOfPatience);
+        await using NodeHarness node = await NodeHarness.StartAsync(ShortTimeouts);
         TestRelease leader = TestRelease.Of("store", "1.0", manifest => manifest with { Ports = ["tcp/2181", "tcp/2888"] });
         TestRelease follower = TestRelease.Of(
             "store",
@@ -176,7 +176,7 @@ public sealed class UpgradeTests
     public async Task Application_WhosePredecessorHasJustStarted_WaitsForThePortsThatThisOpensLate()
     {
         await using NodeHarness node = await NodeHarness.StartAsync(
-            ShortOfPatience with
+            ShortTimeouts with
             {
                 ListenDeadline = TimeSpan.FromSeconds(2),
             }
@@ -198,7 +198,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Application_ThatOnlySends_RunsAfterAWhile()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(ShortOfPatience);
+        await using NodeHarness node = await NodeHarness.StartAsync(ShortTimeouts);
         node.Guests.Listens = (_, _) => false;
         await node.RunAsync(One);
         await node.RunAsync(Two);
@@ -208,7 +208,7 @@ public sealed class UpgradeTests
     [Fact]
     public async Task Application_ThatListensAtSomePorts_GetsAMomentForTheOthers()
     {
-        await using NodeHarness node = await NodeHarness.StartAsync(ShortOfPatience);
+        await using NodeHarness node = await NodeHarness.StartAsync(ShortTimeouts);
         TestRelease release = TestRelease.Of("store", "1.0", manifest => manifest with { Ports = ["tcp/7000", "udp/7000"] });
         node.Guests.Listens = (_, port) => port.Protocol == TransportProtocol.Tcp;
         await node.PublishAsync(release, start: true);

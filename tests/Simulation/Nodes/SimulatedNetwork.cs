@@ -126,7 +126,7 @@ internal sealed class SimulatedNetwork(Conditions conditions, Timeline timeline,
                 await to.Clock.WaitAsync(Delay() + TimeSpan.FromSeconds(seconds), cancellation);
                 if (!source.IsOn || !Reaches(to, source))
                 {
-                    await to.Clock.WaitAsync(request.Terms.Patience, cancellation);
+                    await to.Clock.WaitAsync(request.Terms.StallTimeout, cancellation);
                     throw new SourceException(SourceFault.Stalled, $"Node {from} sent nothing.");
                 }
                 if (source.Daemon != daemon)

@@ -16,7 +16,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
 {
     private const int MaximalTurns = 4096,
         AtOnce = 16;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ExchangeTimeout = TimeSpan.FromSeconds(5);
     private static readonly Backoff Backoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     private readonly Dictionary<(IPAddress Peer, string Application), Turn> _turns = [];
@@ -138,7 +138,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
             learned = false;
         try
         {
-            using var deadline = new Deadline(Patience, clock, _stopping.Token);
+            using var deadline = new Deadline(ExchangeTimeout, clock, _stopping.Token);
             learned = await TalkAsync(turn, peer, application, deadline.Token);
             answered = true;
         }

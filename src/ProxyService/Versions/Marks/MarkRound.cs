@@ -10,7 +10,7 @@ namespace VersionManager.ProxyService.Versions.Marks;
 /// </summary>
 internal sealed class MarkRound(
     MarkExchange exchange,
-    TimeSpan patience,
+    TimeSpan timeout,
     TimeProvider clock,
     Random random,
     ILogger<MarkRound> log
@@ -21,7 +21,7 @@ internal sealed class MarkRound(
 
     private readonly BackgroundTasks _rest = new();
 
-    /// <summary>Returns when all nodes have answered or refused, or the patience is over; those that did not answer are asked
+    /// <summary>Returns when all nodes have answered or refused, or the timeout expires; those that did not answer are asked
     /// again later.</summary>
     public async Task RunAsync(
         IReadOnlyCollection<IPAddress> peers,
@@ -38,7 +38,7 @@ internal sealed class MarkRound(
         // In random order, so that a fleet that starts together does not ask one node first.
         random.Shuffle(all);
         Task<(IPAddress, string)[]> first = AskAsync(all);
-        await ((Task)first).WaitAsync(patience, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)first).WaitAsync(timeout, clock, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
         if (first is { IsCompletedSuccessfully: true, Result.Length: 0 })
             return;

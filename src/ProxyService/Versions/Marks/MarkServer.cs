@@ -14,7 +14,7 @@ internal sealed class MarkServer(MarkTable table, TimeProvider clock, ILogger<Ma
         MaximalOfAPeer = 64,
         MaximalPeers = 4096;
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(10),
-        Patience = TimeSpan.FromSeconds(5);
+        ExchangeTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<IPAddress, (long Began, int Count)> _peers = new();
     private readonly Dictionary<IPAddress, int> _streams = [];
@@ -35,7 +35,7 @@ internal sealed class MarkServer(MarkTable table, TimeProvider clock, ILogger<Ma
     /// <inheritdoc/>
     public async Task HandleAsync(PeerStream stream, PeerRequest request, CancellationToken cancellation)
     {
-        using var deadline = new Deadline(Patience, clock, cancellation);
+        using var deadline = new Deadline(ExchangeTimeout, clock, cancellation);
         try
         {
             if (await MarkStream.ReadAsync(stream, deadline.Token) is not { } told)

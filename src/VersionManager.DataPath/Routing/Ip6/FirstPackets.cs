@@ -20,7 +20,7 @@ internal sealed class FirstPackets : IDisposable
         MostOfAHost = 16,
         MostHosts = 256;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HoldTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Dictionary<IPAddress, List<(byte[] Packet, long At)>> _held = [];
     private readonly Socket _socket = new(AddressFamily.InterNetworkV6, SocketType.Raw, (ProtocolType)RawPackets);
@@ -45,7 +45,7 @@ internal sealed class FirstPackets : IDisposable
     {
         foreach ((byte[] packet, long at) in Take(to))
         {
-            if (Environment.TickCount64 - at > Patience.TotalMilliseconds)
+            if (Environment.TickCount64 - at > HoldTimeout.TotalMilliseconds)
                 continue;
             Complete(packet);
             try

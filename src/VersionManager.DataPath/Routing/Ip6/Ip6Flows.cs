@@ -24,7 +24,7 @@ internal sealed class Ip6Flows(RouterContext context, Ip6Rules rules, Func<Label
         IDisposable
 {
     private const int MaximalAsked = 4096;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3),
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(3),
         NodeLifetime = TimeSpan.FromMinutes(10),
         // Asked again each minute, as long as guests send there.
         UnmanagedLifetime = TimeSpan.FromMinutes(10),
@@ -209,7 +209,7 @@ internal sealed class Ip6Flows(RouterContext context, Ip6Rules rules, Func<Label
         }
 
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Patience);
+        late.CancelAfter(ResponseTimeout);
         try
         {
             if (await Ip6Identity.AskAsync(to, context.Options.OverlayPort, late.Token) is var (node, takesFlows))

@@ -12,7 +12,7 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
 
     /// <summary>The time without a message after which the other side counts as gone. That its host is gone, the kernel says
     /// earlier.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
     private const int MaximalLength = 1 << 20;
 
@@ -27,7 +27,7 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
         json.CopyTo(framed, 4);
         using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
         // The stream's buffers hold far more than one message: a peer that reads nothing for so long is gone.
-        using CancellationTokenSource late = new(Patience, time);
+        using CancellationTokenSource late = new(IdleTimeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         await stream.WriteAsync(framed, both.Token);
     }
@@ -37,7 +37,7 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
     /// <exception cref="IOException">The stream ended, or the bytes are no message.</exception>
     public async Task<OffloadMessage> ReceiveAsync(CancellationToken cancellation)
     {
-        using CancellationTokenSource late = new(Patience, time);
+        using CancellationTokenSource late = new(IdleTimeout, time);
         using var both = CancellationTokenSource.CreateLinkedTokenSource(late.Token, cancellation);
         try
         {
@@ -57,7 +57,7 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"Nothing was heard for {Patience.TotalSeconds} s.");
+            throw new TimeoutException($"Nothing was heard for {IdleTimeout.TotalSeconds} s.");
         }
     }
 

@@ -14,7 +14,7 @@ namespace VersionManager.DataPath.Routing.Offload;
 /// </summary>
 internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, RouterContext context, OffloadLog log, uint peer)
 {
-    private static readonly TimeSpan ConnectPatience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5));
     private static readonly TimeSpan DeclinedRetry = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Idle = TimeSpan.FromMinutes(10);
@@ -175,7 +175,7 @@ internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, R
         try
         {
             using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-            late.CancelAfter(ConnectPatience);
+            late.CancelAfter(ConnectTimeout);
             PeerStream stream = await context.Connector.ConnectAsync(
                 Ipv4.ToAddress(peer),
                 IOffload.Purpose,

@@ -13,7 +13,7 @@ namespace VersionManager.DataPath.Routing.Udp;
 internal sealed class PeerPrograms(RouterContext context)
 {
     private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(5),
-        Patience = TimeSpan.FromSeconds(10);
+        ResponseTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<(uint Peer, string Application, ushort Port), Answer> _answers = new();
 
@@ -52,7 +52,7 @@ internal sealed class PeerPrograms(RouterContext context)
     private async Task<bool> AskAsync(uint peer, RouteGuest guest, ushort port, CancellationToken cancellation)
     {
         using var late = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        late.CancelAfter(Patience);
+        late.CancelAfter(ResponseTimeout);
         try
         {
             ManagedPort wanted = new(TransportProtocol.Udp, port);

@@ -9,7 +9,7 @@ namespace VersionManager.Guests.Drivers.Namespace;
 internal static class ControlGroup
 {
     private const string Mounts = "/sys/fs/cgroup";
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan RemoveTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>The path of a guest's group. All nodes of a machine share the tree, so the node's id is in the path.</summary>
     public static string Of(GuestOptions options, int slot) =>
@@ -21,7 +21,7 @@ internal static class ControlGroup
         long start = time.GetTimestamp();
         foreach (string folder in Folders(path))
         {
-            while (Directory.Exists(folder) && !TryRemove(folder) && time.GetElapsedTime(start) < Patience)
+            while (Directory.Exists(folder) && !TryRemove(folder) && time.GetElapsedTime(start) < RemoveTimeout)
             {
                 Kill(folder);
                 // The kernel takes a moment to end them, and says nothing when it has.

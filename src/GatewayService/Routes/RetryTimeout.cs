@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 namespace VersionManager.GatewayService.Routes;
 
 /// <summary>A time limit for retries, with growing pauses.</summary>
-internal sealed class Patience(TimeSpan limit, TimeProvider time)
+internal sealed class RetryTimeout(TimeSpan limit, TimeProvider time)
 {
     private static readonly Backoff Backoff = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(400));
 
