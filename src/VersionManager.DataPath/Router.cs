@@ -137,7 +137,7 @@ public sealed class Router : IAsyncDisposable
     /// </summary>
     /// <param name="initial">What runs now, so that guests that outlived an earlier daemon are served from the first packet
     /// on.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="System.ComponentModel.Win32Exception">A port is taken, or a privilege is missing; the message says
     /// which.</exception>
     /// <exception cref="ToolException">A tool failed, such as <c>nft</c>.</exception>
@@ -182,7 +182,7 @@ public sealed class Router : IAsyncDisposable
     /// <summary>Reads the kernel's rules back, and what they need of the node. What another program removed or changed is put
     /// back; flows that the kernel carries go on.</summary>
     /// <param name="thorough">Reads each element of the rules' sets too.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <returns>What was put back, each as operators know it; empty where all was well.</returns>
     /// <exception cref="ToolException">A tool refused: it is tried again with the next call.</exception>
     public async Task<IReadOnlyList<string>> RepairAsync(bool thorough, CancellationToken cancellation)

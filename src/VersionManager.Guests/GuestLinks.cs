@@ -30,7 +30,7 @@ internal sealed class GuestLinks(ToolRunner tools, TimeProvider time)
     /// <summary>Puts back what another program removed or changed of the guests' links.</summary>
     /// <param name="guests">The node's guests.</param>
     /// <param name="end">Ends a guest whose link is gone.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <returns>What was put back, each as operators know it; empty where all was well.</returns>
     public async Task<IReadOnlyList<string>> RepairAsync(
         IReadOnlyList<Guest> guests,

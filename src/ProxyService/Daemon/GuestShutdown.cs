@@ -14,7 +14,7 @@ internal static class GuestShutdown
     /// <summary>Stops the guests together, each with its release's stop hook, signal and timeout.</summary>
     /// <param name="guests">The recovered guests.</param>
     /// <param name="defaultTimeout">The timeout of releases that have none.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public static async Task RunAsync(GuestManager guests, TimeSpan defaultTimeout, CancellationToken cancellation)
     {
         // A signal would not do: older agents skip the hook, and User-mode Linux exits at once.

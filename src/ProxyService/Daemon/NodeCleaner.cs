@@ -32,7 +32,7 @@ internal static class NodeCleaner
     /// <param name="configuration">The node's configuration.</param>
     /// <param name="removesNetwork">False leaves the node's rules, so that no flow misses its version meanwhile.</param>
     /// <param name="logs">Is told of each guest.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public static async Task CleanAsync(
         string dataFolder,
         string runFolder,

@@ -34,7 +34,7 @@ internal sealed class GatewayStarter(
     /// <summary>Starts a process.</summary>
     /// <param name="spec">What it shall be.</param>
     /// <param name="sockets">The daemon's descriptors of the sockets that it serves.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="RefusalException">It did not start.</exception>
     public async Task<GatewayRecord> StartAsync(GatewaySpec spec, IReadOnlyList<int> sockets, CancellationToken cancellation)
     {

@@ -88,7 +88,7 @@ internal sealed class HostService(
     /// <summary>Stops the service, and waits until no process of the host has its ports or its data.</summary>
     /// <param name="record">The handover.</param>
     /// <param name="mayBeStopped">Whether a stop command that fails may have found nothing to stop.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="RefusalException">It is still running.</exception>
     public async Task StopAsync(HandoverRecord record, bool mayBeStopped, CancellationToken cancellation)
     {

@@ -40,7 +40,7 @@ internal interface IGuestHost
     /// <param name="predecessor">The release whose state the guest may read, for its migrate hook; null where there is
     /// none.</param>
     /// <param name="isolation">What isolates it.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation);
 
     /// <summary>Boots a shadow of the release, with the limits of its manifest.</summary>

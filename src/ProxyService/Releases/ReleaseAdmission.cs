@@ -35,7 +35,7 @@ internal sealed class ReleaseAdmission(
     /// <param name="signed">The manifest and its signature.</param>
     /// <param name="announced">The announced version; null when an operator sends the release, which may then be any.</param>
     /// <param name="source">The node that sent it; null for an operator, who may bring a withdrawn version back.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="RefusalException">The release may not come to this node; the problem says why.</exception>
     public async Task<ReleaseManifest> AdmitAsync(
         SignedManifest signed,

@@ -31,7 +31,7 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
     /// <summary>Why the node does not trust a release; null where it does.</summary>
     /// <param name="release">The application and version that the manifest names.</param>
     /// <param name="signed">The manifest and its signature.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="ToolMissingException">The node has no <c>ssh-keygen</c>.</exception>
     public async Task<RefusalException?> FindFaultAsync(ReleaseKey release, SignedManifest signed, CancellationToken cancellation)
     {

@@ -11,7 +11,7 @@ internal sealed class DefaultWait(VersionTable versions, UpgradeOptions options,
 {
     /// <summary>Returns when the default version serves, is the given one or an older one, or the timeout expires.</summary>
     /// <param name="key">The version that runs already.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public Task WaitAsync(ReleaseKey key, CancellationToken cancellation) =>
         Deadline.TryWaitAsync(
             token => versions.WaitAsync(view => !IsAwaited(view, key), token),

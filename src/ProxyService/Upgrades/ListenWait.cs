@@ -24,7 +24,7 @@ internal sealed class ListenWait(
     /// <param name="hasHealthHook">Whether a health hook decides, after the wait, when clients may come.</param>
     /// <param name="timeout">The release's startup timeout. With one, at least one port must open.</param>
     /// <param name="reachable">Called once, when the application listens at some of the ports and not yet at every one.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <returns>The ports at which nothing listens yet.</returns>
     /// <exception cref="RefusalException">Clients of the default version would be refused, or the guest has ended.</exception>
     public async Task<IReadOnlyCollection<ManagedPort>> WaitAsync(

@@ -25,7 +25,7 @@ internal sealed class PeerWait(
     /// <summary>Waits as long as clients have an older version here, and not for ever.</summary>
     /// <param name="key">The version.</param>
     /// <param name="release">Its release, which the other nodes fetch.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public async Task WaitAsync(ReleaseKey key, Release release, CancellationToken cancellation)
     {
         long began = clock.GetTimestamp();

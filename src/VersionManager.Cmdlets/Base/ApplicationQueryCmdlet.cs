@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 /// <summary>A cmdlet that asks nodes of applications.</summary>
 public abstract class ApplicationQueryCmdlet : NodeQueryCmdlet
 {
-    /// <summary>Applications, with wildcards; all when absent.</summary>
+    /// <summary>Application names. Wildcards are allowed. The default is all applications.</summary>
     [Parameter(Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [SupportsWildcards]

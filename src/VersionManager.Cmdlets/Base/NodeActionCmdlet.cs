@@ -5,8 +5,8 @@ namespace VersionManager.Cmdlets;
 /// <summary>A cmdlet that changes nodes, which must always be named.</summary>
 public abstract class NodeActionCmdlet : NodeCmdlet
 {
-    /// <summary>Nodes, their names, or objects that have a node's name. A name that is not connected is looked up in
-    /// ssh_config(5) and connected to.</summary>
+    /// <summary>The nodes to act on: names, node objects, or objects with a node's name. A node that is not connected yet is
+    /// connected with the settings in ssh_config(5).</summary>
     [Parameter(Mandatory = true, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]

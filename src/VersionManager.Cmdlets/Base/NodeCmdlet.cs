@@ -19,7 +19,7 @@ public abstract class NodeCmdlet : VmCmdlet
     [TextTransformation]
     public string[]? Tag { get; set; }
 
-    /// <summary>How many nodes are worked on at once, 1 to 1024.</summary>
+    /// <summary>The maximum number of nodes to work on in parallel, 1 to 1024. The default is 32.</summary>
     [Parameter]
     [ValidateRange(1, 1024)]
     [NumberTransformation]

@@ -6,7 +6,8 @@ namespace VersionManager.Cmdlets;
 /// ones.</summary>
 public abstract class NodeQueryCmdlet : NodeCmdlet
 {
-    /// <summary>Nodes, their names, or objects that have a node's name; all connected nodes when absent.</summary>
+    /// <summary>The nodes to query: names, node objects, or objects with a node's name. The default is all connected
+    /// nodes.</summary>
     [Parameter(ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
     [NodeTransformation]
     [ArgumentCompleter(typeof(NodeCompleter))]

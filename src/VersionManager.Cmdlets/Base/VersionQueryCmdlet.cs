@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 /// <summary>A cmdlet that asks nodes of versions of applications.</summary>
 public abstract class VersionQueryCmdlet : ApplicationQueryCmdlet
 {
-    /// <summary>Versions; all when absent.</summary>
+    /// <summary>Selects only these versions. The default is all versions.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]

@@ -3,7 +3,7 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Gets the guests of nodes.</summary>
+/// <summary>Gets the guests on nodes: the containers or virtual machines in which versions run.</summary>
 /// <remarks>VMware PowerCLI also has a Get-VMGuest, and the module that was imported last gets the name. If you use both, call
 /// this cmdlet by its alias Get-AppGuest, and PowerCLI's as VMware.VimAutomation.Core\Get-VMGuest.</remarks>
 /// <example>

@@ -6,15 +6,14 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Gets what an application wrote to its standard output and error on nodes, also where it has ended or never came
-/// up.</summary>
+/// <summary>Gets an application's standard output and error from nodes, even if it has exited or failed to start.</summary>
 /// <example>
 /// <code>Get-VmLog sourcerouter 2.0 -Node n1 -Tail 20</code>
 /// <para>Shows the last lines of one version on one node.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Get-VmLog sourcerouter -Tail 0 -Follow -TimeoutSec 30 | Select-String error</code>
-/// <para>Watches every version on every node for half a minute. Without <c>-TimeoutSec</c>, Ctrl-C ends it.</para>
+/// <para>Watches every version on every node for half a minute. Without <c>-TimeoutSec</c>, it runs until Ctrl-C.</para>
 /// </example>
 [Cmdlet(VerbsCommon.Get, "VmLog")]
 [OutputType(typeof(VmLogLine))]
@@ -23,29 +22,30 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
     // For each application that was asked for without a version, all versions that the responding nodes know.
     private readonly ConcurrentDictionary<string, ConcurrentBag<AppVersionInfo>> _known = new();
 
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]
     public string Application { get; set; } = "";
 
-    /// <summary>Versions; all when absent, or with -Follow those that have not ended.</summary>
+    /// <summary>Selects only these versions. The default is all versions or, with -Follow, those that have not stopped.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
     public Version[]? Version { get; set; }
 
-    /// <summary>How many of the last lines of each version; all that the node has kept when absent.</summary>
+    /// <summary>The number of lines to get from the end of each version's log. The default is all that the node has
+    /// kept.</summary>
     [Parameter]
     [ValidateRange(0, int.MaxValue)]
     [NumberTransformation]
     public int? Tail { get; set; }
 
-    /// <summary>Goes on with new lines until Ctrl-C, or until the time is over.</summary>
+    /// <summary>Keeps returning new lines until Ctrl-C, or until -TimeoutSec expires.</summary>
     [Parameter]
     public SwitchParameter Follow { get; set; }
 
-    /// <summary>How long to follow, in seconds, 1 to 86400; without end when absent.</summary>
+    /// <summary>How long to follow, in seconds, 1 to 86400. By default there is no limit.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(1, 86400)]

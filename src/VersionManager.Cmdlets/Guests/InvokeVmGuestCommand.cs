@@ -5,9 +5,9 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Runs a command in the guests of a version, as the application's user and with its environment, and returns the lines
 /// of its output.</summary>
-/// <remarks>Standard error is shown and is no output. A command that fails is an error, with the exit status in
-/// <c>$Error[0].Exception.ExitStatus</c>. Ctrl-C ends the command and everything that it started. Secrets are
-/// redacted from lines and from standard error. -OutFile and -AsByteStream give the exact bytes, without redaction.</remarks>
+/// <remarks>Standard error is displayed, but not written to the pipeline. A command that fails is an error, with the exit status
+/// in <c>$Error[0].Exception.ExitStatus</c>. Ctrl-C stops the command and everything that it started. Secrets are redacted from
+/// lines and from standard error. -OutFile and -AsByteStream give the exact bytes, without redaction.</remarks>
 /// <example>
 /// <code>Invoke-VmGuest sourcerouter 2.0 -Node n1 cat /proc/loadavg</code>
 /// <para>Runs a program of the guest. Quote arguments that begin with a hyphen.</para>
@@ -24,7 +24,7 @@ public sealed class InvokeVmGuestCommand : VersionActionCmdlet
 
     private bool _hasNode;
 
-    /// <summary>The program and its arguments. A relative program is one of the release.</summary>
+    /// <summary>The program and its arguments. A relative path is resolved against the release's folder.</summary>
     [Parameter(Mandatory = true, Position = 2, ValueFromRemainingArguments = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]

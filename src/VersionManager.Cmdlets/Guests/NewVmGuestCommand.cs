@@ -6,7 +6,7 @@ using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Starts a guest of a release that nodes have.</summary>
+/// <summary>Starts a guest from a release that is already on the nodes.</summary>
 /// <example>
 /// <code>Get-VmNode | New-VmGuest sourcerouter 1.0</code>
 /// <para>Starts a guest of a release that the nodes have, and waits until its application runs.</para>
@@ -19,11 +19,11 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(VmGuest))]
 public sealed class NewVmGuestCommand : VersionActionCmdlet
 {
-    /// <summary>The guest's isolation; the release's when absent.</summary>
+    /// <summary>The kind of guest: Namespace (a container) or Uml (User-mode Linux). The default is the release's.</summary>
     [Parameter]
     public Isolation? Isolation { get; set; }
 
-    /// <summary>How long to wait until the application runs, in seconds, 1 to 3600.</summary>
+    /// <summary>How long to wait until the application runs, in seconds, 1 to 3600. The default is 120.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(1, 3600)]

@@ -17,7 +17,7 @@ namespace VersionManager.Cmdlets;
 [Cmdlet(VerbsCommon.Remove, "VmGuest", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 public sealed class RemoveVmGuestCommand : VersionActionCmdlet
 {
-    /// <summary>How long to wait until the guest has stopped, in seconds, 1 to 3600.</summary>
+    /// <summary>How long to wait until the guest has stopped, in seconds, 1 to 3600. The default is 60.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(1, 3600)]

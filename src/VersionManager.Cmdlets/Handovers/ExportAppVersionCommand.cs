@@ -34,7 +34,7 @@ public sealed class ExportAppVersionCommand : HandoverCmdlet
     private const string WithUnit = nameof(WithUnit),
         WithCommands = nameof(WithCommands);
 
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]

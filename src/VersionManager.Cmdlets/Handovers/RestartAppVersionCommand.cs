@@ -23,7 +23,7 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(AppHandover))]
 public sealed class RestartAppVersionCommand : HandoverCmdlet
 {
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]
@@ -35,7 +35,7 @@ public sealed class RestartAppVersionCommand : HandoverCmdlet
     [VersionTransformation]
     public Version? Version { get; set; }
 
-    /// <summary>How long each node must stay healthy after its restart, in seconds, 0 to 3600.</summary>
+    /// <summary>How long each node must stay healthy after its restart, in seconds, 0 to 3600. The default is 5.</summary>
     [Parameter]
     [ValidateRange(0, 3600)]
     [NumberTransformation]

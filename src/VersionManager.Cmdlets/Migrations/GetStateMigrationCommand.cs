@@ -4,7 +4,7 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Gets nodes' migrations of state.</summary>
+/// <summary>Gets the status and progress of state migrations on nodes.</summary>
 /// <example>
 /// <code>Get-VmNode | Get-StateMigration</code>
 /// <para>Shows the progress of migrations.</para>

@@ -8,31 +8,31 @@ namespace VersionManager.Cmdlets;
 /// <summary>Starts the application's hook that copies state from one version to another.</summary>
 /// <example>
 /// <code>Get-VmNode | Start-StateMigration sourcerouter 2.0</code>
-/// <para>Starts the hook that copies the older version's state, on every node. Ctrl-C does not end it there.</para>
+/// <para>Starts the hook that copies the older version's state, on every node. Ctrl-C does not cancel the migration.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Start-StateMigration sourcerouter 2.0 -From 1.0 -Wait</code>
-/// <para>Copies and verifies the state of a named version, and shows a progress bar for each node until the migration is
-/// over.</para>
+/// <para>Copies and verifies the state of a named version, and shows a progress bar for each node until the migration has
+/// finished.</para>
 /// </example>
 [Cmdlet(VerbsLifecycle.Start, "StateMigration", SupportsShouldProcess = true)]
 [OutputType(typeof(StateMigration))]
 public sealed class StartStateMigrationCommand : ApplicationActionCmdlet
 {
-    /// <summary>The version whose state is written; it must run.</summary>
+    /// <summary>The version to copy state to. It must be running.</summary>
     [Parameter(Mandatory = true, Position = 1, ValueFromPipelineByPropertyName = true)]
     [Alias("Version")]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
     public Version To { get; set; } = new();
 
-    /// <summary>The version whose state is read; the newest older one that has state when absent.</summary>
+    /// <summary>The version to copy state from. The default is the newest older one that has state.</summary>
     [Parameter]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
     public Version? From { get; set; }
 
-    /// <summary>Waits until the migration is over, and shows the hook's reports.</summary>
+    /// <summary>Waits until the migration has finished, and shows the progress that the hook reports.</summary>
     [Parameter]
     public SwitchParameter Wait { get; set; }
 

@@ -5,12 +5,12 @@ using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Cancels an application's migration of state: its hook is ended, and the older version keeps its state.</summary>
+/// <summary>Cancels an application's state migration: its hook is stopped, and the older version keeps its state.</summary>
 /// <remarks>A cutover is aborted unless it is already committed. Switch-AppVersion starts it again.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-StateMigration sourcerouter</code>
-/// <para>Cancels the migration on every node; a node where none is under way is an error. Start-StateMigration
-/// starts it again.</para>
+/// <para>Cancels the migration on every node; a node where none is running is an error. Start-StateMigration starts it
+/// again.</para>
 /// </example>
 [Cmdlet(VerbsLifecycle.Stop, "StateMigration", SupportsShouldProcess = true)]
 [OutputType(typeof(StateMigration))]

@@ -7,7 +7,7 @@ using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Connects to nodes by SSH. Other settings come from ssh_config(5), also the way over jump hosts.</summary>
+/// <summary>Connects to nodes over SSH. Settings that you omit, including jump hosts, come from ssh_config(5).</summary>
 /// <example>
 /// <code>Connect-VmNode n1, n2, n3</code>
 /// <para>Connects to three hosts that ssh_config and known_hosts know.</para>
@@ -73,18 +73,19 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true, ParameterSetName = nameof(HostName))]
     public string? Name { get; set; }
 
-    /// <summary>The TCP port of sshd.</summary>
+    /// <summary>The SSH port. The default comes from ssh_config, or is 22.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [Alias("SshPort")]
     [ValidateRange(0, 65535)]
     [NumberTransformation]
     public int Port { get; set; }
 
-    /// <summary>The user that logs in.</summary>
+    /// <summary>The user to log in as. The default comes from -Credential or ssh_config, or is your local user name.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string? UserName { get; set; }
 
-    /// <summary>Private keys to log in with.</summary>
+    /// <summary>Private key files to log in with. The default comes from ssh_config, or is id_ed25519, id_ecdsa and id_rsa in
+    /// ~/.ssh.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [Alias("KeyFile", "IdentityFile")]
     [LocalPath]
@@ -105,7 +106,7 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     [ValidateNotNull]
     public System.Security.SecureString? SudoPassword { get; set; }
 
-    /// <summary>The known_hosts files with the hosts' keys.</summary>
+    /// <summary>The known_hosts files to check host keys against. The default is the files that ssh uses.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [LocalPath]
     public string[]? KnownHostsPath { get; set; }
@@ -120,19 +121,19 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     [Parameter]
     public SwitchParameter AcceptNewHostKey { get; set; }
 
-    /// <summary>How long connecting may take, in seconds, 1 to 3600.</summary>
+    /// <summary>The connection timeout in seconds, 1 to 3600. The default is ssh_config's ConnectTimeout, or 15.</summary>
     [Parameter]
     [Alias("TimeoutSeconds", "ConnectTimeoutSeconds")]
     [ValidateRange(1, 3600)]
     [NumberTransformation]
     public int TimeoutSec { get; set; }
 
-    /// <summary>The path of the daemon on the nodes, if it is not in the usual places.</summary>
+    /// <summary>The paths of the daemon and its files on the nodes, if they differ from the defaults.</summary>
     [Parameter]
     [ValidateNotNull]
     public NodeLayout Layout { get; set; } = NodeLayout.Default;
 
-    /// <summary>How many nodes are connected to at once, 1 to 1024.</summary>
+    /// <summary>The maximum number of hosts to connect to in parallel, 1 to 1024. The default is 32.</summary>
     [Parameter]
     [ValidateRange(1, 1024)]
     [NumberTransformation]

@@ -3,10 +3,10 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Ends the connections to nodes; operations on the nodes go on.</summary>
+/// <summary>Closes the SSH connections to nodes. Operations on the nodes continue.</summary>
 /// <example>
 /// <code>Get-VmNode | Disconnect-VmNode</code>
-/// <para>Ends every connection. Operations on the nodes go on.</para>
+/// <para>Closes every connection.</para>
 /// </example>
 [Cmdlet(VerbsCommunications.Disconnect, "VmNode", SupportsShouldProcess = true)]
 public sealed class DisconnectVmNodeCommand : VmCmdlet

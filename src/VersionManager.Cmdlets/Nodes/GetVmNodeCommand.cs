@@ -4,10 +4,10 @@ using VersionManager.Fleet.Inventories;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Gets the connected nodes, with the current description by their daemons.</summary>
+/// <summary>Gets the connected nodes, with the status that their daemons report.</summary>
 /// <example>
 /// <code>Get-VmNode</code>
-/// <para>Shows the connected nodes, with the description by their daemons.</para>
+/// <para>Lists all connected nodes.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode web* | Get-VmGuest</code>
@@ -19,7 +19,7 @@ public sealed class GetVmNodeCommand : VmCmdlet
 {
     private readonly List<VmNode> _nodes = [];
 
-    /// <summary>Names, with wildcards; all when absent.</summary>
+    /// <summary>Node names. Wildcards are allowed. The default is all connected nodes.</summary>
     [Parameter(Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
     [Alias("Node")]
     [ArgumentCompleter(typeof(NodeCompleter))]

@@ -5,20 +5,19 @@ namespace VersionManager.Cmdlets;
 
 public sealed partial class InstallVmNodeCommand
 {
-    /// <summary>
-    /// The client URLs of an etcd cluster, such as https://etcd1:2379, in which the daemons keep rollout locks, rollout records
-    /// and cutover decisions. This replaces all coordinator settings of the nodes. When absent, they stay as they are.
-    /// </summary>
+    /// <summary>The client URLs of an etcd cluster, such as https://etcd1:2379, in which the daemons keep rollout locks, rollout
+    /// records and cutover decisions. This replaces all coordinator settings of the nodes. If omitted, they are
+    /// unchanged.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string[]? Coordinator { get; set; }
 
-    /// <summary>The prefix of the fleet's keys in etcd; /vmproxy/ when absent. Each fleet needs its own.</summary>
+    /// <summary>The prefix of the fleet's keys in etcd. The default is /vmproxy/. Each fleet needs its own.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string? CoordinatorPrefix { get; set; }
 
-    /// <summary>A local PEM file with the CA of etcd's certificates. When absent, the nodes use their system's CAs.</summary>
+    /// <summary>A local PEM file with the CA of etcd's certificates. By default, the nodes use their system's CAs.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]

@@ -11,10 +11,9 @@ public sealed partial class InstallVmNodeCommand
 {
     private readonly Dictionary<IPAddress, string> _advertisers = [];
 
-    /// <summary>
-    /// The IPv4 address at which other nodes reach a node behind 1:1 NAT, or <c>off</c>. For several nodes, give a script block
-    /// such as <c>{ $_.HostName }</c>. When absent or empty, the inventory's value applies; without one, it stays as it is.
-    /// </summary>
+    /// <summary>The IPv4 address at which other nodes reach a node behind 1:1 NAT, or <c>off</c>. For several nodes, give a
+    /// script block such as <c>{ $_.HostName }</c>. If omitted or empty, the inventory's value applies; without one, the setting
+    /// is unchanged.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string? AdvertisedAddress { get; set; }
 

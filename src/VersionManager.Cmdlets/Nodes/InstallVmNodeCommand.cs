@@ -6,7 +6,7 @@ using VersionManager.Fleet.Install;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Installs the daemon and the HTTP gateway on nodes and starts the daemon. On nodes that have them, updates both while
-/// guests and clients go on.</summary>
+/// guests keep serving clients.</summary>
 /// <remarks>
 /// Files are copied to many nodes at once. Running daemons are then restarted one after another, each when the one before serves
 /// again. Before each restart, the new daemon checks the node's configuration, address and state. If it then fails to start, the
@@ -23,12 +23,11 @@ namespace VersionManager.Cmdlets;
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Install-VmNode -FleetKey ~/fleet.pem</code>
-/// <para>Makes the nodes' daemons speak only with each other. New-VmFleetKey made the key.</para>
+/// <para>Makes the daemons authenticate each other, with a key from New-VmFleetKey.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Install-VmNode -Address 192.168.56.0/24</code>
-/// <para>Has the nodes speak with each other in this network, such as virtual machines whose other addresses are all the
-/// same.</para>
+/// <para>Uses each host's address in this network, for example on virtual machines that all have the same default address.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Install-VmNode -InstallDependencies -WhatIf</code>
@@ -48,70 +47,62 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [ValidateNotNullOrEmpty]
     public override NodeReference[] Node { get; set; } = [];
 
-    /// <summary>The daemon's file on this machine; when absent, the module's own for each node's architecture.</summary>
+    /// <summary>The local daemon executable to install. The default is the module's own for each node's architecture.</summary>
     [Parameter]
     [Alias("Path")]
     [ValidateNotNullOrEmpty]
     [LocalPath]
     public string? DaemonPath { get; set; }
 
-    /// <summary>The HTTP gateway's file on this machine; <c>vmgateway</c> beside the daemon's file when absent, if it
+    /// <summary>The local gateway executable to install. The default is <c>vmgateway</c> beside the daemon's, if it
     /// exists.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]
     public string? GatewayPath { get; set; }
 
-    /// <summary>
-    /// The publishers whose releases the nodes run; they refuse all others. Files of public SSH keys, which may sign every
-    /// application, or a file as ssh-keygen's manual describes it ("ALLOWED SIGNERS"), with applications for principals. They
-    /// replace the publishers that the nodes trust now. When absent, those stay. No node is changed if a version that runs
-    /// could not start again with them.
-    /// </summary>
+    /// <summary>The keys of trusted publishers: nodes reject any release that none of them signed. Give public SSH key files,
+    /// which may sign every application, or a file in ssh-keygen's ALLOWED SIGNERS format with application names as principals.
+    /// They replace the nodes' current list, which is unchanged if you omit this. No node is changed if a running version could
+    /// not start again with the new list.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]
     public string[]? AllowedSigner { get; set; }
 
     /// <summary>The operators whose signatures -RequireSignedRecords accepts, in the same forms as -AllowedSigner. They replace
-    /// the current ones without a restart. When absent, those stay.</summary>
+    /// the current ones without a restart. If omitted, the list is unchanged.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]
     public string[]? AllowedOperator { get; set; }
 
     /// <summary>Makes the nodes obey tombstones, cutovers and rollouts only if an allowed operator signed them (-SigningKey).
-    /// Turn it off with -RequireSignedRecords:$false. When absent, it stays as it is.</summary>
+    /// Turn it off with -RequireSignedRecords:$false. If omitted, the setting is unchanged.</summary>
     [Parameter]
     public SwitchParameter RequireSignedRecords { get; set; }
 
-    /// <summary>
-    /// The file of the fleet's key (New-VmFleetKey). Daemons that have joined its fleet speak only with each other; those of a
-    /// running fleet join one after another. Further files are keys whose nodes are accepted too, as long as a new key replaces
-    /// an old one. When absent, nodes stay in their fleet.
-    /// </summary>
+    /// <summary>The fleet key file, from New-VmFleetKey. Daemons that have joined the fleet accept only each other as peers. The
+    /// nodes of a running fleet join one at a time. To rotate the key, list further files: their nodes are accepted too. If
+    /// omitted, nodes stay in their fleet.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [LocalPath]
     public string[]? FleetKey { get; set; }
 
-    /// <summary>
-    /// Which of each host's addresses is the node's, where it is not that of the default route: the address, or for several hosts
-    /// a network in which each has one, such as 192.168.56.0/24. When absent, it stays as it is.
-    /// </summary>
+    /// <summary>The node's IP address, if it is not that of the default route. For several hosts, give a network in which each
+    /// has one, such as 192.168.56.0/24. If omitted, the setting is unchanged.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string? Address { get; set; }
 
-    /// <summary>
-    /// Gives guests the host's IPv6 address, too, from their next start on. Turn it on on every node of a fleet, and off with
-    /// -IPv6:$false. When absent, it stays as it is.
-    /// </summary>
+    /// <summary>Gives guests the host's IPv6 address, too, from their next start on. Turn it on on every node of a fleet, and off
+    /// with -IPv6:$false. If omitted, the setting is unchanged.</summary>
     [Parameter]
     public SwitchParameter IPv6 { get; set; }
 
     /// <summary>Serves Prometheus metrics without authentication at this address and port, such as 0.0.0.0:9477. The value
-    /// <c>off</c> stops that. When absent, it stays as it is.</summary>
+    /// <c>off</c> stops that. If omitted, the setting is unchanged.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string? MetricsListen { get; set; }
@@ -120,7 +111,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
     [Parameter]
     public SwitchParameter InstallDependencies { get; set; }
 
-    /// <summary>Restarts the daemon even if nothing differs.</summary>
+    /// <summary>Restarts the daemon even if its programs and configuration are unchanged.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 

@@ -4,17 +4,18 @@ using VersionManager.Fleet.Install;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Makes the key of a fleet, by which its nodes know each other. Install-VmNode -FleetKey gives it to nodes.</summary>
-/// <remarks>Whoever has the file can make a host a node of the fleet. Nodes never get it.</remarks>
+/// <summary>Creates a fleet key: the certificate authority with which nodes authenticate each other. Pass it to Install-VmNode
+/// -FleetKey.</summary>
+/// <remarks>Keep the file secret: anyone who has it can add a host to the fleet. It is never copied to the nodes.</remarks>
 /// <example>
 /// <code>New-VmFleetKey ~/production.pem</code>
-/// <para>With Install-VmNode -FleetKey ~/production.pem the nodes' daemons then speak only with each other.</para>
+/// <para>Creates the key for Install-VmNode -FleetKey ~/production.pem.</para>
 /// </example>
 [Cmdlet(VerbsCommon.New, "VmFleetKey", SupportsShouldProcess = true)]
 [OutputType(typeof(VmFleetKey))]
 public sealed class NewVmFleetKeyCommand : VmCmdlet
 {
-    /// <summary>The new file, which only its owner can read.</summary>
+    /// <summary>The key file to create. Only its owner can read it.</summary>
     [Parameter(Mandatory = true, Position = 0)]
     [ValidateNotNullOrEmpty]
     public string Path { get; set; } = "";

@@ -28,11 +28,11 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
     [ValidateNotNullOrEmpty]
     public override NodeReference[]? Node { get; set; }
 
-    /// <summary>Puts out only true or false for each node: whether it can run the daemon.</summary>
+    /// <summary>Returns only true or false for each node: whether it can run the daemon.</summary>
     [Parameter]
     public SwitchParameter Quiet { get; set; }
 
-    /// <summary>The daemon's file on this machine, as for Install-VmNode; when absent, the module's own.</summary>
+    /// <summary>The local daemon executable to check against, as for Install-VmNode. The default is the module's own.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string? DaemonPath { get; set; }

@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 /// <summary>Gets the managed ports of nodes.</summary>
 /// <example>
 /// <code>Get-VmNode | Get-VmPort</code>
-/// <para>Shows who owns which managed port.</para>
+/// <para>Shows which application owns each managed port.</para>
 /// </example>
 [Cmdlet(VerbsCommon.Get, "VmPort")]
 [OutputType(typeof(VmPort))]

@@ -5,7 +5,8 @@ using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Registers managed ports for an application: from then on, flows to them reach the sender's version only.</summary>
+/// <summary>Registers managed ports for an application: from then on, traffic to them reaches the sender's version
+/// only.</summary>
 /// <example>
 /// <code>Get-VmNode | Register-VmPort sourcerouter tcp/7000, udp/7000</code>
 /// <para>Makes two more ports managed, on every node.</para>

@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Releases managed ports: flows to them are no longer separated by version.</summary>
+/// <summary>Releases managed ports: traffic to them is no longer separated by version.</summary>
 /// <example>
 /// <code>Get-VmNode | Unregister-VmPort sourcerouter udp/7000</code>
 /// <para>Releases a port after asking.</para>

@@ -22,7 +22,7 @@ public sealed class GetAppWriteCommand : NodeQueryCmdlet
 {
     private const string Writes = nameof(Writes);
 
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]

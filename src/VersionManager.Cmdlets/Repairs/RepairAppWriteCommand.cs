@@ -27,7 +27,7 @@ public sealed class RepairAppWriteCommand : VersionActionCmdlet
     // Null selects all writes.
     private readonly Dictionary<(string Node, ReleaseKey Key), HashSet<string>?> _selections = [];
 
-    /// <summary>The writes to repair, usually piped from Get-AppWrite; all when absent.</summary>
+    /// <summary>The writes to repair, usually piped from Get-AppWrite. The default is all writes.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
@@ -49,7 +49,7 @@ public sealed class RepairAppWriteCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter AcceptGap { get; set; }
 
-    /// <summary>How long the hook may take for one write, in seconds, 1 to 3600.</summary>
+    /// <summary>How long the hook may take for one write, in seconds, 1 to 3600. The default is 60.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(1, 3600)]

@@ -33,7 +33,7 @@ public sealed class GetAppEventCommand : ApplicationQueryCmdlet
         typeof(EventKind).GetFields().Select(field => KeyValuePair.Create(field.Name, true))
     );
 
-    /// <summary>Versions; all when absent.</summary>
+    /// <summary>Selects only these versions. The default is all versions.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
@@ -44,7 +44,7 @@ public sealed class GetAppEventCommand : ApplicationQueryCmdlet
     [ValidateRolloutId]
     public string? RolloutId { get; set; }
 
-    /// <summary>Kinds of events, with wildcards; all when absent.</summary>
+    /// <summary>Event kinds. Wildcards are allowed. The default is all kinds.</summary>
     [Parameter]
     [SupportsWildcards]
     [ValidateNotNullOrEmpty]

@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 /// <summary>A cmdlet that changes an application's latest rollout.</summary>
 public abstract class ExistingRolloutCmdlet : RolloutCmdlet
 {
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]

@@ -16,7 +16,7 @@ public sealed class GetAppSettingCommand : ApplicationQueryCmdlet
 {
     private readonly NameSpelling _names = new();
 
-    /// <summary>Names of settings, with wildcards; all when absent.</summary>
+    /// <summary>Setting names. Wildcards are allowed. The default is all settings.</summary>
     [Parameter(Position = 1)]
     [SupportsWildcards]
     public string[]? Name { get; set; }

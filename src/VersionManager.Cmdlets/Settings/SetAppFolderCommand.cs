@@ -23,7 +23,7 @@ namespace VersionManager.Cmdlets;
 [Cmdlet(VerbsCommon.Set, "AppFolder", SupportsShouldProcess = true)]
 public sealed class SetAppFolderCommand : FolderGrantCmdlet
 {
-    /// <summary>The path in the guest; the host path when absent. For State, one of the release's state folders.</summary>
+    /// <summary>The path in the guest. The default is the host path. For State, one of the release's state folders.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string? GuestPath { get; set; }

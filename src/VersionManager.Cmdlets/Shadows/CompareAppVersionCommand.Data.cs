@@ -10,7 +10,7 @@ public sealed partial class CompareAppVersionCommand
     private const string DataSet = "Data";
 
     /// <summary>Compares all data of the active version with its copy: the older version that follows it, or the one that waits
-    /// after Switch-AppVersion -CopyOnly. A difference is an error. Ctrl-C or a cutover ends the comparison.</summary>
+    /// after Switch-AppVersion -CopyOnly. A difference is an error. Ctrl-C or a cutover cancels the comparison.</summary>
     [Parameter(ParameterSetName = DataSet, Mandatory = true)]
     public SwitchParameter Data { get; set; }
 

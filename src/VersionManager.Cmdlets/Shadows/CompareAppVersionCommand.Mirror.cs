@@ -18,7 +18,7 @@ public sealed partial class CompareAppVersionCommand
     [NumberTransformation]
     public int MinimumSample { get; set; } = MirrorDefaults.MinimumSample;
 
-    /// <summary>The least time to compare for, in seconds. The default is 10.</summary>
+    /// <summary>The minimum time to compare for, in seconds. The default is 10.</summary>
     [Parameter(ParameterSetName = MirrorSet)]
     [ValidateRange(0d, (double)Week)]
     [NumberTransformation]

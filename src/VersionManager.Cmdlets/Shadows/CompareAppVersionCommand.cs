@@ -25,7 +25,7 @@ public sealed partial class CompareAppVersionCommand : NodeQueryCmdlet
 {
     private readonly List<(Subject Subject, NodeReference Node)> _asked = [];
 
-    /// <summary>The application.</summary>
+    /// <summary>The application's name.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]

@@ -14,7 +14,8 @@ namespace VersionManager.Cmdlets;
 [Cmdlet(VerbsCommon.Remove, "AppShadow", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 public sealed class RemoveAppShadowCommand : ApplicationActionCmdlet
 {
-    /// <summary>Gives up a cleanup hook that keeps failing. What it should have removed stays in the active version.</summary>
+    /// <summary>Stops retrying a cleanup hook that keeps failing. What it should have removed stays in the active
+    /// version.</summary>
     [Parameter]
     public SwitchParameter AbandonCleanup { get; set; }
 

@@ -4,17 +4,15 @@ using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>
-/// Cancels nodes' upgrades to a version: what they began is taken back, and the running version goes on. The node does not
-/// upgrade to the version again, also after a restart, until Sync-AppVersion or Publish-AppVersion tells it to.
-/// </summary>
+/// <summary>Cancels the upgrade to a version on nodes. Its steps are undone, and the running version keeps serving. A node does
+/// not retry the upgrade, even after a restart, until you run Sync-AppVersion or Publish-AppVersion.</summary>
 /// <remarks>A cutover to the version is aborted unless the node has already prepared it. A version that runs and waits for a
 /// cutover is not stopped: its upgrade stays Waiting, and no cutover starts by itself. Switch-AppVersion gives it the clients,
 /// and Undo-AppUpgrade withdraws it.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppUpgrade sourcerouter 2.0</code>
-/// <para>Cancels the upgrade on every node, after asking; a node where none is under way or has failed is an error.
-/// Sync-AppVersion starts it again.</para>
+/// <para>Cancels the upgrade on every node, after asking; a node where none is running or has failed is an error. Sync-AppVersion
+/// starts it again.</para>
 /// </example>
 [Cmdlet(VerbsLifecycle.Stop, "AppUpgrade", SupportsShouldProcess = true, ConfirmImpact = ConfirmImpact.High)]
 [OutputType(typeof(AppUpgrade))]

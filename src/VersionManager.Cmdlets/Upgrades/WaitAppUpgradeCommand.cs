@@ -4,13 +4,13 @@ using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Waits until nodes' upgrades are over, and shows their steps meanwhile.</summary>
+/// <summary>Waits for upgrades on nodes to finish, and shows their progress.</summary>
 /// <remarks>It also returns when an upgrade waits for the operator (AwaitsOperator), and shows the command to run. It warns
 /// if no node knows the application or version, and keeps waiting while a daemon restarts. It fails for a version that was rolled
 /// back, or whose gateway does not serve.</remarks>
 /// <example>
 /// <code>Get-VmNode | Wait-AppUpgrade sourcerouter 2.0 -TimeoutSec 600</code>
-/// <para>Waits until every node runs a version, and shows each node's progress. Ctrl-C ends the wait, not the upgrades.</para>
+/// <para>Waits until every node runs a version, and shows each node's progress. Ctrl-C cancels the wait, not the upgrades.</para>
 /// </example>
 [Cmdlet(VerbsLifecycle.Wait, "AppUpgrade")]
 [OutputType(typeof(AppUpgrade))]
@@ -18,19 +18,19 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
 {
     private readonly UpgradeWait _wait = new();
 
-    /// <summary>The application; all when absent.</summary>
+    /// <summary>The application's name. The default is all applications.</summary>
     [Parameter(Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]
     public string? Application { get; set; }
 
-    /// <summary>The version. With it, the cmdlet also waits for nodes where the upgrade has not begun yet.</summary>
+    /// <summary>The version to wait for. With it, the cmdlet also waits for nodes where the upgrade has not begun yet.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
     public Version? Version { get; set; }
 
-    /// <summary>How long to wait, in seconds, up to a day; 0 waits without limit.</summary>
+    /// <summary>How long to wait, in seconds, up to a day; 0 waits without limit. The default is 600.</summary>
     [Parameter]
     [Alias("TimeoutSeconds")]
     [ValidateRange(0, 86400)]

@@ -7,7 +7,7 @@ namespace VersionManager.Cmdlets;
 /// gateway.</summary>
 /// <example>
 /// <code>Get-VmNode | Get-AppUsage sourcerouter 1.0</code>
-/// <para>Shows whether an old version may be stopped: its open flows, and when it was last used.</para>
+/// <para>Shows whether an old version may be stopped: its open connections, and when it was last used.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Get-AppUsage sourcerouter 1.0 | Select-Object -ExpandProperty Users | Sort-Object IPAddress -Unique</code>

@@ -6,7 +6,7 @@ namespace VersionManager.Cmdlets;
 // The parameters for hooks and migration.
 public sealed partial class NewAppReleaseCommand
 {
-    /// <summary>A command line that succeeds when the application serves.</summary>
+    /// <summary>A command line that exits with 0 while the application is healthy.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation]
     public string[]? HealthHook { get; set; }
@@ -36,13 +36,13 @@ public sealed partial class NewAppReleaseCommand
     [TextTransformation]
     public string[]? VerifyHook { get; set; }
 
-    /// <summary>Whether nodes start the migration by themselves, or wait for Start-StateMigration. A manual cutover waits for
-    /// Switch-AppVersion.</summary>
+    /// <summary>Whether nodes start the migration by themselves (Automatic, the default), or wait for Start-StateMigration
+    /// (Manual). A manual cutover waits for Switch-AppVersion.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public MigrationStart MigrationStart { get; set; }
 
-    /// <summary>How long one attempt of the migration may take, in seconds, up to a week; the node's time-out when
-    /// absent.</summary>
+    /// <summary>How long one attempt of the migration may take, in seconds, up to a week. The default is the node's
+    /// migrationTimeoutSeconds, initially six hours.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateRange(1, ReleaseMigration.LongestTimeoutSeconds)]
     [NumberTransformation]
@@ -116,7 +116,7 @@ public sealed partial class NewAppReleaseCommand
     [TextTransformation]
     public string[]? RepairHook { get; set; }
 
-    /// <summary>A command line that asks the application to end; -StopSignal is sent when absent.</summary>
+    /// <summary>A command line that asks the application to exit. Without one, -StopSignal is sent.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation]
     public string[]? StopHook { get; set; }

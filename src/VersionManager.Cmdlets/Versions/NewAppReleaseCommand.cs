@@ -15,12 +15,12 @@ namespace VersionManager.Cmdlets;
 /// </example>
 /// <example>
 /// <code>New-AppRelease ./build/2.0 sourcerouter 2.0 ./sourcerouter -Port tcp/7000 -SigningKey ~/.ssh/publisher</code>
-/// <para>Signs the release too, for nodes that run only what a publisher signed whom they trust.</para>
+/// <para>Also signs the release. Nodes installed with -AllowedSigner run it only if they list this key.</para>
 /// </example>
 /// <example>
 /// <code>New-AppRelease ./web/1.0 web 1.0 -Image nginx.tar</code>
-/// <para>Makes a release of a container image, which 'docker save nginx:1.27 -o nginx.tar' has written. The image says what is
-/// started, by whom, and on which ports.</para>
+/// <para>Makes a release of a container image, which 'docker save nginx:1.27 -o nginx.tar' has written. The image supplies the
+/// command, the user and the ports.</para>
 /// </example>
 /// <example>
 /// <code>
@@ -111,29 +111,31 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [TextTransformation]
     public string? Label { get; set; }
 
-    /// <summary>The predecessor: the version before this one.</summary>
+    /// <summary>The previous version. The migrate hook reads its state if no older version is running.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [VersionTransformation]
     public Version? Predecessor { get; set; }
 
-    /// <summary>The user that runs the application, which the node or image has; <c>root</c> when absent.</summary>
+    /// <summary>The user that runs the application. It must exist on the node or in the image. The default is the image's or the
+    /// recipe's user, or <c>root</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
     public string? User { get; set; }
 
-    /// <summary>Variables for the application and its hooks.</summary>
+    /// <summary>Environment variables for the application and its hooks.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation]
     public IDictionary? Environment { get; set; }
 
-    /// <summary>The folder of the guest in which the application and its hooks begin; that of the release's files when
-    /// absent.</summary>
+    /// <summary>The working directory of the application and its hooks, in the guest. The default is the image's, or
+    /// -GuestPath.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     public string? WorkingFolder { get; set; }
 
-    /// <summary>The path of the files in the guest; <c>/app</c> when absent, or <c>/vm-release</c> with an image.</summary>
+    /// <summary>The path of the release's files in the guest. The default is <c>/app</c>, or <c>/vm-release</c> with an
+    /// image.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     public string? GuestPath { get; set; }
@@ -145,7 +147,8 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [ValidateNotNullOrEmpty]
     public string? Root { get; set; }
 
-    /// <summary>Managed ports, such as <c>tcp/7000</c>, or ranges of them, such as <c>tcp/7000-7010</c>.</summary>
+    /// <summary>The ports whose traffic is routed by version, such as <c>tcp/7000</c>, or ranges of them, such as
+    /// <c>tcp/7000-7010</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [PortRangeTransformation]
     public ManagedPort[]? Port { get; set; }
@@ -156,11 +159,11 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [PortRangeTransformation]
     public ManagedPort[]? HostPort { get; set; }
 
-    /// <summary>State folders: absolute paths in the guest that outlast it.</summary>
+    /// <summary>State folders: absolute paths in the guest whose contents are kept when it stops.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public string[]? State { get; set; }
 
-    /// <summary>The guests' isolation.</summary>
+    /// <summary>The kind of guest: Namespace (a container, the default) or Uml (User-mode Linux, with its own kernel).</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public Isolation Isolation { get; set; }
 
@@ -202,21 +205,19 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public ReleaseStrategy? Strategy { get; set; }
 
-    /// <summary>The section for clients' requests through the gateway: the fields of docs/reference/gateway.md, of which
+    /// <summary>Puts the HTTP gateway in front of the application. The keys are those of docs/reference/gateway.md, of which
     /// <c>listen</c> and <c>upstream</c> are required.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [TextTransformation(Entry = "program")]
     public IDictionary? Gateway { get; set; }
 
-    /// <summary>After this instant no node installs the release.</summary>
+    /// <summary>The time after which nodes refuse to install the release. By default it never expires.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [DateTransformation]
     public DateTimeOffset? Expires { get; set; }
 
-    /// <summary>
-    /// Signs the release, into <c>release.json.sig</c>, by OpenSSH's ssh-keygen: a file with a private SSH key that has no
-    /// passphrase, or with any key, also a public one, whose private half is in the SSH agent.
-    /// </summary>
+    /// <summary>The SSH key that signs the release: a private key without a passphrase, or any key whose private half is in the
+    /// SSH agent. OpenSSH's ssh-keygen writes the signature to <c>release.json.sig</c>.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
     [LocalPath]

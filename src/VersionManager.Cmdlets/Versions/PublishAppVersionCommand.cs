@@ -44,7 +44,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter NoStart { get; set; }
 
-    /// <summary>Publishes to more than ten nodes that run any release, also one that nobody signed.</summary>
+    /// <summary>Publishes even if more than ten of the nodes accept unsigned releases.</summary>
     [Parameter(ParameterSetName = RealSet)]
     public SwitchParameter Force { get; set; }
 

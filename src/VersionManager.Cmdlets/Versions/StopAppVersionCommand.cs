@@ -15,11 +15,11 @@ namespace VersionManager.Cmdlets;
 /// strategy nothing is copied, and the active version needs -Force. It can be made obsolete only as the last one.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0</code>
-/// <para>Ends a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>
+/// <para>Retires a version everywhere, after asking: it is stopped, marked obsolete, and does not come back.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Stop-AppVersion sourcerouter 1.0 -SkipMigration -Confirm:$false</code>
-/// <para>Ends the version without a last migration, such as when its state can no longer be migrated. Its state folders
+/// <para>Retires the version without a final migration, such as when its state can no longer be migrated. Its state folders
 /// stay.</para>
 /// </example>
 /// <example>
@@ -69,8 +69,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter NoWait { get; set; }
 
-    /// <summary>Stops the version even when no other healthy version of the application runs on the node, marks it even when no
-    /// node has it, and asks for no confirmation.</summary>
+    /// <summary>Stops the version even when no other healthy version of the application runs on the node, marks it obsolete even
+    /// when no node has it, and asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
 

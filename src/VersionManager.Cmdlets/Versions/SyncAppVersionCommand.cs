@@ -7,15 +7,13 @@ using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>
-/// Tells nodes that a version exists, as a version header would: they fetch it and upgrade to it. With -Source, an upgrade under
-/// way turns to that node at once and keeps what it has received. An upgrade that Stop-AppUpgrade cancelled begins again.
-/// </summary>
+/// <summary>Makes nodes fetch a version from their peers and upgrade to it. With -Source, a running upgrade switches to that node
+/// at once and keeps what it has received. An upgrade that Stop-AppUpgrade cancelled starts again.</summary>
 /// <remarks>Warns, also with -WhatIf, if a release with state will take clients from an older version and lacks a migrate hook or
 /// a gateway.</remarks>
 /// <example>
 /// <code>Sync-AppVersion sourcerouter 2.0 -Node n2, n3 -Source 10.0.0.1</code>
-/// <para>Tells two nodes of a version, instead of waiting until a message does; they fetch it from the third.</para>
+/// <para>Makes two nodes fetch 2.0 from a third, without waiting for them to see it in the application's traffic.</para>
 /// </example>
 /// <example>
 /// <code>Sync-AppVersion sourcerouter 2.0 -Node n3 -Source n2</code>

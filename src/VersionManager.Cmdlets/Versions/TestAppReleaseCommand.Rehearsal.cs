@@ -38,7 +38,7 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
     [ValidateNotNullOrEmpty]
     public ScriptBlock[]? Check { get; set; }
 
-    /// <summary>How long each check may take, in seconds.</summary>
+    /// <summary>How long each check may take, in seconds, 1 to 86400. The default is 600.</summary>
     [Parameter(ParameterSetName = RehearsalSet)]
     [ValidateRange(1, 86400)]
     [NumberTransformation]
@@ -66,7 +66,7 @@ public sealed partial class TestAppReleaseCommand : IShadowParameters
     [NumberTransformation]
     public double? ShadowCpus { get; set; }
 
-    /// <summary>How many nodes get the release at once, 1 to 1024.</summary>
+    /// <summary>The maximum number of nodes to upload the release to in parallel, 1 to 1024. The default is 32.</summary>
     [Parameter(ParameterSetName = RehearsalSet)]
     [ValidateRange(1, 1024)]
     [NumberTransformation]

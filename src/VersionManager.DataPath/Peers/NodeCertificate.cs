@@ -39,7 +39,7 @@ public sealed class NodeCertificate : IDisposable
     /// <summary>Proves this node to <paramref name="peer"/>, which connected, and has it prove itself.</summary>
     /// <param name="connection">The connection; the returned stream owns it.</param>
     /// <param name="peer">The address that it comes from.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="AuthenticationException">The peer is not that node of the fleet.</exception>
     /// <exception cref="IOException">The connection ended.</exception>
     public async Task<SslStream> AcceptAsync(Stream connection, IPAddress peer, CancellationToken cancellation)

@@ -27,7 +27,7 @@ internal sealed class Ip6Rules(NodeRuleOptions options, IPAddress host, ToolRunn
     /// <param name="guests">The guests.</param>
     /// <param name="registered">All managed ports.</param>
     /// <param name="nodes">The known nodes.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="ToolException">nft failed; the rules are as before.</exception>
     public async Task ApplyAsync(
         IReadOnlyList<Ip6Guest> guests,

@@ -75,7 +75,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
     /// on.</summary>
     /// <param name="live">What the sets that traffic and agreements fill shall hold, where the table must be put up anew.</param>
     /// <param name="thorough">Reads the elements of the other sets too, which costs more the more flows are carried.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <returns>What was put back, each as operators know it; empty where all was well.</returns>
     internal async Task<IReadOnlyList<string>> RepairAsync(
         Func<IReadOnlyCollection<RuleChange>> live,

@@ -45,7 +45,7 @@ internal sealed class ControlChannel : IDisposable
     /// </summary>
     /// <param name="request">The request.</param>
     /// <param name="read">Whether to read the whole answer, or to leave its body to the caller.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="NodeException">The daemon could not be reached, or does not speak HTTP.</exception>
     public async Task<HttpResponseMessage> SendAsync(
         HttpRequestMessage request,

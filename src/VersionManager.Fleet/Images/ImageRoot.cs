@@ -15,7 +15,7 @@ internal sealed class ImageRoot
     /// <summary>Merges the headers of an image's layers.</summary>
     /// <param name="image">The image.</param>
     /// <param name="user">Who shall run in it; null for the image's own choice.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="ReleaseException">A layer cannot be read, or the image has no such user.</exception>
     public ImageRoot(ContainerImage image, string? user, CancellationToken cancellation)
     {

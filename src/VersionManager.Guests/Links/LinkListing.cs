@@ -22,7 +22,7 @@ internal sealed record LinkListing(
     /// <param name="tools">Runs <c>ip</c> and <c>nft</c>.</param>
     /// <param name="hasIpTables">Whether links have a table of family <c>ip</c> too.</param>
     /// <param name="hasIp6">Whether guests have IPv6.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="ToolException">A tool refused.</exception>
     public static async Task<LinkListing> ReadAsync(
         ToolRunner tools,

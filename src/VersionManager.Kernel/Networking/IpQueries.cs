@@ -13,7 +13,7 @@ internal static class IpQueries
     /// <param name="tools">Runs <c>ip</c>.</param>
     /// <param name="queries">Each as <c>ip</c> has it, such as <c>link show</c>.</param>
     /// <param name="networkNamespace">Where to look, as <c>ip netns</c> names it; null for the tools' own.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <param name="family">About which family.</param>
     /// <returns>The answer to each: a JSON array. Numbers stay numbers, since a host may have given them names.</returns>
     /// <exception cref="ToolException"><c>ip</c> refused.</exception>

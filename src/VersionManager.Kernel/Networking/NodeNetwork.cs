@@ -43,7 +43,7 @@ public sealed record NodeNetwork(IPAddress Address, int PrefixLength, IPAddress?
     /// </summary>
     /// <param name="tools">Runs <c>ip</c>.</param>
     /// <param name="among">The network in which the address is, where the node has several; null to find it.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="InvalidOperationException">The node has no such address, or several and no default route to choose
     /// by.</exception>
     /// <exception cref="ToolException"><c>ip</c> failed.</exception>

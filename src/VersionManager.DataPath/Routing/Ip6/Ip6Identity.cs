@@ -42,7 +42,7 @@ internal static class Ip6Identity
     /// <summary>Asks which node a host is.</summary>
     /// <param name="host">The host's IPv6 address.</param>
     /// <param name="port">The overlay's port.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     /// <returns>The node's IPv4 address, and whether it takes flows over IPv6; null where the host has no daemon.</returns>
     /// <exception cref="SocketException">The host was not reached.</exception>
     public static async Task<(uint Node, bool TakesFlows)?> AskAsync(IPAddress host, int port, CancellationToken cancellation)

@@ -42,7 +42,7 @@ internal sealed class TrackedDatagrams(RouterContext context, NodeRules rules, S
     /// <summary>Deletes the flows to a port of the peer that is not, or no longer, that of their version.</summary>
     /// <param name="peer">The peer.</param>
     /// <param name="offers">What it offers now.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
     public async Task FollowAsync(uint peer, ImmutableArray<VersionOffer> offers, CancellationToken cancellation)
     {
         if (_offers.TryGetValue(peer, out ImmutableArray<VersionOffer> before) ? before.Except(offers).Any(IsUsed) : _hasEarlier)
