@@ -11,7 +11,7 @@
 param(
     [string] $Name = 'default',
 
-    # Time limit for the nodes' processes to end.
+    # Time limit for the nodes' processes to exit.
     [ValidateRange(1, 600)]
     [int] $TimeoutSeconds = 30
 )

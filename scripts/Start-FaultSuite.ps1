@@ -2,10 +2,10 @@
 .SYNOPSIS
     Breaks things during upgrades, and checks that nothing is lost.
 .DESCRIPTION
-    Starts a fleet of three nodes on a testbed. Each run moves it to the next version under a constant load of clients, and ends
-    the old version or goes back to it. Meanwhile one or two faults strike: a program is killed, power or network are cut, a disk
+    Starts a fleet of three nodes on a testbed. Each run moves it to the next version under a constant client load, and retires
+    the old version or rolls back to it. Meanwhile one or two faults occur: a program is killed, power or network are cut, a disk
     fills, a file is damaged, garbage arrives, rules are flushed, operators contradict each other. After each run every request
-    has been answered, every acknowledged write is there, every operation has ended, and the nodes have no process, mount,
+    has a response, every acknowledged write is there, every operation has finished, and the nodes have no process, mount,
     control group, link, rule or file more than before. Memory and descriptors are within bounds (scripts/faults/irislog).
     A run's seed chooses its faults, their moments and nodes. Prints each run, and the faults by kind. A failed run's logs are
     kept, and the next run begins with a new fleet. Leaves nothing else behind, also after Ctrl-C. Needs root, loop devices, and
@@ -33,7 +33,7 @@
 #>
 [CmdletBinding()]
 param(
-    # The first run's seed; each further run has the next number. When absent, the time of day chooses.
+    # The first run's seed; each further run has the next number. The default is based on the time.
     [ValidateRange(0, [int]::MaxValue)]
     [int] $Seed = [DateTimeOffset]::UtcNow.ToUnixTimeSeconds() % 1000000,
 
@@ -50,7 +50,7 @@ param(
     [ValidateRange(1, 10000)]
     [int] $Minutes,
 
-    # Runs after which the fleet is made anew: it remembers each version that it ever ran. With -Calm it never is.
+    # Runs after which the fleet is recreated: it remembers each version that it ever ran. With -Calm it never is.
     [ValidateRange(1, 1000)]
     [int] $RunsPerFleet = 25,
 

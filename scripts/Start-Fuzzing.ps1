@@ -1,9 +1,9 @@
 <#
 .SYNOPSIS
-    Feeds the parsers of what strangers write with millions of inputs, and keeps those that break one.
+    Feeds the parsers of untrusted data millions of inputs, and keeps those that break one.
 .DESCRIPTION
-    afl-fuzz changes the inputs of tests/Fuzzing/Corpus, and goes on from those that take a new way through a parser. Prints, for
-    each parser of tests/Fuzzing/Parsers.cs, how many inputs were tried, and how many ways ("edges") they took. Fails if a parser
+    afl-fuzz changes the inputs of tests/Fuzzing/Corpus, and keeps those that take a new path through a parser. Prints, for
+    each parser of tests/Fuzzing/Parsers.cs, how many inputs were tried, and how many edges they covered. Fails if a parser
     threw what it does not document, or hung, and names the inputs. Needs the output of 'dotnet build tests/Fuzzing'.
 .EXAMPLE
     ./build.sh fuzz -Minutes 60 -Parser marks, release
@@ -14,13 +14,13 @@ param(
     [ValidateRange(0.1, 10080)]
     [double] $Minutes = 1,
 
-    # All when absent.
+    # The default is all.
     [string[]] $Parser,
 
     # The program with the parsers.
     [string] $Program = (Join-Path $PSScriptRoot '../tests/Fuzzing/bin/Release/net10.0'),
 
-    # Has the inputs that were found, once this has ended.
+    # Receives the inputs that were found, after the run.
     [string] $Findings = (Join-Path $PSScriptRoot '../out/fuzzing'),
 
     # Replaces a parser's corpus by the fewest inputs that together take every way found.

@@ -3,9 +3,9 @@
     Simulates small fleets in which operators contradict each other and daemons, hosts and the network fail.
 .DESCRIPTION
     The daemons are the real ones, on a simulated clock and network, with guests that exist in memory only. Operators publish
-    versions, end them and go back, each at any node, while daemons are killed, power is cut and the network falls apart. At every
-    moment no node may run a version after its end, forget that one is obsolete, or leave the application's clients without one.
-    In the end every node must run the last version and know all marks. Prints what did not hold, and fails if anything did not.
+    versions, retire them and roll back, at any node, while daemons are killed, power is cut and the network partitions. At every
+    moment no node may run a retired version, forget that one is obsolete, or leave the application's clients without one.
+    In the end every node must run the last version and know all tombstones. Prints any violations, and fails if there is one.
 
     With -Scenario cutover, operators switch between two versions while faults strike in every stage. At most one version may
     accept clients, and it must have every acknowledged write.

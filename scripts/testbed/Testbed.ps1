@@ -6,7 +6,7 @@ function Invoke-Tool {
     $program, $arguments = $args[0], @($args | Select-Object -Skip 1)
     $output = & $program @arguments 2>&1
     if ($LASTEXITCODE -ne 0) {
-        throw "'$args' ended with status ${LASTEXITCODE}: $($output -join ' ')"
+        throw "'$args' exited with status ${LASTEXITCODE}: $($output -join ' ')"
     }
     $output | ForEach-Object { "$_" }
 }

@@ -35,7 +35,10 @@ internal static class CommandLine
         Description = "The node's address to listen on.",
         DefaultValueFactory = _ => "0.0.0.0",
     };
-    private static readonly Option<string?> DataFolder = new("--state-folder") { Description = "The folder of its own files." };
+    private static readonly Option<string?> DataFolder = new("--state-folder")
+    {
+        Description = "The folder for the gateway's data.",
+    };
     private static readonly Option<int> HoldSeconds = new("--hold-seconds")
     {
         Description = "How many seconds a request waits when no version runs, 0 to 3600.",
@@ -141,7 +144,7 @@ internal static class CommandLine
 
     private static string? ListenFault(string? text) =>
         ReleaseRules.Port(text ?? "", out ManagedPort port)
-        ?? (port.Protocol == TransportProtocol.Tcp ? null : $"{text} is not where HTTP is spoken. Write tcp/PORT.");
+        ?? (port.Protocol == TransportProtocol.Tcp ? null : $"{text} is not a TCP port. Write tcp/PORT.");
 
     private static void CheckSeconds(OptionResult result)
     {

@@ -24,7 +24,7 @@ public class ProgramTests
     [Theory]
     [InlineData("--application is", "Option '--application' is required.", "--listen", "tcp/8080")]
     [InlineData("name", "is not an application's name", "--application", "No Name", "--listen", "tcp/8080")]
-    [InlineData("udp", "is not where HTTP is spoken", "--application", "store", "--listen", "udp/8080")]
+    [InlineData("udp", "is not a TCP port", "--application", "store", "--listen", "udp/8080")]
     [InlineData("port", "is not a port", "--application", "store", "--listen", "tcp/0")]
     [InlineData(
         "hold",

@@ -30,7 +30,7 @@ function Invoke-VmTestbedCommand {
             $output = & ssh -n -F /dev/null -i $at.KeyFile @options '--' "$($at.UserName)@$($at.Address)" $Command 2>&1
             if ($LASTEXITCODE -ne 0 -and -not $AllowFailure) {
                 throw (New-TestbedError CommandFailed InvalidResult $at.Name (
-                        "'$Command' on $($at.Name) ended with status ${LASTEXITCODE}: $($output -join ' ')"))
+                        "'$Command' on $($at.Name) exited with status ${LASTEXITCODE}: $($output -join ' ')"))
             }
             $output | ForEach-Object { "$_" }
         }

@@ -153,7 +153,7 @@ internal sealed partial class DivergenceLog : IAsyncDisposable
     [LoggerMessage(
         5021,
         LogLevel.Error,
-        "divergences.jsonl lacks writes under way: if the gateway is killed now, the next one does not know them"
+        "divergences.jsonl lacks writes in flight: if the gateway is killed now, the next one does not know them"
     )]
     private static partial void NotesLost(ILogger logger, Exception exception);
 

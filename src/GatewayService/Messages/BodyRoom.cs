@@ -49,4 +49,4 @@ internal sealed class BodyRoom(BodyOptions options)
 }
 
 /// <summary>The bodies of other requests take all the room that there is.</summary>
-internal sealed class NoRoomForBodyException() : IOException("There is no room for another body now.");
+internal sealed class NoRoomForBodyException() : IOException("The request body buffer is full.");

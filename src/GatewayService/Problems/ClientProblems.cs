@@ -36,7 +36,7 @@ internal static class ClientProblems
     public static GatewayProblem ReadFailed(bool late, IReadOnlyList<VersionWrite> versions) =>
         new(
             GatewayProblemCode.ReadFailed,
-            "No version could answer.",
+            "No version could respond.",
             "Try again.",
             late ? StatusCodes.Status504GatewayTimeout : StatusCodes.Status502BadGateway
         )
@@ -48,7 +48,7 @@ internal static class ClientProblems
     public static GatewayProblem ReadNotTranslated(IReadOnlyList<VersionWrite> versions) =>
         new(
             GatewayProblemCode.CannotTranslate,
-            "No version could answer in the client's interface.",
+            "No version could respond in the client's interface.",
             "Use a newer interface, or a node where an older version runs.",
             StatusCodes.Status501NotImplemented
         )
@@ -121,7 +121,7 @@ internal static class ClientProblems
     public static GatewayProblem NoRoomForBody(TimeSpan retryAfter) =>
         new(
             GatewayProblemCode.NoRoomForBody,
-            "The gateway has no room for another body now. Nothing was written.",
+            "The gateway has no buffer space for another request body. Nothing was written.",
             "Try again later, or at another node.",
             StatusCodes.Status503ServiceUnavailable
         )

@@ -22,7 +22,7 @@ internal sealed record ReadAttempt(Version Version, ReadEnd End, int? Status)
             ReadEnd.Failed or ReadEnd.Busy => new VersionWrite(Version, WriteOutcome.Failed, Status, Reason ?? "failed"),
             ReadEnd.Unsent => new VersionWrite(Version, WriteOutcome.Unsent, null, Reason ?? "could not be reached"),
             ReadEnd.Untranslated => new VersionWrite(Version, WriteOutcome.Unsent, null, "cannot be translated: " + Reason),
-            ReadEnd.TimedOut => new VersionWrite(Version, WriteOutcome.Unknown, null, "did not answer in time"),
+            ReadEnd.TimedOut => new VersionWrite(Version, WriteOutcome.Unknown, null, "did not respond in time"),
             _ => new VersionWrite(Version, WriteOutcome.Unknown, null, "broke the connection"),
         };
 }

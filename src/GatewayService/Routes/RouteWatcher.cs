@@ -95,7 +95,7 @@ internal sealed partial class RouteWatcher(
     [LoggerMessage(5002, LogLevel.Warning, "The daemon does not say which versions run: {Reason}")]
     private static partial void DaemonLost(ILogger logger, string reason);
 
-    [LoggerMessage(5003, LogLevel.Information, "The daemon answers again")]
+    [LoggerMessage(5003, LogLevel.Information, "The daemon responds again")]
     private static partial void DaemonFound(ILogger logger);
 
     [LoggerMessage(5004, LogLevel.Error, "The routes could not be fetched, {Failures} times since the start; trying again")]

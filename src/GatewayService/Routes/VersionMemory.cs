@@ -169,7 +169,7 @@ internal sealed partial class VersionMemory : IDisposable
     [LoggerMessage(
         5006,
         LogLevel.Error,
-        "versions.json was damaged ({Reason}), and with it is lost which versions missed writes: reads may get old answers until such a version is migrated to. The damaged file is {Aside}"
+        "versions.json was damaged ({Reason}), so the record of which versions missed writes is lost: reads may be stale until such a version is migrated to. The damaged file is {Aside}"
     )]
     private static partial void Damaged(ILogger logger, string reason, string aside);
 }

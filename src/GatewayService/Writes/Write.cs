@@ -178,5 +178,5 @@ internal sealed class Write : IDisposable
     }
 
     private static VersionWrite Unfinished(Version version) =>
-        new(version, WriteOutcome.Unknown, null, "the gateway ended while the write was under way");
+        new(version, WriteOutcome.Unknown, null, "the gateway exited while the write was in flight");
 }

@@ -110,6 +110,6 @@ internal sealed partial class WriteFailure(
             await keys.PutAsync(record);
     }
 
-    [LoggerMessage(5030, LogLevel.Warning, "Divergence {Divergence}: {Method} {Target} ended differently: {Versions}")]
+    [LoggerMessage(5030, LogLevel.Warning, "Divergence {Divergence}: {Method} {Target} had different outcomes: {Versions}")]
     private static partial void Diverged(ILogger logger, string divergence, string method, string target, string versions);
 }

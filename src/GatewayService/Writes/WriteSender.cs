@@ -72,14 +72,14 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
             OperationCanceledException => new(
                 WriteOutcome.Unknown,
                 null,
-                $"did not answer within {route.Timeout.TotalSeconds:0.###} s"
+                $"did not respond within {route.Timeout.TotalSeconds:0.###} s"
             ),
             _ when UpstreamClient.IsInvalidResponse(cause) => new(WriteOutcome.Unknown, null, "sent an invalid response"),
             _ when UpstreamClient.IsUnsent(cause) => new(WriteOutcome.Unsent, null, "could not be reached")
             {
                 IsConnection = true,
             },
-            _ => new(WriteOutcome.Unknown, null, "broke the connection before it answered") { IsConnection = true },
+            _ => new(WriteOutcome.Unknown, null, "broke the connection before it responded") { IsConnection = true },
         };
 
     /// <summary>The message for a version that speaks the client's interface.</summary>
@@ -161,7 +161,7 @@ internal sealed class WriteSender(UpstreamClient upstream, TranslatorClient tran
         }
         catch (Exception e) when (e is OperationCanceledException or HttpRequestException or IOException)
         {
-            return Bare(status, "the translator did not answer", response);
+            return Bare(status, "the translator did not respond", response);
         }
     }
 

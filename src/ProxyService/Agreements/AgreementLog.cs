@@ -20,7 +20,7 @@ internal static partial class AgreementLog
     [LoggerMessage(
         EventIds.ReadsPostponed,
         LogLevel.Warning,
-        "Reads of {Application} go on to prefer an older version, since a newer one may lack writes: {Reason}"
+        "Reads of {Application} still prefer an older version, since a newer one may lack writes: {Reason}"
     )]
     public static partial void Postponed(ILogger log, string application, string reason);
 }

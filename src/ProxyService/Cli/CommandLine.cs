@@ -102,7 +102,7 @@ internal static class CommandLine
         {
             Description = "The body; @FILE for a file's content, @- for standard input's.",
         };
-        var command = new Command("call", "Sends one request to the control API and prints the answer.")
+        var command = new Command("call", "Sends one request to the control API and prints the response.")
         {
             method,
             path,
@@ -124,11 +124,7 @@ internal static class CommandLine
     private static Command Forget(Option<string> socket)
     {
         var address = new Argument<string>("address") { Description = "The host's address, such as 10.0.0.7." };
-        var command = new Command("forget", "Forgets a host that was taken for a node, or that never comes back.")
-        {
-            address,
-            socket,
-        };
+        var command = new Command("forget", "Forgets a peer that is permanently gone, or is not a node.") { address, socket };
         return command.Running(
             (parsed, cancellation) =>
                 SendAsync(
@@ -205,7 +201,7 @@ internal static class CommandLine
 
     private static Command Version()
     {
-        var command = new Command("version", "Prints the version of this file.");
+        var command = new Command("version", "Prints the version of vmproxy.");
         command.SetAction(_ => Console.WriteLine(DaemonFacts.OwnVersion));
         return command;
     }

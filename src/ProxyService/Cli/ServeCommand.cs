@@ -178,7 +178,7 @@ internal static class ServeCommand
     {
         if (await network.FindOverlapAsync(tools, cancellation) is { } overlap)
             throw new CommandLineException(
-                $"This host has a route to {overlap}, and the addresses of its guests lie there ({WellKnown.PrivateRange}). "
+                $"This host has a route to {overlap}, which overlaps the addresses of its guests ({WellKnown.PrivateRange}). "
                     + "Remove the route or make it narrower, or give the host another address."
             );
     }

@@ -15,12 +15,12 @@ internal sealed record ServeOptions(
 {
     private static readonly Option<string> Data = new("--state-folder")
     {
-        Description = "The folder of releases, state and guests, which outlive the daemon.",
+        Description = "The folder for persistent data: releases, state and guests.",
         DefaultValueFactory = _ => WellKnown.DataFolder,
     };
     private static readonly Option<string> Run = new("--run-folder")
     {
-        Description = "The folder of sockets, which do not.",
+        Description = "The folder for runtime files, such as sockets.",
         DefaultValueFactory = _ => Path.GetDirectoryName(WellKnown.ControlSocket)!,
     };
     private static readonly Option<string> Configuration = new("--config")
@@ -32,14 +32,14 @@ internal sealed record ServeOptions(
     // Beside the daemon, wherever that is.
     private static readonly Option<string> GatewayProgram = new("--gateway")
     {
-        Description = "The program of HTTP gateways.",
+        Description = "The path of the vmgateway executable.",
         DefaultValueFactory = _ => Path.Combine(Path.GetDirectoryName(Environment.ProcessPath)!, "vmgateway"),
     };
     private static readonly Option<string?> Log = new("--log-file")
     {
-        Description = "The log file; standard output when absent.",
+        Description = "The log file. The default is standard output.",
     };
-    private static readonly Option<bool> Talkative = new("--verbose") { Description = "Log more." };
+    private static readonly Option<bool> Talkative = new("--verbose") { Description = "Also logs debug messages." };
 
     /// <summary>A command that takes these options.</summary>
     public static Command NewCommand(string name, string description, Func<ServeOptions, CancellationToken, Task<int>> run) =>

@@ -87,12 +87,12 @@ internal static class StatusText
     private static IEnumerable<string> Warnings(NodeInfo node)
     {
         if (!node.RequiresSignature)
-            yield return "this node runs any release, also one that nobody signed (Install-VmNode -AllowedSigner changes that)";
+            yield return "this node runs any release, even an unsigned one (Install-VmNode -AllowedSigner changes that)";
         if (node.FleetKeys is null)
-            yield return "this node speaks with every host (Install-VmNode -FleetKey changes that)";
+            yield return "this node accepts any host as a peer (Install-VmNode -FleetKey changes that)";
         if (node.KeylessNodes is { } keyless)
             yield return $"nodes without the fleet key are still accepted: {string.Join(", ", keyless)} "
-                + "(Install-VmNode -FleetKey gives it to them, 'vmproxy forget ADDRESS' ends it for one that is gone)";
+                + "(Install-VmNode -FleetKey gives it to them, 'vmproxy forget ADDRESS' removes one that is gone)";
         foreach (string warning in node.Warnings ?? [])
             yield return warning;
     }

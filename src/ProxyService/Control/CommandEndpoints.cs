@@ -135,7 +135,7 @@ internal sealed class CommandEndpoints(
         return result is null
             ? new GuestCommandOutput
             {
-                Error = $"A cutover is moving the clients of {key}, and has ended this command.\n",
+                Error = $"A cutover is moving the clients of {key}, and has stopped this command.\n",
                 ExitStatus = Killed,
             }
             : new GuestCommandOutput

@@ -14,6 +14,6 @@ internal static partial class ControlLog
     [LoggerMessage(EventIds.RequestRefused, LogLevel.Information, "{Method} {Path} is refused: {Code}: {Message}")]
     public static partial void Refused(ILogger log, string method, string path, ProblemCode code, string message);
 
-    [LoggerMessage(EventIds.RequestFailed, LogLevel.Error, "{Method} {Path} failed by a defect")]
+    [LoggerMessage(EventIds.RequestFailed, LogLevel.Error, "{Method} {Path} failed with an internal error")]
     public static partial void Failed(ILogger log, string method, string path, Exception error);
 }

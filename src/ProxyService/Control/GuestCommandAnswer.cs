@@ -17,7 +17,7 @@ internal sealed class GuestCommandAnswer(HttpContext http) : IDisposable
     {
         using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, http.RequestAborted);
         if (_ended)
-            throw new OperationCanceledException("The answer has ended.");
+            throw new OperationCanceledException("The response is complete.");
         _ended = part.ExitStatus is not null;
         if (!http.Response.HasStarted)
             http.Response.ContentType = "application/x-ndjson";

@@ -20,7 +20,7 @@ internal sealed class InsideEndpoints(IGuestHost guests, ShadowTable shadows, Se
         if (Requests.Query(http, "tail") is { } tail)
             lines = long.TryParse(tail, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
                 ? number
-                : throw Requests.Invalid($"tail: '{tail}' is no number of lines.");
+                : throw Requests.Invalid($"tail: '{tail}' is not a number of lines.");
         string path = guests.LogPath(shadows.GuestOf(key));
         if (!File.Exists(path))
             throw new RefusalException(

@@ -53,13 +53,13 @@ internal sealed class NodeEndpoints(
             throw new RefusalException(
                 ProblemCode.NetworkDamaged,
                 $"The node's rules and routes could not be verified and put back: {damage}",
-                "See the daemon's log, and end what keeps the daemon from it."
+                "See the daemon's log, and fix the cause."
             );
         if (data.Health.Problem is { } unsaved)
             throw new RefusalException(
                 ProblemCode.DiskFull,
-                $"{unsaved} The daemon goes on from memory.",
-                "Make room on the node's disk, or mend it: the daemon saves its state as soon as it can."
+                $"{unsaved} The daemon continues from memory.",
+                "Free space on the node's disk, or repair it: the daemon saves its state as soon as it can."
             );
         if (network.Warnings is { Count: > 0 } warnings)
             return Answers.WriteAsync(http, new HealthWarnings(warnings), Json.HealthWarnings);

@@ -41,7 +41,7 @@ internal static class RefusalMiddleware
                     http,
                     new RefusalException(
                         ProblemCode.InternalError,
-                        "The request failed by a defect of the daemon.",
+                        "The request failed with an internal error of the daemon.",
                         "The daemon's log has the details; please report them."
                     )
                 );

@@ -117,7 +117,7 @@ internal static class Requests
             Query(http, "after") is { } afterText
             && !long.TryParse(afterText, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out after)
         )
-            throw Invalid($"after: '{afterText}' is no sequence number.", "Write the 'sequence' of the last answer.");
+            throw Invalid($"after: '{afterText}' is not a sequence number.", "Write the 'sequence' of the last response.");
         if (
             Query(http, "wait") is { } waitText
             && (
@@ -125,7 +125,7 @@ internal static class Requests
                 || seconds > LongestWait.TotalSeconds
             )
         )
-            throw Invalid($"wait: '{waitText}' is no number of seconds from 0 to {LongestWait.TotalSeconds:0}.");
+            throw Invalid($"wait: '{waitText}' is not a number of seconds from 0 to {LongestWait.TotalSeconds:0}.");
         return (after, TimeSpan.FromSeconds(seconds));
     }
 

@@ -44,6 +44,6 @@ internal sealed class UpgradeEndpoints(UpgradeReport report, UpgradeRunner upgra
     {
         ReleaseKey key = Requests.Key(http);
         if (!cutovers.TryCancel(key.Application, key.Version))
-            await upgrades.CancelAsync(key, "an operator ended it; Sync-AppVersion or Publish-AppVersion begins it again.");
+            await upgrades.CancelAsync(key, "an operator cancelled it; Sync-AppVersion or Publish-AppVersion starts it again.");
     }
 }

@@ -44,7 +44,7 @@ internal static partial class DaemonLog
     [LoggerMessage(
         EventIds.NodeMoved,
         LogLevel.Warning,
-        "The node has the address {Now} instead of {Before}. The daemon begins anew, and so do its guests"
+        "The node has the address {Now} instead of {Before}. The daemon restarts, and so do its guests"
     )]
     public static partial void Moved(ILogger log, IPAddress before, IPAddress now);
 

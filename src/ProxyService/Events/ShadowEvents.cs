@@ -17,7 +17,7 @@ internal static class ShadowEvents
             ({ IsLive: true }, { KeepsFailure: true }) => Event(after, $"failed: {after.Info.Reason}", EventSeverity.Error),
             ({ NeedsCleanup: true }, { NeedsCleanup: false, Info.CleanupFailure: { } failure }) => Event(
                 after,
-                $"may have left something in {after.Info.From}, because its cleanup was given up: {failure}",
+                $"may have left something in {after.Info.From}, because its cleanup was abandoned: {failure}",
                 EventSeverity.Error
             ),
             (not null, null) => Event(before, "was removed."),

@@ -21,7 +21,7 @@ internal sealed class Compensations(HookRunner runner)
         var hook = new Hook(new ReleaseKey(application, request.Version), "compensate", Timeout)
         {
             Variables = Variables(request),
-            Wording = new("The hook ended with status"),
+            Wording = new("The hook exited with status"),
         };
         if (!runner.IsDue(hook))
             return new CompensationResult(CompensationState.Missing, null);

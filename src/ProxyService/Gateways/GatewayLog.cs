@@ -16,14 +16,18 @@ internal static partial class GatewayLog
     [LoggerMessage(
         EventIds.GatewayReplaced,
         LogLevel.Information,
-        "The gateway of {Application}, process {Old}, gives way to process {Next}"
+        "The gateway of {Application}, process {Old}, is replaced by process {Next}"
     )]
     public static partial void Replaced(ILogger log, string application, int old, int next);
 
-    [LoggerMessage(EventIds.GatewayEnded, LogLevel.Warning, "The gateway of {Application}, process {ProcessId}, has ended")]
+    [LoggerMessage(EventIds.GatewayEnded, LogLevel.Warning, "The gateway of {Application}, process {ProcessId}, has exited")]
     public static partial void Ended(ILogger log, string application, int processId);
 
-    [LoggerMessage(EventIds.GatewayEnding, LogLevel.Information, "No version of {Application} has a gateway any more: it ends")]
+    [LoggerMessage(
+        EventIds.GatewayEnding,
+        LogLevel.Information,
+        "No version of {Application} has a gateway any more: stopping it"
+    )]
     public static partial void Ending(ILogger log, string application);
 
     [LoggerMessage(EventIds.GatewayFailed, LogLevel.Error, "The gateway of {Application} does not run: {Reason}")]
@@ -32,14 +36,14 @@ internal static partial class GatewayLog
     [LoggerMessage(
         EventIds.GatewayKilled,
         LogLevel.Warning,
-        "The gateway of {Application}, process {ProcessId}, did not end in time and is killed"
+        "The gateway of {Application}, process {ProcessId}, did not exit in time and is killed"
     )]
     public static partial void Killed(ILogger log, string application, int processId);
 
     [LoggerMessage(
         EventIds.GatewayNotEnded,
         LogLevel.Error,
-        "The end of the gateway of {Application}, process {ProcessId}, could not be seen to; that is tried again"
+        "Stopping the gateway of {Application}, process {ProcessId}, failed and will be retried"
     )]
     public static partial void NotEnded(ILogger log, string application, int processId, Exception error);
 

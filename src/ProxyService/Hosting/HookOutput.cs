@@ -34,7 +34,7 @@ internal static partial class HookOutput
     public static string LastLine(CommandResult result, int limit)
     {
         if (result.TimedOut)
-            return "It took too long and was ended.";
+            return "It took too long and was killed.";
         string[] lines = Lines(result);
         return Shorten(lines.LastOrDefault(line => !IsWarning(line)) ?? lines.LastOrDefault() ?? "it wrote nothing.", limit);
     }

@@ -62,7 +62,7 @@ internal sealed class FleetMembership
         _state is { IsLost: true }
             ?
             [
-                "The node's certificate is damaged or for another address: no other node's daemon speaks with this one. "
+                "The node's certificate is damaged or for another address: no other node's daemon accepts this one. "
                     + "Install-VmNode -FleetKey makes another.",
             ]
             : [];

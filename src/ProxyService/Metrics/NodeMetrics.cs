@@ -63,21 +63,21 @@ internal sealed class NodeMetrics(
         text.Counter("vmproxy_loop_failures_total", "Failures of the daemon's loops; each loop was started again.");
         foreach (SupervisedLoop loop in loops())
             text.Add(loop.Failures, ("loop", loop.Name));
-        text.Gauge("vmproxy_state_unsaved", "State files that cannot be saved; the daemon goes on from memory.")
+        text.Gauge("vmproxy_state_unsaved", "State files that cannot be saved; the daemon continues from memory.")
             .Add(data.Health.Unsaved);
         text.Gauge("vmproxy_state_damaged", "Damaged state files that were set aside and are still there.")
             .Add(data.Health.SetAside.Count);
         text.Counter("vmproxy_refusals_total", "Requests that the control API refused, by the kind of problem.");
         foreach ((ProblemCode code, long count) in refusals.All)
             text.Add(count, ("code", code.ToString()));
-        text.Gauge("vmproxy_signature_required", "0 while the node runs any release, also one that nobody signed.")
+        text.Gauge("vmproxy_signature_required", "0 while the node runs any release, even an unsigned one.")
             .Add(publishers.AreRequired ? 1 : 0);
         text.Gauge("vmproxy_signed_records_required", "1 if tombstones, cutovers and rollouts need a signature.")
             .Add(operators.AreRequired ? 1 : 0);
         text.Counter("vmproxy_records_ignored_total", "Records of peers that lacked a valid signature.");
         foreach ((ProblemCode code, long count) in ignored.Counts.All)
             text.Add(count, ("code", code.ToString()));
-        text.Gauge("vmproxy_fleet_key", "0 while the node speaks with every host.").Add(membership.Keys is null ? 0 : 1);
+        text.Gauge("vmproxy_fleet_key", "0 while the node accepts any host as a peer.").Add(membership.Keys is null ? 0 : 1);
         text.Counter(
             "vmproxy_releases_refused_total",
             "Releases that were refused: unsigned, by an untrusted key, changed or expired."
@@ -131,7 +131,7 @@ internal sealed class NodeMetrics(
         Usage(text.Counter("vmproxy_sent_bytes_total", "Bytes from the version's guest."), usage => usage.BytesOut);
         Usage(text.Counter("vmproxy_received_datagrams_total", "Datagrams to the version's guest."), usage => usage.DatagramsIn);
         Usage(text.Counter("vmproxy_sent_datagrams_total", "Datagrams from the version's guest."), usage => usage.DatagramsOut);
-        text.Gauge("vmproxy_last_use_timestamp_seconds", "When a byte of the version was last carried for another node.");
+        text.Gauge("vmproxy_last_use_timestamp_seconds", "When a byte of the version was last forwarded for another node.");
         foreach (VersionUsage usage in snapshot.Versions)
             text.Add(usage.LastUse?.ToUnixTimeMilliseconds() / 1000.0, usage.Application, usage.Version);
         text.Gauge("vmproxy_users", "Recent users of the version: nodes, and clients without a version header.");

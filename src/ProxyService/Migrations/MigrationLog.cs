@@ -18,7 +18,7 @@ internal static partial class MigrationLog
     )]
     public static partial void Retry(ILogger log, string version, int attempt, double seconds, string reason);
 
-    [LoggerMessage(EventIds.MigrationResumed, LogLevel.Information, "Migration to {Version} goes on at {Phase}")]
+    [LoggerMessage(EventIds.MigrationResumed, LogLevel.Information, "Migration to {Version} resumes at {Phase}")]
     public static partial void Resumed(ILogger log, string version, MigrationPhase phase);
 
     [LoggerMessage(EventIds.MigrationPhase, LogLevel.Information, "Migration to {Version}: {Phase}")]

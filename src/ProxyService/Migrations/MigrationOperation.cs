@@ -150,7 +150,7 @@ internal sealed class MigrationOperation(
                 break;
             case OperationState.Failed:
                 reason =
-                    $"{reason} It was tried {Status.Attempt} times: mend that, then start it again with Start-StateMigration.";
+                    $"{reason} It was tried {Status.Attempt} times: fix that, then start it again with Start-StateMigration.";
                 break;
             default:
                 try
@@ -160,7 +160,7 @@ internal sealed class MigrationOperation(
                 catch (RefusalException e)
                 {
                     // Two hooks never run at once all the same: the guest's agent ends one before it begins another.
-                    reason += $" Its hook may still run until the guest ends: {e.Message}";
+                    reason += $" Its hook may still run until the guest stops: {e.Message}";
                 }
                 break;
         }
@@ -199,7 +199,7 @@ internal sealed class MigrationOperation(
             Predecessor = record.Info.From,
             Identity = new CommandIdentity(MigrationOptions.CommandName, record.Run!),
             Progress = said => _table.Report(Key, said.Progress, said.Message),
-            Wording = new($"The {name} hook of {Key} ended with status"),
+            Wording = new($"The {name} hook of {Key} exited with status"),
         };
         if (await runner.TryRunAsync(hook, cancellation) is { } failure)
             throw new RefusalException(

@@ -275,7 +275,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
         // It was paused, and has not ended.
         if (_runner.IsPaused)
             throw new OperationCanceledException();
-        throw new RefusalException(ProblemCode.MigrationFailed, info?.Reason ?? $"The migration to {to} did not end.");
+        throw new RefusalException(ProblemCode.MigrationFailed, info?.Reason ?? $"The migration to {to} did not stop.");
     }
 
     private static string Cancelled(OperationRun<MigrationOperation> run) =>

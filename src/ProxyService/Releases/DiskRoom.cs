@@ -18,7 +18,7 @@ internal static class DiskRoom
             ? null
             : new RefusalException(
                 ProblemCode.DiskFull,
-                $"{key} needs {bytes >> 20} MB more, and the disk that holds {folder.Root} has room for {folder.Room >> 20} MB.",
+                $"{key} needs {bytes >> 20} MB more, and the disk that holds {folder.Root} has {folder.Room >> 20} MB available.",
                 "Free some space: stopped versions' releases are in its releases folder."
             );
 

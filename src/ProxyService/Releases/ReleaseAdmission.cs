@@ -116,7 +116,7 @@ internal sealed class ReleaseAdmission(
                 throw new RefusalException(
                     ProblemCode.VersionWithdrawn,
                     $"{key} was withdrawn: {reason}",
-                    "It comes back when it is published anew (Publish-AppVersion)."
+                    "It comes back when it is published again (Publish-AppVersion)."
                 );
             throw new RefusalException(
                 ProblemCode.VersionObsolete,

@@ -39,7 +39,7 @@ internal static partial class ReleaseLog
     [LoggerMessage(
         EventIds.ReleaseServeFailed,
         LogLevel.Warning,
-        "Serving the release of {Release} to node {Peer} ended with status {Status}: {Said}"
+        "Serving the release of {Release} to node {Peer} exited with status {Status}: {Said}"
     )]
     public static partial void ServeFailed(ILogger log, string release, string peer, int status, string said);
 

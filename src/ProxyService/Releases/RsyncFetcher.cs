@@ -129,7 +129,7 @@ internal sealed class RsyncFetcher(
             return RefusalException.DiskFull(request.Target, new IOException(why));
         return new SourceException(
             SourceFault.Unreachable,
-            $"Node {request.Source} did not deliver {request.Release}{(peerEnded ? ", its stream ended early" : "")}: {why}"
+            $"Node {request.Source} did not deliver {request.Release}{(peerEnded ? ", its connection closed early" : "")}: {why}"
         );
     }
 }

@@ -24,7 +24,7 @@ internal sealed class SourceConnector(SyncConnect connect, SyncOptions options, 
         {
             throw new SourceException(
                 SourceFault.Unreachable,
-                $"Node {source} did not answer within {options.ConnectTimeout.TotalSeconds:0} s.",
+                $"Node {source} did not respond within {options.ConnectTimeout.TotalSeconds:0} s.",
                 e
             );
         }

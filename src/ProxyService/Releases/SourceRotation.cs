@@ -76,7 +76,7 @@ internal sealed class SourceRotation(ILogger<SourceRotation> log)
             : new RefusalException(
                 ProblemCode.PeerUnreachable,
                 what.Length == 0 ? $"No node delivered {release}." : what,
-                "The upgrade begins again when a node that has the release is heard; Sync-AppVersion -Source names one."
+                "The upgrade starts again when a node announces the release; Sync-AppVersion -Source names one."
             );
     }
 }

@@ -41,7 +41,7 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
         {
             return new RefusalException(
                 ProblemCode.ReleaseUnsigned,
-                $"The release of {release} has no signature, and this node runs only what a publisher signed whom it trusts.",
+                $"The release of {release} has no signature, and this node runs only releases signed by a trusted publisher.",
                 "Sign it (New-AppRelease -SigningKey), and publish it again."
             );
         }

@@ -114,7 +114,7 @@ internal sealed class VersionReport(
             case VersionState.Stopping when view.TakesClients(key) && !view.EndsApplication(key):
                 return (
                     AppVersionState.Stopping,
-                    "it goes on serving until another version runs here. If none comes, publish one.",
+                    "it keeps serving until another version runs here. If none comes, publish one.",
                     life.Since
                 );
             case VersionState.Stopping or VersionState.Ending:

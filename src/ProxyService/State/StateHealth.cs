@@ -34,12 +34,12 @@ internal sealed class StateHealth(string folder, string gateways, ILogger? log) 
     public IReadOnlyList<string> Warnings =>
         [
             .. Problem is { } problem
-                ? new[] { $"{problem} The daemon goes on from memory and saves them as soon as it can." }
+                ? new[] { $"{problem} The daemon continues from memory and saves them as soon as it can." }
                 : [],
             .. Find(folder)
                 .Select(path => $"{path} was damaged, and the daemon has started without it. See what it held, then delete it."),
             .. OfGateways.Select(path =>
-                $"{path} was damaged, and the gateway goes on with what it could read of it. Its log says what is lost. Then delete it."
+                $"{path} was damaged, and the gateway continues with what it could read of it. Its log says what is lost. Then delete it."
             ),
         ];
 

@@ -6,7 +6,7 @@ internal static partial class StateLog
     [LoggerMessage(
         EventIds.StateNotSaved,
         LogLevel.Error,
-        "{Path} could not be saved; the daemon goes on from memory and tries again until it can: {Reason}"
+        "{Path} could not be saved; the daemon continues from memory and tries again until it can: {Reason}"
     )]
     public static partial void NotSaved(ILogger log, string path, string reason);
 

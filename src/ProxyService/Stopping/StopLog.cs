@@ -6,7 +6,7 @@ internal static partial class StopLog
     [LoggerMessage(
         EventIds.VersionStopping,
         LogLevel.Information,
-        "{Version} is being stopped; its flows have {Seconds} s to end"
+        "{Version} is being stopped; its connections have {Seconds} s to close"
     )]
     public static partial void Stopping(ILogger log, string version, int seconds);
 
@@ -30,7 +30,7 @@ internal static partial class StopLog
     [LoggerMessage(
         EventIds.VersionKept,
         LogLevel.Error,
-        "{Version} was stopped and goes on serving, since no other version is known here; another one must be published"
+        "{Version} was stopped and keeps serving, since no other version is known here; another one must be published"
     )]
     public static partial void Kept(ILogger log, string version);
 
@@ -40,7 +40,7 @@ internal static partial class StopLog
     [LoggerMessage(
         EventIds.GatewayNotTold,
         LogLevel.Warning,
-        "The gateway did not answer, and so was not told that {Version} is gone for good"
+        "The gateway did not respond, and so was not told that {Version} is permanently stopped"
     )]
     public static partial void GatewayNotTold(ILogger log, string version);
 }

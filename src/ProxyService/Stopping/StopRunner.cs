@@ -41,7 +41,7 @@ internal sealed class StopRunner(
             : throw new RefusalException(
                 ProblemCode.HandoverBlocked,
                 $"'{key.Application}' is being imported, restarted or exported.",
-                "Try again when that has ended."
+                "Try again when that has finished."
             );
 
     /// <summary>Stops a version of an application that has been exported, and keeps its state.</summary>

@@ -89,7 +89,7 @@ internal sealed class MigrateStep(
     private static RefusalException Ended(ReleaseKey key) =>
         new(
             ProblemCode.GuestFailed,
-            $"The guest of {key} ended before clients came to it.",
+            $"The guest of {key} exited before it was promoted.",
             "See the application's log on the node."
         );
 }

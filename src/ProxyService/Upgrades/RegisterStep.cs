@@ -50,7 +50,7 @@ internal sealed class RegisterStep(
         {
             throw new RefusalException(
                 ProblemCode.GuestFailed,
-                $"The guest of {context.Key} ended before it had registered.",
+                $"The guest of {context.Key} exited before it had registered.",
                 "Look at the application's log on the node."
             );
         }

@@ -38,13 +38,13 @@ internal static partial class UpgradeLog
     )]
     public static partial void Queued(ILogger log, string version, double seconds);
 
-    [LoggerMessage(EventIds.UpgradeFailed, LogLevel.Error, "Upgrade to {Version} failed for good: {Reason}")]
+    [LoggerMessage(EventIds.UpgradeFailed, LogLevel.Error, "Upgrade to {Version} failed permanently: {Reason}")]
     public static partial void Failed(ILogger log, string version, string reason);
 
     [LoggerMessage(EventIds.UpgradeCancelled, LogLevel.Information, "Upgrade to {Version} is cancelled: {Reason}")]
     public static partial void Cancelled(ILogger log, string version, string reason);
 
-    [LoggerMessage(EventIds.UpgradeResumed, LogLevel.Information, "Upgrade to {Version} goes on after the daemon's restart")]
+    [LoggerMessage(EventIds.UpgradeResumed, LogLevel.Information, "Upgrade to {Version} resumes after the daemon's restart")]
     public static partial void Resumed(ILogger log, string version);
 
     [LoggerMessage(EventIds.UpgradeCrashed, LogLevel.Error, "Upgrade to {Version} met an unexpected error")]
@@ -64,6 +64,6 @@ internal static partial class UpgradeLog
     )]
     public static partial void PeersBehind(ILogger log, string version, string peers);
 
-    [LoggerMessage(EventIds.GuestEnded, LogLevel.Error, "The guest of {Version} ended by itself: {Reason}")]
+    [LoggerMessage(EventIds.GuestEnded, LogLevel.Error, "The guest of {Version} exited by itself: {Reason}")]
     public static partial void GuestEnded(ILogger log, string version, string reason);
 }

@@ -51,7 +51,7 @@ internal sealed class UpgradeRunner(
             throw new RefusalException(
                 ProblemCode.RolloutInProgress,
                 $"An open rollout of '{key.Application}' does not allow {key.Version} on this node.",
-                "Get-AppRollout shows it. Finish it with Resume-AppRollout, or end it with Stop-AppRollout."
+                "Get-AppRollout shows it. Finish it with Resume-AppRollout, or roll it back with Stop-AppRollout."
             );
         if (source is null && (store.Find(key) is not null || sources.Of(key).Addresses.IsEmpty))
             admission.Check(store.Require(key));
@@ -71,7 +71,7 @@ internal sealed class UpgradeRunner(
                 throw new RefusalException(
                     ProblemCode.VersionAlreadyRunning,
                     $"{key} runs on this node already.",
-                    "Nothing is to be done; stop it first to start it anew."
+                    "Nothing is to be done; stop it first to start it again."
                 );
             if (_runner.Find(key) is { } run)
                 return Hasten(run, source, isolation);
@@ -251,7 +251,7 @@ internal sealed class UpgradeRunner(
             throw new RefusalException(
                 ProblemCode.UpgradeInProgress,
                 $"An upgrade to {key} is under way.",
-                "Wait-AppUpgrade follows it, Sync-AppVersion -Source has it come from another node, Stop-AppUpgrade ends it."
+                "Wait-AppUpgrade follows it, Sync-AppVersion -Source changes its source node, Stop-AppUpgrade cancels it."
             );
         // An upgrade that waits for its next attempt may as well begin it now.
         bool waits = false;

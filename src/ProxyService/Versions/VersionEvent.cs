@@ -74,7 +74,7 @@ internal abstract record VersionEvent
                 mark,
                 request.RemoveState,
                 now + TimeSpan.FromSeconds(request.DrainSeconds),
-                mark is not null ? request.Reason ?? "an operator stopped it for good." : null,
+                mark is not null ? request.Reason ?? "an operator stopped it permanently." : null,
                 now
             )
             {

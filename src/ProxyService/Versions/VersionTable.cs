@@ -50,7 +50,7 @@ internal sealed class VersionTable : IReleaseVerdicts
 
     /// <inheritdoc/>
     public string? ObsoleteReason(ReleaseKey key) =>
-        View.StateOf(key) is { IsMarked: true } state ? state.Reason ?? "it was stopped for good." : null;
+        View.StateOf(key) is { IsMarked: true } state ? state.Reason ?? "it was stopped permanently." : null;
 
     /// <summary>Whether a version was rolled back, and not for good: publishing it again brings it back.</summary>
     public bool IsWithdrawn(ReleaseKey key) => View.StateOf(key).Mark == MarkKind.Withdrawn;
@@ -221,7 +221,7 @@ internal sealed class VersionTable : IReleaseVerdicts
             throw new RefusalException(
                 ProblemCode.RolloutInProgress,
                 $"{key} has this node's clients, because the rollout has not promoted {hold.Version} here.",
-                "Finish the rollout with Invoke-AppUpgrade, or end it with Stop-AppRollout."
+                "Finish the rollout with Invoke-AppUpgrade, or roll it back with Stop-AppRollout."
             );
     }
 

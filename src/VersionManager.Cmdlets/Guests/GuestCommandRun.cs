@@ -115,7 +115,7 @@ internal sealed class GuestCommandRun(string application, Version version, Guest
             throw new NodeException(
                 NodeErrorKind.CommandFailed,
                 node,
-                $"{node}: '{text}' ended with status {end.ExitStatus}. {lastError}".TrimEnd()
+                $"{node}: '{text}' exited with status {end.ExitStatus}. {lastError}".TrimEnd()
             )
             {
                 ExitStatus = end.ExitStatus,

@@ -36,7 +36,7 @@ public sealed class NewVmGuestCommand : VersionActionCmdlet
 
     private protected override string Activity => "Starting guests";
 
-    private protected override string DetachAdvice => "The guests go on starting. See them with Get-VmGuest.";
+    private protected override string DetachAdvice => "The guests are still starting. See them with Get-VmGuest.";
 
     private protected override void ProcessNode(NodeReference node)
     {

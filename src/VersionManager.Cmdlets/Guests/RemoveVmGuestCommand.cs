@@ -30,7 +30,7 @@ public sealed class RemoveVmGuestCommand : VersionActionCmdlet
 
     private protected override string Activity => "Stopping guests";
 
-    private protected override string DetachAdvice => "The guests go on stopping. See them with Get-VmGuest.";
+    private protected override string DetachAdvice => "The guests are still stopping. See them with Get-VmGuest.";
 
     private protected override void ProcessNode(NodeReference node)
     {

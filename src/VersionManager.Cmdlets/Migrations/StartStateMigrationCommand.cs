@@ -39,7 +39,7 @@ public sealed class StartStateMigrationCommand : ApplicationActionCmdlet
     private protected override string Activity => "Migrating state";
 
     private protected override string DetachAdvice =>
-        $"The migrations go on. See them with Get-StateMigration -Application {Application}.";
+        $"The migrations continue. See them with Get-StateMigration -Application {Application}.";
 
     private protected override void ProcessNode(NodeReference node)
     {

@@ -23,7 +23,7 @@ public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
     private protected override string Activity => "Cancelling migrations";
 
     private protected override string DetachAdvice =>
-        $"The migrations go on ending. See them with Get-StateMigration -Application {Application}.";
+        $"The migrations are still being cancelled. See them with Get-StateMigration -Application {Application}.";
 
     private protected override void ProcessNode(NodeReference node)
     {
@@ -34,7 +34,7 @@ public sealed class StopStateMigrationCommand : ApplicationActionCmdlet
             node,
             async (target, output, cancellation) =>
             {
-                output.Progress(target.Name, "Ending the hook");
+                output.Progress(target.Name, "Stopping the hook");
                 await CancelAsync(target, application, cancellation).ConfigureAwait(false);
                 if (
                     await MigrationText.FindAsync(target, application, null, cancellation).ConfigureAwait(false)

@@ -20,7 +20,7 @@ internal static class Describe
             )
                 return;
             output.WriteWarning(
-                $"{node.Name}: it did not answer within {RefreshTimeout.TotalSeconds:0} s. The status shown may be out of date. "
+                $"{node.Name}: it did not respond within {RefreshTimeout.TotalSeconds:0} s. The status shown may be out of date. "
                     + "Test-VmNode says what is wrong with it."
             );
         }

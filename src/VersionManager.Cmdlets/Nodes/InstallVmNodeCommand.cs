@@ -165,7 +165,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
                     + (AllowedOperator is null ? "" : "; replace the operators' keys")
                     + (RequireSignedRecords ? "; require signed records" : "")
                     + (MetricsListen is null ? "" : $"; set its metrics listener to {MetricsListen}")
-                    + (FleetKey is null ? "" : "; let it speak only with nodes of the fleet")
+                    + (FleetKey is null ? "" : "; let it accept only nodes of the fleet")
                     + (setup.Settings?.AdvertisedAddress is { } advertised ? $"; set its advertised address to {advertised}" : "")
                     + CoordinatorAction
             )

@@ -89,15 +89,15 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
             false,
             required
                 ? "only releases of trusted publishers run"
-                : "the node runs any release, also one that nobody signed. Install-VmNode -AllowedSigner changes that"
+                : "the node runs any release, even an unsigned one. Install-VmNode -AllowedSigner changes that"
         );
         yield return new NodeCheck(
             node.Name,
             "FleetKey",
             node.FleetKeys.Count > 0 && node.KeylessNodes.Count == 0,
             false,
-            node.FleetKeys.Count == 0 ? "its daemon speaks with every host. Install-VmNode -FleetKey changes that"
-                : node.KeylessNodes.Count == 0 ? $"its daemon speaks only with nodes of the fleet {node.FleetKeys[0]}"
+            node.FleetKeys.Count == 0 ? "its daemon accepts any host as a peer. Install-VmNode -FleetKey changes that"
+                : node.KeylessNodes.Count == 0 ? $"its daemon accepts only nodes of the fleet {node.FleetKeys[0]}"
                 : $"nodes without the fleet key are still accepted: {string.Join(", ", node.KeylessNodes)}. "
                     + "Install-VmNode -FleetKey gives it to them"
         );

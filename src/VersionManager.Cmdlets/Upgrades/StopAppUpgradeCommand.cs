@@ -22,22 +22,22 @@ public sealed class StopAppUpgradeCommand : VersionActionCmdlet
     [Parameter]
     public SwitchParameter Force { get; set; }
 
-    private protected override string Activity => "Ending upgrades";
+    private protected override string Activity => "Cancelling upgrades";
 
     private protected override string DetachAdvice =>
-        $"The upgrades go on ending. See them with Get-AppUpgrade -Application {Application}.";
+        $"The upgrades are still being cancelled. See them with Get-AppUpgrade -Application {Application}.";
 
     private protected override void ProcessNode(NodeReference node)
     {
         string application = Application;
         Version version = Version;
-        if (!Confirmed(node.Name, $"End the upgrade to {application} {version}", Force))
+        if (!Confirmed(node.Name, $"Cancel the upgrade to {application} {version}", Force))
             return;
         Enqueue(
             node,
             async (target, output, cancellation) =>
             {
-                output.Progress(target.Name, "Ending the upgrade");
+                output.Progress(target.Name, "Cancelling the upgrade");
                 await target.Client.CancelUpgradeAsync(application, version, cancellation).ConfigureAwait(false);
                 var upgrades = await UpgradeFollower.ListAsync(target, application, version, cancellation).ConfigureAwait(false);
                 foreach (AppUpgrade upgrade in upgrades)

@@ -42,7 +42,7 @@ public sealed class WaitAppUpgradeCommand : NodeQueryCmdlet
     private protected override bool Waits => true;
 
     private protected override string DetachAdvice =>
-        $"The upgrades go on. See them with Get-AppUpgrade, or wait again with Wait-AppUpgrade{(Application is null ? "" : " -Application " + Application)}{(Version is null ? "" : " -Version " + Version)}.";
+        $"The upgrades continue. See them with Get-AppUpgrade, or wait again with Wait-AppUpgrade{(Application is null ? "" : " -Application " + Application)}{(Version is null ? "" : " -Version " + Version)}.";
 
     private protected override void ProcessNode(NodeReference node)
     {

@@ -18,8 +18,8 @@ public sealed partial class NewAppReleaseCommand
     [NumberTransformation]
     public int? StartupTimeoutSec { get; set; }
 
-    /// <summary>How long the application may take to exit before it is killed, in seconds, 0 to 3600. The default is the node's
-    /// stopGraceSeconds.</summary>
+    /// <summary>How long the application may take to exit before it is killed, in seconds, 0 to 3600. The default is the
+    /// recipe's, or 30 with -Worker, or else the node's stopGraceSeconds.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateRange(0, ReleaseChecks.LongestTimeoutSeconds)]
     [NumberTransformation]
@@ -41,8 +41,8 @@ public sealed partial class NewAppReleaseCommand
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public MigrationStart MigrationStart { get; set; }
 
-    /// <summary>How long one attempt of the migration may take, in seconds, up to a week. The default is the node's
-    /// migrationTimeoutSeconds, initially six hours.</summary>
+    /// <summary>How long one attempt of the migration may take, in seconds, up to a week. The default is the recipe's, or the
+    /// node's migrationTimeoutSeconds, initially six hours.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     [ValidateRange(1, ReleaseMigration.LongestTimeoutSeconds)]
     [NumberTransformation]

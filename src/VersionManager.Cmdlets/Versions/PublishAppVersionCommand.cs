@@ -58,7 +58,7 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
 
     private protected override string DetachAdvice =>
         Shadow
-            ? "Shadows that have started go on, except those of a cluster. See them with Get-AppShadow."
+            ? "Shadows that have started keep running, except those of a cluster. See them with Get-AppShadow."
             : "Nodes keep what was sent. Run Publish-AppVersion again to send the rest; "
                 + "see nodes that have it all with Get-AppUpgrade.";
 

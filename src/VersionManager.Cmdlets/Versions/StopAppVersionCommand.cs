@@ -84,7 +84,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
 
     private protected override string? DetachAdvice =>
         _telling
-            ? $"The version goes on stopping. See it with Get-AppVersion -Application {Application} -Version {Version}."
+            ? $"The version is still stopping. See it with Get-AppVersion -Application {Application} -Version {Version}."
             : null;
 
     private StopVersionRequest Request => new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration);

@@ -35,7 +35,7 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
     private protected override string Activity => "Telling nodes of a version";
 
     private protected override string DetachAdvice =>
-        $"Nodes that were told go on. See them with Get-AppUpgrade -Application {Application}.";
+        $"Nodes that got the request continue. See them with Get-AppUpgrade -Application {Application}.";
 
     private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
 

@@ -114,7 +114,7 @@ public static class GatewayChecks
             if (ReleaseRules.Port(text, out ManagedPort port) is { } fault)
                 return fault;
             if (isHttp && port.Protocol != TransportProtocol.Tcp)
-                return $"{text} is not where HTTP is spoken. Write tcp/PORT, such as \"tcp/8080\".";
+                return $"{text} is not a TCP port. Write tcp/PORT, such as \"tcp/8080\".";
             if (ports.Contains(text))
                 return $"{text} is a managed port of the release, which belongs to its guests. Choose another port for clients.";
         }

@@ -72,10 +72,10 @@ internal sealed class TreeChecks(ReleaseManifest manifest)
         foreach (string parent in TreeIndex.ParentsOf(path))
         {
             if (_tree.Files.ContainsKey(parent))
-                return $"'{path}' lies in '{parent}', which is a file itself. Remove one of them.";
+                return $"'{path}' is inside '{parent}', which is a file itself. Remove one of them.";
             // The daemon relies on this rule: it would otherwise write through the link, as root on the host.
             if (_tree.Links.ContainsKey(parent))
-                return $"'{path}' lies in '{parent}', which is a symbolic link. List it under its real path.";
+                return $"'{path}' is inside '{parent}', which is a symbolic link. List it under its real path.";
         }
         return null;
     }

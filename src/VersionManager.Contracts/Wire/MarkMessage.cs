@@ -75,7 +75,7 @@ public sealed record MarkMessage(ulong Maximal, IReadOnlyList<VersionMark> Marks
     {
         IReadOnlyList<VersionMark> marks = Format > 1 ? Marks : [.. Marks.Where(mark => mark.Kind == MarkKind.Obsolete)];
         if (marks.Count > MaximalCount)
-            throw new InvalidOperationException($"An application has at most {MaximalCount} marks.");
+            throw new InvalidOperationException($"An application has at most {MaximalCount} tombstones.");
         byte[] buffer = new byte[
             HeadLength
                 + WritesLength

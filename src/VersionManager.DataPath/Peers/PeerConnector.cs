@@ -29,7 +29,7 @@ public sealed class PeerConnector(
     /// <param name="purpose">What the stream is for, such as <c>sync</c>.</param>
     /// <param name="application">The application that it is about; null for none.</param>
     /// <param name="version">The version that it is about; null for none.</param>
-    /// <param name="cancellation">Gives up; there is no other limit of time.</param>
+    /// <param name="cancellation">Cancels the operation; there is no other limit of time.</param>
     /// <param name="connectWithin">How long the host may take to accept the connection; null for no limit.</param>
     /// <exception cref="PeerConnectException">The peer is not reached, does not speak the protocol, is no node of this fleet, or
     /// refuses; the message says which.</exception>
@@ -139,7 +139,7 @@ public sealed class PeerConnector(
         catch (IOException error) when (error is not PeerConnectException)
         {
             socket.Dispose();
-            throw new PeerConnectException($"{node} ended the connection to port {overlayPort}: {error.Message}", error);
+            throw new PeerConnectException($"{node} closed the connection to port {overlayPort}: {error.Message}", error);
         }
         catch
         {
@@ -151,7 +151,7 @@ public sealed class PeerConnector(
     private void Check(IPAddress node, ReceivedHeader received, string what)
     {
         if (received.Result != HeaderResult.Complete)
-            throw new PeerConnectException($"{node} does not answer as a node on port {overlayPort}: {received.Result}.")
+            throw new PeerConnectException($"{node} does not respond as a node on port {overlayPort}: {received.Result}.")
             {
                 Found = received.Result == HeaderResult.Incomplete ? PeerState.Unknown : PeerState.Unmanaged,
             };

@@ -88,7 +88,7 @@ internal sealed class NodeConnection : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw Lost(new TimeoutException("the node does not answer any more"));
+            throw Lost(new TimeoutException("the node does not respond any more"));
         }
         finally
         {
@@ -121,7 +121,7 @@ internal sealed class NodeConnection : IDisposable
         async Task<Exception> ExplainAsync(SshExecStream stream, CancellationToken ending)
         {
             if (!IsConnected || !stream.Client.IsConnected)
-                return Lost(new EndOfStreamException("it ended while a program was starting"));
+                return Lost(new EndOfStreamException("it closed while a program was starting"));
             (int status, string error) = await stream.EndAsync(ending).ConfigureAwait(false);
             return stream.HasBegun ? whenSilent(new RemoteResult(status, "", error)) : Refused(stream, status, error);
         }

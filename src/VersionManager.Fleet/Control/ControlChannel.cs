@@ -75,7 +75,7 @@ internal sealed class ControlChannel : IDisposable
             ? _connection.Lost(cause)
             : NodeErrorKind.ConnectionLost.At(
                 _connection.Name,
-                "the daemon ended the connection before it answered. It may have been restarted: try again, and look at its log if it happens twice.",
+                "the daemon closed the connection before it responded. It may have been restarted: try again, and look at its log if it happens twice.",
                 cause
             );
 
@@ -112,7 +112,7 @@ internal sealed class ControlChannel : IDisposable
             ),
             _ => NodeErrorKind.DaemonNotRunning.At(
                 name,
-                $"the daemon does not answer ({(ended.ExitStatus == 0 ? "it accepted the connection and ended it" : ended.Reason)}). Start it again with Install-VmNode; its log on the node says why it ended."
+                $"the daemon does not respond ({(ended.ExitStatus == 0 ? "it accepted the connection and closed it" : ended.Reason)}). Start it again with Install-VmNode; its log on the node says why it exited."
             ),
         };
     }

@@ -100,7 +100,7 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     private NodeException Late(HttpRequestMessage request, TimeSpan deadline, Exception error) =>
         NodeErrorKind.TimedOut.At(
             connection.Name,
-            $"the daemon did not answer {Describe(request)} in {deadline.TotalSeconds:0} s. "
+            $"the daemon did not respond to {Describe(request)} in {deadline.TotalSeconds:0} s. "
                 + "Look at its log on the node; Install-VmNode restarts it.",
             error
         );
@@ -112,13 +112,13 @@ internal sealed partial class NodeClient(NodeConnection connection) : IDisposabl
     {
         try
         {
-            return ResponseJson.Parse(body, type) ?? throw new JsonException("the answer is empty");
+            return ResponseJson.Parse(body, type) ?? throw new JsonException("the response is empty");
         }
         catch (JsonException error)
         {
             throw NodeErrorKind.ProtocolError.At(
                 connection.Name,
-                $"this module does not understand the daemon's answer ({error.Message}). Install-VmNode updates the daemon to the module's version.",
+                $"this module does not understand the daemon's response ({error.Message}). Install-VmNode updates the daemon to the module's version.",
                 error
             );
         }

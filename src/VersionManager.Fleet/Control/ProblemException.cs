@@ -8,7 +8,7 @@ public sealed class ProblemException : Exception
 {
     /// <summary>An exception for the daemon's problem.</summary>
     /// <param name="node">The node's name.</param>
-    /// <param name="problem">The daemon's answer.</param>
+    /// <param name="problem">The daemon's response.</param>
     public ProblemException(string node, Problem problem)
         : base(Describe(node, problem))
     {
@@ -19,7 +19,7 @@ public sealed class ProblemException : Exception
     /// <summary>The node's name.</summary>
     public string Node { get; }
 
-    /// <summary>The daemon's answer.</summary>
+    /// <summary>The daemon's response.</summary>
     public Problem Problem { get; }
 
     /// <summary>The kind of refusal.</summary>

@@ -7,10 +7,10 @@ public enum NodeErrorKind
     /// <summary>The name does not resolve to an address.</summary>
     UnknownHost,
 
-    /// <summary>No SSH server answers at the address and port.</summary>
+    /// <summary>No SSH server responds at the address and port.</summary>
     HostUnreachable,
 
-    /// <summary>The node did not answer in time.</summary>
+    /// <summary>The node did not respond in time.</summary>
     TimedOut,
 
     /// <summary>No known_hosts file has a key of the host.</summary>
@@ -37,7 +37,7 @@ public enum NodeErrorKind
     /// <summary>There is no daemon on the node.</summary>
     DaemonNotInstalled,
 
-    /// <summary>The daemon is on the node but does not answer.</summary>
+    /// <summary>The daemon is on the node but does not respond.</summary>
     DaemonNotRunning,
 
     /// <summary>The user may not do this on the node.</summary>
@@ -58,7 +58,7 @@ public enum NodeErrorKind
     /// <summary>A command of the removal failed on the node.</summary>
     UninstallFailed,
 
-    /// <summary>A command in a guest ended with another exit status than 0.</summary>
+    /// <summary>A command in a guest exited with a non-zero status.</summary>
     CommandFailed,
 
     /// <summary>An upgrade ended without the node running the version.</summary>
@@ -82,7 +82,7 @@ public enum NodeErrorKind
     /// <summary>Many nodes run any release, also one that nobody signed.</summary>
     FleetUnsigned,
 
-    /// <summary>The daemon's answer does not follow the control API's protocol.</summary>
+    /// <summary>The daemon's response does not follow the control API's protocol.</summary>
     ProtocolError,
 
     /// <summary>The node's daemon is too old for the requested feature.</summary>
@@ -139,7 +139,7 @@ public enum NodeErrorKind
     /// <summary>Different hosts are listed under one name.</summary>
     DuplicateNodeName,
 
-    /// <summary>A shadow did not become ready, or ended while it was in use.</summary>
+    /// <summary>A shadow did not become ready, or stopped while it was in use.</summary>
     ShadowFailed,
 
     /// <summary>A shadow's cleanup hook keeps failing.</summary>

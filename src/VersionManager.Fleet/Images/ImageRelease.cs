@@ -40,7 +40,7 @@ internal sealed class ImageRelease
     /// <param name="given">What the operator says, which goes before what the image says.</param>
     /// <param name="user">The user whom the operator names; null for the image's own.</param>
     /// <param name="progress">Gets how much of the root is written, from 0 to 1.</param>
-    /// <param name="cancellation">Gives up; the folder is as before.</param>
+    /// <param name="cancellation">Cancels the operation; the folder is as before.</param>
     /// <param name="architecture">The architecture of the nodes; null for amd64.</param>
     /// <exception cref="ReleaseException">The image cannot be used; the folder is as before.</exception>
     public static ImageRelease Write(

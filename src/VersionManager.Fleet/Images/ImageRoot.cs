@@ -51,7 +51,7 @@ internal sealed class ImageRoot
     /// <summary>Writes the root as a tar archive, the same for the same image.</summary>
     /// <param name="target">The archive's file.</param>
     /// <param name="progress">Gets the number of layers that are written.</param>
-    /// <param name="cancellation">Gives up, with the file half written.</param>
+    /// <param name="cancellation">Cancels the operation, with the file half written.</param>
     public void Write(string target, Action<int> progress, CancellationToken cancellation)
     {
         (string Path, ImageFile File)[] all = [.. _tree.List().Where(item => !IsDevice(item.Path, item.File.Entry))];

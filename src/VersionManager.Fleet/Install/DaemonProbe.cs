@@ -24,7 +24,7 @@ internal sealed class DaemonProbe(VmNode node, DaemonService service)
                 string log = await service.LogTailAsync(cancellation).ConfigureAwait(false);
                 throw NodeErrorKind.InstallFailed.At(
                     node.Name,
-                    $"the daemon was started but does not answer after {waited.Elapsed.TotalSeconds:0} s. "
+                    $"the daemon was started but does not respond after {waited.Elapsed.TotalSeconds:0} s. "
                         + $"Its log ends with: {(log.Length > 0 ? log : "(nothing)")}"
                 );
             }

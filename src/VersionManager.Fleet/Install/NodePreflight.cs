@@ -26,10 +26,10 @@ internal static class NodePreflight
                 facts.Overlap is null,
                 true,
                 facts.Overlap is string overlap
-                    ? $"the host has a route to {overlap}, and the addresses of its guests lie there: remove the route or make it narrower"
+                    ? $"the host has a route to {overlap}, which overlaps the addresses of its guests: remove the route or make it narrower"
                     : "the private addresses of guests are free"
             ),
-            new(node, "Supervisor", true, false, facts.HasSystemd ? "systemd" : "none: nothing restarts the daemon if it ends"),
+            new(node, "Supervisor", true, false, facts.HasSystemd ? "systemd" : "none: nothing restarts the daemon if it exits"),
             .. NodeTool.All.Select(tool => CheckTool(node, facts, tool)),
         ];
 

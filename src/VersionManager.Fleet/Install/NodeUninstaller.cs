@@ -93,7 +93,7 @@ internal sealed class NodeUninstaller(VmNode node)
             )
                 throw NodeErrorKind.UninstallFailed.At(
                     node.Name,
-                    $"{open.Application} is being imported, restarted or exported. Try again when that has ended."
+                    $"{open.Application} is being imported, restarted or exported. Try again when that has finished."
                 );
             IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
             await Task.WhenAll(guests.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);

@@ -23,7 +23,7 @@ public sealed record AppUpgrade : UpgradeInfo
     /// <summary>The total time of the steps.</summary>
     public TimeSpan Duration => TimeSpan.FromMilliseconds(Steps.Sum(s => s.Milliseconds));
 
-    /// <summary>Whether the upgrade has ended.</summary>
+    /// <summary>Whether the upgrade has finished.</summary>
     public bool IsOver => State is UpgradeState.Succeeded or UpgradeState.Failed or UpgradeState.Cancelled;
 
     /// <summary>Whether the version runs, and its cutover waits for the operator or for another member.</summary>

@@ -32,8 +32,8 @@ internal sealed class Publication(ReleaseFolder folder, FleetWork work)
         if (unsigned <= MostUnsigned)
             return true;
         string message =
-            $"Nothing was published: {unsigned} nodes run any release that reaches them, also one of a stranger. "
-            + "Name the publishers whom they shall trust with Install-VmNode -AllowedSigner, or use -Force.";
+            $"Nothing was published: {unsigned} nodes run any release that reaches them, even an unsigned one. "
+            + "Name the trusted publishers with Install-VmNode -AllowedSigner, or use -Force.";
         work.Fail(new NodeException(NodeErrorKind.FleetUnsigned, string.Join<NodeReference>(", ", nodes), message), null);
         return false;
     }

@@ -97,7 +97,7 @@ internal sealed record FleetWork(IWorkOutput Output, int Throttle, CancellationT
         {
             throw NodeErrorKind.TimedOut.At(
                 node.Name,
-                $"it did not answer within {Timeout.TotalSeconds:0} s. Run the command again when it responds.",
+                $"it did not respond within {Timeout.TotalSeconds:0} s. Run the command again when it responds.",
                 error
             );
         }

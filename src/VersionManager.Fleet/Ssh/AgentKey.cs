@@ -34,7 +34,7 @@ internal sealed class AgentKey(HostAlgorithm key, string comment, List<string> n
         }
         catch (Exception error) when (IsAgentFailure(error))
         {
-            notes.Add($"the agent at {socket} did not answer ({error.Message})");
+            notes.Add($"the agent at {socket} did not respond ({error.Message})");
             return [];
         }
     }

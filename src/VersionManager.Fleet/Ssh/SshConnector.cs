@@ -87,7 +87,7 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
     private NodeException NoWay(string said, Exception error) =>
         Failure(
             NodeErrorKind.HostUnreachable,
-            $"there is no way to {settings.HostName} port {settings.Port} by ssh_config's ProxyJump or ProxyCommand: {said}. "
+            $"cannot reach {settings.HostName} port {settings.Port} through ssh_config's ProxyJump or ProxyCommand: {said}. "
                 + $"Try it with 'ssh {settings.Alias}', which must connect without asking anything.",
             error
         );
@@ -112,7 +112,7 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
                 ),
                 SshOperationTimeoutException or TimeoutException or SocketException { SocketErrorCode: SocketError.TimedOut } => (
                     NodeErrorKind.TimedOut,
-                    $"{where} did not answer in {settings.ConnectTimeout.TotalSeconds:0} s. "
+                    $"{where} did not respond in {settings.ConnectTimeout.TotalSeconds:0} s. "
                         + $"Check that the host is up and that no firewall drops port {settings.Port}."
                 ),
                 SocketException socket => (
@@ -137,7 +137,7 @@ internal sealed class SshConnector(SshHostSettings settings, SshCredential crede
         string unheeded =
             settings.UndecidedSections.Count == 0
                 ? ""
-                : $" What ssh_config says at {string.Join(" and ", settings.UndecidedSections)} was not heeded, "
+                : $" What ssh_config says at {string.Join(" and ", settings.UndecidedSections)} was ignored, "
                     + "since only ssh can tell whether it applies.";
         string rejected = settings.OpenSshError is { } said ? $" 'ssh -G' failed, so the built-in reader was used: {said}" : "";
         return kind.At(settings.Alias, $"{message}{unheeded}{rejected}", error);

@@ -89,7 +89,7 @@ internal sealed class VersionStop(
                 throw NodeErrorKind.TimedOut.At(
                     node.Name,
                     $"{application} {version} did not stop in {limit.TotalSeconds:0} s. "
-                        + "It goes on stopping: see it with Get-AppVersion; the daemon's log says what it waits for."
+                        + "It is still stopping: see it with Get-AppVersion; the daemon's log says what it waits for."
                 );
             }
             else if (sinceUsage.Elapsed >= UsageInterval)

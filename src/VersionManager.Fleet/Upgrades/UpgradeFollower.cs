@@ -60,7 +60,7 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
                 : $"{node.Name}: the upgrade{Name(open.Application, open.Version)} is not over "
                     + $"after {limit.TotalSeconds:0} s: it is {open.State} at {open.Step}"
                     + (open.Reason is null ? "" : $" ({open.Reason})")
-                    + ". The upgrade goes on: see it with Get-AppUpgrade, or wait again with Wait-AppUpgrade."
+                    + ". The upgrade continues: see it with Get-AppUpgrade, or wait again with Wait-AppUpgrade."
         );
 
         async Task<bool> IsOverAsync(CancellationToken late) =>
@@ -77,7 +77,7 @@ internal sealed class UpgradeFollower(VmNode node, IWorkOutput output)
             throw NodeErrorKind.TimedOut.At(
                 node.Name,
                 $"{application} {version} does not run after {limit.TotalSeconds:0} s. "
-                    + "The upgrade goes on: see it with Get-AppUpgrade."
+                    + "The upgrade continues: see it with Get-AppUpgrade."
             );
         }
         if (_last.LastOrDefault(IsHalted) is { AwaitsCutover: false } halted)

@@ -97,6 +97,6 @@ internal static class DaemonClient
         string[] first = end < 0 ? [] : Encoding.ASCII.GetString(answer, 0, end).Split("\r\n")[0].Split(' ');
         return first.Length > 1 && int.TryParse(first[1], NumberStyles.None, CultureInfo.InvariantCulture, out int status)
             ? new DaemonAnswer(status, answer[(end + 4)..])
-            : throw new IOException("The daemon's answer is not HTTP.");
+            : throw new IOException("The daemon's response is not HTTP.");
     }
 }

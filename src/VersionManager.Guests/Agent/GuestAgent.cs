@@ -308,7 +308,7 @@ internal sealed class GuestAgent : IDisposable
                 application.Tree.Kill();
         }
         _worker?.WaitForExit();
-        _log.Say(killed ? "The application was killed: it did not end in time." : "The guest was stopped.");
+        _log.Say(killed ? "The application was killed: it did not exit in time." : "The guest was stopped.");
         return CommandResult.Done with { TimedOut = killed };
     }
 

@@ -152,7 +152,7 @@ internal sealed class NamedCommand(AgentProcesses processes, GuestCommand comman
         lock (_turn)
         {
             if (_ending)
-                return CommandResult.NotDone("It was ended before it had begun.");
+                return CommandResult.NotDone("It was cancelled before it had started.");
             process = processes.Start(command.Arguments, command.Environment, pipes);
             _tree = process.Tree;
         }

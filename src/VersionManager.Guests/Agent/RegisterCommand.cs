@@ -14,7 +14,7 @@ public static class RegisterCommand
     /// <param name="ports">Such as <c>tcp/7000</c>.</param>
     /// <param name="unregister">Whether to unregister the ports.</param>
     /// <param name="errors">Gets a line for each refusal.</param>
-    /// <param name="cancellation">Gives up between two ports.</param>
+    /// <param name="cancellation">Cancels the operation between two ports.</param>
     /// <returns>0 when all went well; 1 when the daemon refused one; 2 when a port is malformed, and then none was
     /// sent.</returns>
     public static async Task<int> RunAsync(
@@ -63,7 +63,7 @@ public static class RegisterCommand
         }
         catch (Exception error) when (error is SocketException or IOException or JsonException)
         {
-            return $"the daemon does not answer at {WellKnown.DaemonAddress}: {error.Message} Run this in a guest, while its node's daemon runs.";
+            return $"the daemon does not respond at {WellKnown.DaemonAddress}: {error.Message} Run this in a guest, while its node's daemon runs.";
         }
     }
 }

@@ -13,7 +13,7 @@ internal sealed class StreamedCommands
         lock (_running)
         {
             if (number < _killedBefore)
-                throw new InvalidOperationException("A cutover ended the command before it had started.");
+                throw new InvalidOperationException("A cutover cancelled the command before it had started.");
             ChildProcess process = start();
             _running.Add(process);
             return process;

@@ -11,5 +11,5 @@ internal static class MissedEnd
     public static string ReasonOf(Guest guest, bool ranUntilNow, string address) =>
         ranUntilNow ? $"The host had the address {guest.Record.Address}, and has {address} now."
         : guest.Record.Process?.IsOfEarlierBoot() == true ? "The host was restarted."
-        : $"It ended while no daemon ran to see why; the end of its log may say. {guest.LastOutput()}";
+        : $"It exited while no daemon ran; the end of its log may say why. {guest.LastOutput()}";
 }

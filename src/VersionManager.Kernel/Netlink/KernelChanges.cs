@@ -87,7 +87,7 @@ public sealed class KernelChanges : IDisposable
         private static void Check(bool succeeded)
         {
             if (!succeeded)
-                throw new Win32Exception(LibC.Error, "The kernel does not tell of changes to its rules and routes.");
+                throw new Win32Exception(LibC.Error, "The kernel does not report changes to its rules and routes.");
         }
     }
 }

@@ -66,7 +66,7 @@ public sealed unsafe class LoggedPackets : IDisposable
                 .. Attribute(threshold, [0, 0, 0, 1]),
             ];
             if (SendOn(Descriptor, Configure, settings) is not 0 and var error)
-                throw new Win32Exception(error, "The kernel does not tell of logged packets.");
+                throw new Win32Exception(error, "The kernel does not report logged packets.");
         }
 
         internal override void Ready(int events)

@@ -4,10 +4,10 @@ namespace VersionManager.Kernel.Tools;
 public sealed class ToolException : Exception
 {
     internal ToolException(string commandLine, ToolResult result)
-        : base($"'{commandLine}' ended with status {result.ExitCode}: {Said(result)}") => Result = result;
+        : base($"'{commandLine}' exited with status {result.ExitCode}: {Said(result)}") => Result = result;
 
     internal ToolException(string commandLine, TimeSpan timeout)
-        : base($"'{commandLine}' took longer than {timeout.TotalSeconds:0.###} s and was ended.") => TimedOut = true;
+        : base($"'{commandLine}' took longer than {timeout.TotalSeconds:0.###} s and was killed.") => TimedOut = true;
 
     /// <summary>How the tool ended; null where it was killed for taking too long.</summary>
     public ToolResult? Result { get; }

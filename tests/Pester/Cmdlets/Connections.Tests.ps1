@@ -118,7 +118,7 @@ Describe 'Connect-VmNode' -Tag Unit {
             $null = Wait-Until { $silent.Pending() } -Because 'the first attempt has begun'
 
             (Connect-VmNode @access -ErrorAction Stop).IsConnected | Should -BeTrue
-            "$($first.Result().Errors)" | Should -BeLike '*did not answer in 3 s*'
+            "$($first.Result().Errors)" | Should -BeLike '*did not respond in 3 s*'
         }
         finally { $silent.Stop() }
     }
@@ -177,7 +177,7 @@ Describe 'Get-VmNode' -Tag Unit {
 
         $clock.Elapsed.TotalSeconds | Should -BeLessThan 60
         $result.Output.Name | Should -Be ($bare.name, $node.name | Sort-Object)
-        $result.Warnings | Should -BeLike "$($node.name): it did not answer*"
+        $result.Warnings | Should -BeLike "$($node.name): it did not respond*"
         Reset-FakeNode $node
     }
 

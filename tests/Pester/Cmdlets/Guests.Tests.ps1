@@ -126,7 +126,7 @@ Describe 'Invoke-VmGuest' -Tag Unit {
             Invoke-VmGuest web 1.0 ./ctl get x -Node $name 6>$null
         }
         $fault.Exception.ExitStatus | Should -Be 3
-        "$fault" | Should -BeLike "*'./ctl get x' ended with status 3. no such key"
+        "$fault" | Should -BeLike "*'./ctl get x' exited with status 3. no such key"
     }
 
     It 'says that a command took too long' {

@@ -167,7 +167,7 @@ Describe 'Test-VmNode' -Tag Unit {
         ($checks | Where-Object Check -EQ libssl).Detail | Should -Exist
         $checks[-3].Passed | Should -BeTrue
         $checks[-2].Detail | Should -BeLike '*runs any release*'
-        $checks[-1].Detail | Should -BeLike '*speaks with every host*'
+        $checks[-1].Detail | Should -BeLike '*accepts any host as a peer*'
     }
 
     It 'fails for a daemon of another architecture, which Install-VmNode then refuses' {

@@ -23,7 +23,7 @@ Describe 'A testbed' -Tag Recipes {
         }
 
         { Use-VmTestbed $script -Name $name -Nodes 2 -LogPath "$TestDrive/logs" } |
-            Should -Throw "*on $name-n2 ended with status 3: no luck" -ErrorId CommandFailed
+            Should -Throw "*on $name-n2 exited with status 3: no luck" -ErrorId CommandFailed
 
         Get-Leftover | Should -BeNullOrEmpty
         Get-Content "$TestDrive/logs/$name/n*/var/log/own.log" | Should -Be "$name-n1", "$name-n2"

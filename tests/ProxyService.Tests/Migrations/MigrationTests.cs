@@ -94,7 +94,7 @@ public sealed class MigrationTests
 
         MigrationInfo waiting = await node.MigrationAsync(MigrationState.Waiting);
         Assert.Equal(2, waiting.Attempt);
-        Assert.Equal("The migrate hook of router 2.0 ended with status 1: no space left", waiting.Reason);
+        Assert.Equal("The migrate hook of router 2.0 exited with status 1: no space left", waiting.Reason);
         Assert.True(node.Version(One.Key)!.IsDefault);
         Assert.Equal(AppVersionState.Running, node.Version(Two.Key)!.State);
         MigrationInfo done = await node.MigrationAsync(MigrationState.Succeeded);
@@ -124,7 +124,7 @@ public sealed class MigrationTests
         MigrationInfo failed = await node.MigrationAsync(MigrationState.Failed);
         Assert.Equal(5, failed.Attempt);
         Assert.StartsWith(
-            $"The {hook} hook of router 2.0 ended with status 1: 7 blocks are missing",
+            $"The {hook} hook of router 2.0 exited with status 1: 7 blocks are missing",
             failed.Reason,
             StringComparison.Ordinal
         );

@@ -118,7 +118,7 @@ public sealed class SyncTests
         huge.WriteTo(node.Peer);
         await node.SendAsync("POST", "/v1/upgrades", """{"application":"router","version":"2.0","source":"10.0.0.2"}""");
         UpgradeInfo upgrade = await node.UpgradeAsync(Two.Key, UpgradeState.Waiting);
-        Assert.Contains("has room for", upgrade.Reason, StringComparison.Ordinal);
+        Assert.Contains("MB available", upgrade.Reason, StringComparison.Ordinal);
         Assert.Equal(ProblemCode.DiskFull, node.Upgrades.Find(Two.Key)!.Failure);
     }
 

@@ -80,7 +80,7 @@ public sealed class StopMigrationTests
         broken = false;
         await StopAsync(node);
         await ObsoleteAsync(node);
-        Assert.Equal("an operator stopped it for good.", node.Version(One.Key)!.Reason);
+        Assert.Equal("an operator stopped it permanently.", node.Version(One.Key)!.Reason);
     }
 
     [Theory]

@@ -69,7 +69,7 @@ public class GatewaySectionTests
     [InlineData("""[]""", "gateway: is a list")]
     [InlineData("""{"upstream":1}""", "gateway.listen: is missing")]
     [InlineData("""{"listen":"tcp/8080"}""", "gateway.upstream: is missing")]
-    [InlineData("""{"listen":"udp/8080","upstream":1}""", "gateway.listen: udp/8080 is not where HTTP is spoken")]
+    [InlineData("""{"listen":"udp/8080","upstream":1}""", "gateway.listen: udp/8080 is not a TCP port")]
     [InlineData("""{"listen":"8080","upstream":1}""", "gateway.listen: '8080' is not a port")]
     [InlineData("""{"listen":"tcp/8080","upstream":70000}""", "gateway.upstream: 70000 is not a port")]
     [InlineData("""{"listen":"tcp/8080","upstream":"1"}""", "gateway.upstream: is a string")]

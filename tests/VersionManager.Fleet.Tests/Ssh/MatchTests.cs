@@ -83,7 +83,7 @@ public sealed class MatchTests : IDisposable
             )
         );
 
-        Assert.Contains($" at {config}:2 was not heeded", error.Message, StringComparison.Ordinal);
+        Assert.Contains($" at {config}:2 was ignored", error.Message, StringComparison.Ordinal);
         Assert.Contains("nosuchkeyword", error.Message, StringComparison.Ordinal);
     }
 

@@ -71,7 +71,7 @@ internal sealed class FollowHook(
             throw new RefusalException(
                 ProblemCode.HookFailed,
                 new HookWording(
-                    $"The follow hook of {key} did not end the replication to {predecessor}. It exited with status"
+                    $"The follow hook of {key} did not stop the replication to {predecessor}. It exited with status"
                 ).Of(result)
             );
     }

@@ -151,7 +151,7 @@ internal sealed class MarkExchange(MarkTable table, MarkConnect connect, TimePro
         catch (OperationCanceledException)
         {
             if (!_stopping.IsCancellationRequested)
-                MarkLog.NotExchanged(log, peer.ToString(), application, "it did not answer in time.");
+                MarkLog.NotExchanged(log, peer.ToString(), application, "it did not respond in time.");
         }
         catch (Exception e)
         {

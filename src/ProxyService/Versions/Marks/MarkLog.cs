@@ -13,38 +13,42 @@ internal static partial class MarkLog
     [LoggerMessage(
         EventIds.MarksLifted,
         LogLevel.Information,
-        "Node {Peer} says that these versions of {Application} were published anew: {Versions}"
+        "Node {Peer} says that these versions of {Application} were published again: {Versions}"
     )]
     public static partial void Lifted(ILogger log, string peer, string application, string versions);
 
     [LoggerMessage(
         EventIds.MarksNotExchanged,
         LogLevel.Information,
-        "Marks of {Application} were not exchanged with node {Peer}: {Reason}"
+        "Tombstones of {Application} were not exchanged with node {Peer}: {Reason}"
     )]
     public static partial void NotExchanged(ILogger log, string peer, string application, string reason);
 
     [LoggerMessage(
         EventIds.MarksMalformed,
         LogLevel.Warning,
-        "Node {Peer} sent marks of {Application} that cannot be read; none was accepted"
+        "Node {Peer} sent tombstones of {Application} that cannot be read; none was accepted"
     )]
     public static partial void Malformed(ILogger log, string peer, string application);
 
     [LoggerMessage(
         EventIds.MarksFull,
         LogLevel.Error,
-        "There are {Count} marks of {Application}, and no more are kept: node {Peer} knows further ones"
+        "There are {Count} tombstones of {Application}, and no more are kept: node {Peer} knows further ones"
     )]
     public static partial void Full(ILogger log, int count, string application, string peer);
 
     [LoggerMessage(
         EventIds.MarksAwaited,
         LogLevel.Warning,
-        "Marks were exchanged with {Answered} of {Asked} known nodes; starting, while the others are asked again"
+        "Tombstones were exchanged with {Answered} of {Asked} known nodes; starting, while the others are asked again"
     )]
     public static partial void Awaited(ILogger log, int answered, int asked);
 
-    [LoggerMessage(EventIds.MarksRoundFailed, LogLevel.Error, "Nodes that did not answer are no longer asked for their marks")]
+    [LoggerMessage(
+        EventIds.MarksRoundFailed,
+        LogLevel.Error,
+        "Nodes that did not respond are no longer asked for their tombstones"
+    )]
     public static partial void RoundFailed(ILogger log, Exception error);
 }

@@ -48,7 +48,7 @@ internal sealed class MarkServer(MarkTable table, TimeProvider clock, ILogger<Ma
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            MarkLog.NotExchanged(log, request.Peer.ToString(), request.Application!, "it did not send its marks.");
+            MarkLog.NotExchanged(log, request.Peer.ToString(), request.Application!, "it did not send its tombstones.");
         }
     }
 

@@ -59,7 +59,9 @@ internal sealed class OffloadSession(
             await Task.WhenAll(all).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             // The elements in the kernel stay when the daemon stops, and expire: the next one may be here before that.
             if (takesOffers && !Ended.IsCompleted && !cancellation.IsCancellationRequested)
-                await subscription.LeaveAsync(first.Exception?.InnerException ?? new EndOfStreamException("The stream ended."));
+                await subscription.LeaveAsync(
+                    first.Exception?.InnerException ?? new EndOfStreamException("The connection was closed.")
+                );
         }
         finally
         {

@@ -57,7 +57,7 @@ internal sealed class OffloadStream(Stream stream, TimeProvider time) : IDisposa
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"Nothing was heard for {IdleTimeout.TotalSeconds} s.");
+            throw new TimeoutException($"Nothing was received for {IdleTimeout.TotalSeconds} s.");
         }
     }
 

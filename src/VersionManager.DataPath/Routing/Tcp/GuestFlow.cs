@@ -68,7 +68,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
             if (_phase == GuestFlowPhase.ToNode)
                 Loop.Context.Peers.Failed(_destination, refused: false);
             bool isConnected = _phase == GuestFlowPhase.Answer;
-            Fail(DropReason.Unreachable, isConnected ? "its daemon did not answer" : "it could not be connected to in time");
+            Fail(DropReason.Unreachable, isConnected ? "its daemon did not respond" : "it could not be connected to in time");
         }
         else if (_phase == GuestFlowPhase.Retrying && now >= _nextAt)
         {
@@ -110,7 +110,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
 
         if (state == PeerState.Unauthenticated)
         {
-            Fail(DropReason.UnknownNode, "it is a node that does not speak with this one");
+            Fail(DropReason.UnknownNode, "it is a node that does not accept this one");
             return;
         }
 
@@ -329,7 +329,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
         if (!canBegin || Guest.Failed || now >= _lostUntil || !Loop.Context.Peers.IsNode(_destination))
         {
             if (!Guest.Failed)
-                CutOff("its daemon ended the connection, and may have passed on what the guest sent");
+                CutOff("its daemon closed the connection, and may have passed on what the guest sent");
             Abort();
             return;
         }

@@ -124,6 +124,6 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         if (said.Length == 0 && File.Exists(runcLog))
             said = File.ReadLines(runcLog).LastOrDefault() ?? "";
         // Above 128, a signal ended it: 137 is a kill, as for want of memory.
-        return said.Length == 0 ? $"it ended with status {result.ExitCode}, and did not say why." : said;
+        return said.Length == 0 ? $"it exited with status {result.ExitCode}, and did not say why." : said;
     }
 }
