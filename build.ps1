@@ -33,7 +33,7 @@
       Package  builds, then makes the module's .nupkg, its SBOM and checksums in out/package: for x86-64 and arm64 nodes
                with glibc 2.28 or newer, which needs micromamba, or with -HostOnly for nodes like this host
       Install  builds, then installs the module for the current user
-      Document writes docs/cmdlets, and the recipes' tables of options and findings, from the source
+      Document writes the generated pages and tables in docs from the source
       Format   formats the C# (CSharpier)
       Clean    removes the output of the other tasks
     Build, Demo, Test, Safety, Faults and Coverage compile the native programs without optimization, unless -Optimized is given.
@@ -295,8 +295,10 @@ function Invoke-Install {
 function Invoke-Document {
     Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
     Write-CmdletHelp -Target (Join-Path $PSScriptRoot 'docs/cmdlets')
-    Invoke-Step "Writing the recipes' tables" {
-        dotnet run --project tests/VersionManager.Recipes.Tests -c Release -e VM_UPDATE_DOCS=1 '--' -class '*.ManualTests'
+    foreach ($project in 'Architecture.Tests', 'VersionManager.Recipes.Tests') {
+        Invoke-Step "Writing the pages that $project checks" {
+            dotnet run --project "tests/$project" -c Release -e VM_UPDATE_DOCS=1 '--' -class '*.ManualTests'
+        }
     }
 }
 

@@ -8,7 +8,7 @@ namespace VersionManager.HelpBuilder;
 internal static class PageWriter
 {
     private const int SyntaxWidth = 100;
-    private const string Origin = "<!-- Made of the comments in src/VersionManager.Cmdlets by './build.sh document'. -->";
+    private const string Origin = "<!-- This page is generated from src/VersionManager.Cmdlets by './build.sh document'. -->";
 
     /// <summary>Writes <paramref name="cmdlets"/> to a folder, and deletes the pages of other cmdlets there.</summary>
     public static void Write(IReadOnlyCollection<CmdletHelp> cmdlets, string folder)

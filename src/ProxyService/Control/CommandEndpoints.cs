@@ -24,7 +24,10 @@ internal sealed class CommandEndpoints(
 
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Runs a command, and streams one `GuestCommandOutput` per line. Disconnecting stops the command.
         routes.MapPost("/v1/guests/{application}/{version}/commands", StreamAsync);
+        // Runs an attached command, with `Connection: Upgrade` and `Upgrade: vm-command`. `raw=true` turns off the redaction of
+        // standard output.
         routes.MapPost("/v1/guests/{application}/{version}/attach", AttachAsync);
     }
 

@@ -22,6 +22,7 @@ internal sealed class CommitEndpoints(
 ) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes) =>
+        // Publishes the upload and lifts a withdrawal on every node, or only starts a `shadow`. Safe to repeat.
         routes.MapPost("/v1/releases/{application}/{version}/commit", CommitAsync);
 
     private async Task CommitAsync(HttpContext http)

@@ -19,7 +19,9 @@ internal sealed class ComparisonEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Returns the comparison with the shadow, after waiting up to 3 s for repeated reads.
         routes.MapGet("/v1/comparisons/{application}", Ok(Json.ComparisonInfo, ReadAsync));
+        // Restarts the counts with new ignore rules.
         routes.MapPut("/v1/comparisons/{application}", NoContent(RestartAsync));
     }
 

@@ -6,6 +6,7 @@ namespace VersionManager.ProxyService.Control;
 internal sealed class CoordinatorEndpoints(ICoordinationStore? store = null) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes) =>
+        // Tests each etcd endpoint; empty without a coordinator.
         routes.MapGet(
             "/v1/coordinator",
             Ok(Json.IReadOnlyListCoordinatorProbe, async http => store is null ? [] : await store.ProbeAsync(http.RequestAborted))

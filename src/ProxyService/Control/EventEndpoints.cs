@@ -13,7 +13,9 @@ internal sealed class EventEndpoints(EventJournal journal, EventRecorder events)
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Reads the event journal, newest first. `after` and `before` are sequence numbers; `since` and `until` are times.
         routes.MapGet("/v1/events", Ok(Json.IReadOnlyListAppEventInfo, List));
+        // Records up to 64 gate results, and the details of a comparison.
         routes.MapPost("/v1/events", NoContent(RecordGatesAsync));
     }
 

@@ -10,7 +10,9 @@ internal sealed class FleetEndpoints(FleetMembership membership, IDataPath dataP
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Returns a certificate signing request (PKCS #10, PEM) for the fleet key.
         routes.MapPost("/v1/fleet/request", RequestAsync);
+        // Joins a fleet, or replaces the certificate or key.
         routes.MapPut("/v1/fleet", NoContent(JoinAsync));
     }
 

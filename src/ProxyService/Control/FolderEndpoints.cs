@@ -16,8 +16,11 @@ internal sealed class FolderEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists state folders with their sizes, and granted host paths.
         routes.MapGet("/v1/folders", Ok(Json.IReadOnlyListFolderInfo, _ => report.All()));
+        // Grants a host path.
         routes.MapPost("/v1/folders/{application}", NoContent(GrantAsync));
+        // Revokes the grant of a host path.
         routes.MapPost("/v1/folders/{application}/revoke", NoContent(RevokeAsync));
     }
 

@@ -14,10 +14,15 @@ internal sealed class GatewayEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the gateways and their states.
         routes.MapGet("/v1/gateways", Ok(Json.IReadOnlyListGatewayInfo, ListAsync));
+        // Returns the versions that the gateway may use. Gateways poll it on a separate socket.
         routes.MapGet("/v1/gateways/{application}", Ok(Json.GatewayRoutes, WatchAsync));
+        // Runs a `compensate` hook, and waits for it to exit.
         routes.MapPost("/v1/gateways/{application}/compensations", Ok(Json.CompensationResult, CompensateAsync));
+        // Shows who uses each version through the gateway.
         routes.MapGet("/v1/gateways/{application}/usage", Ok(Json.GatewayUsage, http => AskAsync(http, gateways.UsageAsync)));
+        // Lists the writes that only some versions have.
         routes.MapGet(
             "/v1/gateways/{application}/divergences",
             Ok(Json.DivergenceList, http => AskAsync(http, gateways.DivergencesAsync))

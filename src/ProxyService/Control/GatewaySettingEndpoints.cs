@@ -8,7 +8,9 @@ internal sealed class GatewaySettingEndpoints(GatewayConfigurator configurator, 
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists HTTPS settings, certificates and trusted proxies.
         routes.MapGet("/v1/gateway-settings", Ok(Json.IReadOnlyListGatewaySettingsInfo, _ => configurator.All));
+        // Changes the given fields.
         routes.MapPost("/v1/gateway-settings/{application}", NoContent(SetAsync));
     }
 

@@ -11,8 +11,11 @@ internal sealed class GuestEndpoints(IGuestHost guests, UpgradeRunner upgrades, 
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the guests.
         routes.MapGet("/v1/guests", Ok(Json.IReadOnlyListGuestInfo, _ => guests.All));
+        // Starts a guest for a release on the node. `GET /v1/upgrades` shows the progress.
         routes.MapPost("/v1/guests", Accepted(StartAsync));
+        // Stops a guest without draining, even the application's last one.
         routes.MapDelete("/v1/guests/{application}/{version}", Accepted(StopAsync));
     }
 

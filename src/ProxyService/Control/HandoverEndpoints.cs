@@ -8,8 +8,11 @@ internal sealed class HandoverEndpoints(HandoverTable table, HandoverPlanner pla
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists each application's last import, restart or export.
         routes.MapGet("/v1/handovers", Ok(Json.IReadOnlyListHandoverInfo, List));
+        // Checks a handover without changing anything. An import's plan can contain the service's secrets.
         routes.MapPost("/v1/handovers/{application}/plan", Ok(Json.HostPlan, PlanAsync));
+        // Starts a planned handover for a release on the node. Its script and commands run as root on the host.
         routes.MapPost("/v1/handovers/{application}", StartAsync);
     }
 

@@ -10,7 +10,9 @@ internal sealed class HealthEndpoints(HealthReport report, RolloutSampler sample
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Shows the health of versions; `history=true` adds earlier readings.
         routes.MapGet("/v1/app-health", Ok(Json.IReadOnlyListAppHealthInfo, ListAsync));
+        // Returns this step's measurements for the gates.
         routes.MapGet("/v1/rollouts/{application}/sample", Ok(Json.RolloutSample, SampleAsync));
     }
 

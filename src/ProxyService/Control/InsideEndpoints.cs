@@ -11,7 +11,9 @@ namespace VersionManager.ProxyService.Control;
 /// <summary>A look inside: what a version's application writes.</summary>
 internal sealed class InsideEndpoints(IGuestHost guests, ShadowTable shadows, SettingStore settings) : Endpoints
 {
-    public override void Map(IEndpointRouteBuilder routes) => routes.MapGet("/v1/guests/{application}/{version}/log", LogAsync);
+    public override void Map(IEndpointRouteBuilder routes) =>
+        // Returns the application's output as text, or its last `tail` lines. `follow=true` streams new lines.
+        routes.MapGet("/v1/guests/{application}/{version}/log", LogAsync);
 
     private async Task LogAsync(HttpContext http)
     {

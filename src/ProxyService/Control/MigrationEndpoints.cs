@@ -9,8 +9,11 @@ internal sealed class MigrationEndpoints(MigrationTable table, MigrationRunner m
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists state migrations.
         routes.MapGet("/v1/migrations", Ok(Json.MigrationList, WatchAsync));
+        // Starts a state migration.
         routes.MapPost("/v1/migrations", Accepted(StartAsync));
+        // Cancels the migration and waits for its hook to exit, or aborts a cutover.
         routes.MapDelete("/v1/migrations/{application}", NoContent(CancelAsync));
     }
 

@@ -23,10 +23,15 @@ internal sealed class NodeEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Describes the node, its capabilities and its warnings.
         routes.MapGet("/v1/node", Ok(Json.NodeInfo, _ => node()));
+        // Lists the path that new flows take to each host and version, with the reason.
         routes.MapGet("/v1/paths", Ok(Json.IReadOnlyListPathInfo, _ => dataPath.Paths()));
+        // Forgets a peer that is permanently gone, or a host that was mistaken for a node, like `vmproxy forget`.
         routes.MapDelete("/v1/peers/{address}", NoContent(Forget));
+        // Fails with `NetworkDamaged` if rules or routes are missing, or with `DiskFull` if state is unsaved.
         routes.MapGet("/v1/health", CheckAsync);
+        // Returns the metrics in Prometheus text format 0.0.4.
         routes.MapGet("/v1/metrics", RenderAsync);
     }
 

@@ -9,8 +9,11 @@ internal sealed class PortEndpoints(PortRegistry ports) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the managed ports.
         routes.MapGet("/v1/ports", Ok(Json.IReadOnlyListPortInfo, _ => [.. ports.All.Select(port => port.ToInfo())]));
+        // Registers a port.
         routes.MapPost("/v1/ports", NoContent(RegisterAsync));
+        // Unregisters a port; with `application`, only if that is its owner.
         routes.MapDelete("/v1/ports/{protocol}/{port}", NoContent(Unregister));
     }
 

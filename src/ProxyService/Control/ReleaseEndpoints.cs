@@ -12,9 +12,14 @@ internal sealed class ReleaseEndpoints(ReleaseStore store, ReleaseUploads upload
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Starts or resumes an upload, and lists the missing files. The body is `release.json`. The header `VM-Signature` has
+        // `release.json.sig` (up to 16 KiB) in base64.
         routes.MapPost("/v1/releases", Ok(Json.ReleaseUpload, BeginAsync));
+        // Returns `release.json` exactly as it was published.
         routes.MapGet("/v1/releases/{application}/{version}", ReadManifestAsync);
+        // Uploads missing files, each as the 32 bytes of its SHA-256 followed by its content.
         routes.MapPost("/v1/releases/{application}/{version}/files", NoContent(ReceiveFilesAsync));
+        // Uploads one missing file as the body.
         routes.MapPut("/v1/releases/{application}/{version}/files/{sha256}", NoContent(ReceiveFileAsync));
     }
 

@@ -10,11 +10,17 @@ internal sealed class RolloutEndpoints(RolloutReport report, RolloutIntake intak
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the latest rollout of each application.
         routes.MapGet("/v1/rollouts", Ok(Json.IReadOnlyListRolloutStatus, ListAsync));
+        // Returns the record, the lock and this node's progress.
         routes.MapGet("/v1/rollouts/{application}", Ok(Json.RolloutStatus, GetAsync));
+        // Stores a record unless it is outdated, and returns the current one.
         routes.MapPut("/v1/rollouts/{application}", Ok(Json.RolloutStatus, PutAsync));
+        // Checks a record's signature without storing it.
         routes.MapPost("/v1/rollouts/{application}/verify", NoContent(VerifyAsync));
+        // Takes or renews the lock, and returns its holder.
         routes.MapPut("/v1/rollouts/{application}/lock", Ok(Json.RolloutLock, LockAsync));
+        // Releases the lock that has this token.
         routes.MapDelete("/v1/rollouts/{application}/lock", NoContent(UnlockAsync));
     }
 

@@ -9,9 +9,13 @@ internal sealed class SettingEndpoints(SettingStore settings, WorkingSettings wo
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the settings, without the values of secrets.
         routes.MapGet("/v1/settings", Ok(Json.IReadOnlyListSettingInfo, _ => List()));
+        // Adds or replaces a setting.
         routes.MapPut("/v1/settings/{application}/{name}", NoContent(SetAsync));
+        // Removes a setting.
         routes.MapDelete("/v1/settings/{application}/{name}", NoContent(Remove));
+        // Repeats a change that was rolled back.
         routes.MapPost("/v1/settings/{application}/{name}/reapply", NoContent(Reapply));
     }
 

@@ -9,8 +9,11 @@ internal sealed class ShadowEndpoints(ShadowTable table, ShadowRunner runner) : 
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the shadow of each application.
         routes.MapGet("/v1/shadows", Ok(Json.IReadOnlyListShadowInfo, _ => [.. table.All.Select(shadow => shadow.Info)]));
+        // Renews the shadow's lease for 30 s, and allows its next phase.
         routes.MapPut("/v1/shadows/{application}/lease", NoContent(RenewAsync));
+        // Removes the shadow; `force=true` abandons a failing cleanup.
         routes.MapDelete("/v1/shadows/{application}", Accepted(Remove));
     }
 

@@ -10,7 +10,9 @@ internal sealed class SigningEndpoints(VersionTable versions, TrustedOperators o
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Returns the generation that is needed to sign the next tombstone.
         routes.MapGet("/v1/versions/{application}/{version}/generation", Ok(Json.VersionGeneration, GenerationOf));
+        // Checks that the node accepts an operator's key.
         routes.MapPost("/v1/versions/{application}/verify-key", NoContent(VerifyKeyAsync));
     }
 

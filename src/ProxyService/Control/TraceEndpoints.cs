@@ -15,9 +15,14 @@ internal sealed class TraceEndpoints(TraceTable traces, ProbeSender sender, Shad
 
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Starts the application's one trace, with an id of 16 hexadecimal digits. Repeat it once every node has the trace, to
+        // include offloaded flows.
         routes.MapPut(Route, Ok(Json.TraceInfo, StartAsync));
+        // Returns the probe's messages, and the gaps in the trace.
         routes.MapGet(Route, Ok(Json.TraceInfo, Read));
+        // Sends a probe to one version, and waits for its response.
         routes.MapPost(Route + "/probes", NoContent(ProbeAsync));
+        // Discards the trace, as its expiry or a daemon restart does.
         routes.MapDelete(Route, NoContent(http => traces.End(Requests.Application(http), Id(http))));
     }
 

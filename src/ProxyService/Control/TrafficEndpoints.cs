@@ -17,12 +17,19 @@ internal sealed class TrafficEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists active versions and cutovers.
         routes.MapGet("/v1/traffic", Ok(Json.TrafficList, WatchAsync));
+        // Checks a switch or copy on every member without changing anything.
         routes.MapPost("/v1/traffic/{application}/plan", Ok(Json.SwitchPlan, PlanAsync));
+        // Starts or continues a cutover with this node as its leader; 204 if none is needed.
         routes.MapPost("/v1/traffic/{application}/switch", http => SwitchAsync(http, copyOnly: false));
+        // Starts a cutover that waits after its pre-copy until this node gets a switch request.
         routes.MapPost("/v1/traffic/{application}/copy", http => SwitchAsync(http, copyOnly: true));
+        // Compares the copy with its source while the request is open.
         routes.MapPost("/v1/traffic/{application}/compare", Ok(Json.VerificationInfo, CompareAsync));
+        // Aborts the cutover, unless this node has already prepared.
         routes.MapDelete("/v1/traffic/{application}/switch", NoContent(Cancel));
+        // Adds members to a cluster.
         routes.MapPost("/v1/traffic/{application}/members", NoContent(AddMembersAsync));
     }
 

@@ -13,8 +13,11 @@ internal sealed class UpgradeEndpoints(UpgradeReport report, UpgradeRunner upgra
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists upgrades and their steps.
         routes.MapGet("/v1/upgrades", Ok(Json.UpgradeList, WatchAsync));
+        // Starts an upgrade, or switches a running one to `source`.
         routes.MapPost("/v1/upgrades", Accepted(StartAsync));
+        // Cancels an upgrade until it is requested again, or aborts a cutover to the version.
         routes.MapDelete("/v1/upgrades/{application}/{version}", NoContent(CancelAsync));
     }
 

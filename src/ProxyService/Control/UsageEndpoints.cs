@@ -6,6 +6,7 @@ namespace VersionManager.ProxyService.Control;
 internal sealed class UsageEndpoints(UsageReport report) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes) =>
+        // Shows who uses each version.
         routes.MapGet(
             "/v1/usage",
             Ok(Json.IReadOnlyListAppUsageInfo, http => report.ReadAsync(Requests.Query(http, "application"), http.RequestAborted))

@@ -21,10 +21,15 @@ internal sealed class VersionEndpoints(
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists the versions that the node knows.
         routes.MapGet("/v1/versions", Ok(Json.IReadOnlyListAppVersionInfo, ListAsync));
+        // Returns to an older running version. Start a kept one first, with `POST /v1/guests`.
         routes.MapPost("/v1/versions/{application}/rollback", Ok(Json.RollBackResult, RollBackAsync));
+        // Drains a version and stops its guest.
         routes.MapPost("/v1/versions/{application}/{version}/stop", Accepted(StopAsync));
+        // Deletes a stopped older version's release and log, but not its state folders or tombstone. Safe to repeat.
         routes.MapPost("/v1/versions/{application}/{version}/prune", NoContent(PruneAsync));
+        // Resets client connections, except for the default version, to which they would reconnect.
         routes.MapDelete("/v1/versions/{application}/{version}/clients", NoContent(DisconnectAsync));
     }
 

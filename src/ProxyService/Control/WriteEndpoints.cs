@@ -12,12 +12,16 @@ internal sealed class WriteEndpoints(RepairRunner repairs) : Endpoints
 
     public override void Map(IEndpointRouteBuilder routes)
     {
+        // Lists up to 1000 journalled writes after a sequence number.
         routes.MapGet("/v1/writes/{application}/{version}", Ok(Json.WritePage, ListAsync));
+        // Lists what the journal may lack.
         routes.MapGet(
             "/v1/writes/{application}/{version}/gaps",
             Ok(Json.IReadOnlyListJournalGap, http => repairs.Gaps(Requests.Key(http)))
         );
+        // Checks a repair and counts its writes.
         routes.MapPost("/v1/writes/{application}/{version}/plan", Ok(Json.RepairResult, http => RepairAsync(http, dryRun: true)));
+        // Passes writes to the repair hook for up to 20 s. Repeat it until `remaining` is 0 or `failure` is set.
         routes.MapPost(
             "/v1/writes/{application}/{version}/repairs",
             Ok(Json.RepairResult, http => RepairAsync(http, dryRun: false))

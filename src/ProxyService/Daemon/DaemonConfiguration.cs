@@ -16,88 +16,89 @@ namespace VersionManager.ProxyService.Daemon;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 internal sealed record DaemonConfiguration
 {
-    /// <summary>Which of the host's addresses is the node's (<see cref="NodeAddress"/>); null for that of the default
-    /// route.</summary>
+    /// <summary>Which of the host's addresses is the node's; by default, that of the default route.</summary>
     public string? Address { get; set; }
 
     /// <summary>The same, as a network.</summary>
     [JsonIgnore]
     public IPNetwork? Among => NodeAddress.TryParse(Address, out IPNetwork among) ? among : null;
 
-    /// <summary>The address at which peers reach a node behind 1:1 NAT; null or <c>off</c> without NAT.</summary>
+    /// <summary>For a node behind 1:1 NAT (docs/reference/networking.md); off by default.</summary>
     public string? AdvertisedAddress { get; set; }
 
     /// <summary>The same, parsed.</summary>
     [JsonIgnore]
     public IPAddress? Advertised => Contracts.AdvertisedAddress.Parse(AdvertisedAddress);
 
-    /// <summary>How long a stream is held for an upgrading version, 0 to 60 s; 0 refuses at once.</summary>
+    /// <summary>How long a connection waits for an upgrading version; 0 refuses it at once.</summary>
     public double HoldSeconds { get; set; } = 60;
 
-    /// <summary>The attempts after which an upgrade has failed for good, 1 to 100.</summary>
+    /// <summary>Attempts until the upgrade to a version that has never run fails.</summary>
     public int UpgradeAttempts { get; set; } = 8;
 
-    /// <summary>How many nodes may fetch a release from this one at a time, 1 to 1000; the others are sent to nodes that have it
-    /// already.</summary>
+    /// <summary>How many nodes may fetch a release from this one at a time. Others are sent to nodes that have it.</summary>
     public int SyncSlots { get; set; } = 4;
 
-    /// <summary>The attempts after which a migration has failed for good, 1 to 100.</summary>
+    /// <summary>Attempts until a migration fails.</summary>
     public int MigrationAttempts { get; set; } = 5;
 
-    /// <summary>How long one attempt of a migration may take where its release does not say, 1 to 604800 s.</summary>
+    /// <summary>The timeout of one migration attempt, unless the release sets one.</summary>
     public double MigrationTimeoutSeconds { get; set; } = 21_600;
 
-    /// <summary>The pause between two runs of a health hook, 0.1 to 86400 s.</summary>
+    /// <summary>The pause between two runs of a health hook (docs/reference/health.md).</summary>
     public double HealthIntervalSeconds { get; set; } = 10;
 
-    /// <summary>The same during a rollout, 0.1 to 3600 s.</summary>
+    /// <summary>The same during a rollout.</summary>
     public double RolloutHealthIntervalSeconds { get; set; } = 1;
 
-    /// <summary>How long one run of a health hook may take once the version has started, 0.1 to 600 s.</summary>
+    /// <summary>The timeout of one run of a health hook, once the version has started.</summary>
     public double HealthTimeoutSeconds { get; set; } = 10;
 
-    /// <summary>The consecutive failures of its health hook that make a version unhealthy, 1 to 100.</summary>
+    /// <summary>The consecutive failures of its health hook that make a version unhealthy.</summary>
     public int HealthFailures { get; set; } = 3;
 
-    /// <summary>Where metrics are served over TCP (<see cref="MetricsAddress"/>); null for nowhere.</summary>
+    /// <summary>Where <c>/metrics</c> is served; off by default.</summary>
     public string? MetricsListen { get; set; }
 
-    /// <summary>How long an application may take to end when it is asked to, 0 to 600 s.</summary>
+    /// <summary>The time for an application to exit, unless the release sets <c>stopTimeoutSeconds</c>.</summary>
     public double StopGraceSeconds { get; set; } = 10;
 
-    /// <summary>Whether a version that was ended or withdrawn on another node ends here, too.</summary>
+    /// <summary>Whether a version that is retired or withdrawn on another node stops here too. If not, pass every node to
+    /// <c>Stop-AppVersion</c> and <c>Undo-AppUpgrade</c>, and repeat the command for nodes that were off.</summary>
     public bool HeedMarks { get; set; } = true;
 
-    /// <summary>By how many of the publishers that the node trusts a release must be signed, 1 to 16.</summary>
+    /// <summary>How many keys in <c>allowed_signers</c> must have signed a release.</summary>
     public int Signatures { get; set; } = 1;
 
     /// <summary>Whether tombstones, cutovers and rollout records need an operator's signature.</summary>
     public bool RequireSignedRecords { get; set; }
 
-    /// <summary>The policy for guests' flows to hosts without a daemon.</summary>
+    /// <summary>The policy for guests' traffic to hosts without a daemon, and to host programs on nodes.</summary>
     public UnmanagedPolicy Unmanaged { get; set; } = UnmanagedPolicy.Allow;
 
-    /// <summary>Whether the kernel carries flows between nodes that know each other's versions; otherwise the daemon carries all
-    /// flows.</summary>
+    /// <summary>Whether the kernel, instead of the daemon, forwards traffic between nodes that know each other's
+    /// versions.</summary>
     public bool Offload { get; set; } = true;
 
-    /// <summary>Whether offloaded packets bypass the node's rules most of the time, where the kernel can do that.</summary>
+    /// <summary>Whether only one offloaded packet every two seconds passes the node's rules and the host's firewall, and the rest
+    /// are treated like it. Turning it off closes the connections that use it.</summary>
     public bool FlowCache { get; set; } = true;
 
-    /// <summary>Whether guests have the host's IPv6 address, too.</summary>
+    /// <summary>Whether guests get the host's IPv6 address, from their next start.</summary>
     public bool Ipv6 { get; set; }
 
-    /// <summary>Further folders of the host that guests find empty; absolute.</summary>
+    /// <summary>More host folders that appear empty in guests, from their next start.</summary>
     public IReadOnlyList<string> Hidden { get; set; } = [];
 
-    /// <summary>The ports of the node, as <c>tcp/5432</c>, that releases may have in <c>hostPorts</c>; null for all.</summary>
+    /// <summary>The ports that releases may list in <c>hostPorts</c>: all by default, and none with <c>[]</c>.</summary>
     public IReadOnlyList<string>? HostPorts { get; set; }
 
-    /// <summary>The etcd that stores rollout locks, rollout records and cutover decisions; null for none.</summary>
+    /// <summary>The etcd that stores rollout locks, rollout records and cutover decisions
+    /// (docs/reference/coordinator.md).</summary>
     public CoordinatorSettings? Coordinator { get; set; }
 
-    /// <summary>Ends the daemon at this point between two durable writes, counted from its start; 0 for never. For tests of
-    /// crashes.</summary>
+    /// <summary>For crash tests: the daemon exits at this point between durable writes, counted from its start; 0 for
+    /// never.</summary>
     public int FailPoint { get; set; }
 
     /// <summary>The configuration at <paramref name="path"/>; the defaults where there is none.</summary>

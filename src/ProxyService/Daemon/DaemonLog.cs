@@ -24,6 +24,8 @@ internal static partial class DaemonLog
     [LoggerMessage(EventIds.GuestLost, LogLevel.Error, "{Version} should run but has no guest; the guest is started again")]
     public static partial void GuestLost(ILogger log, string version);
 
+    /// <summary>No action is needed. Usual causes are a firewall reload and, on Debian 13, systemd setting <c>rp_filter</c> on a
+    /// new guest's interface.</summary>
     [LoggerMessage(
         EventIds.NetworkRestored,
         LogLevel.Warning,
@@ -38,6 +40,8 @@ internal static partial class DaemonLog
     )]
     public static partial void NetworkNotRestored(ILogger log, Exception error);
 
+    /// <summary>Packets are dropped, or soon will be. A full connection tracking table also blocks SSH: increase
+    /// <c>net.netfilter.nf_conntrack_max</c>, in <c>/etc/sysctl.d</c> too.</summary>
     [LoggerMessage(EventIds.NetworkBlocked, LogLevel.Warning, "{Obstacles}")]
     public static partial void NetworkBlocked(ILogger log, string obstacles);
 

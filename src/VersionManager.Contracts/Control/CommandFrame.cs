@@ -8,7 +8,7 @@ public enum CommandFrameKind
     /// <summary>The client's first frame: a <see cref="GuestCommandLine"/> as JSON.</summary>
     Command = 0,
 
-    /// <summary>Bytes for standard input.</summary>
+    /// <summary>Up to 64 KiB for standard input.</summary>
     Input = 1,
 
     /// <summary>Closes standard input. A lost connection kills the command instead.</summary>
@@ -20,7 +20,7 @@ public enum CommandFrameKind
     /// <summary>Bytes from standard error.</summary>
     Error = 4,
 
-    /// <summary>The receiver has consumed one frame of input, output or error.</summary>
+    /// <summary>Acknowledges one frame of input, output or error. At most 32 may be unacknowledged in each direction.</summary>
     Ack = 5,
 
     /// <summary>The last frame. To the client it carries a <see cref="GuestCommandOutput"/> as JSON.</summary>
@@ -34,7 +34,7 @@ public enum CommandFrameKind
 }
 
 /// <summary>A message on the connection to an attached command: one byte for the kind, four for the payload's length in
-/// big-endian order, and the payload.</summary>
+/// big-endian order, and the payload of up to 1 MiB.</summary>
 /// <param name="Kind">What the payload means.</param>
 /// <param name="Payload">At most <see cref="MaxPayload"/> bytes.</param>
 public sealed record CommandFrame(CommandFrameKind Kind, ReadOnlyMemory<byte> Payload = default)

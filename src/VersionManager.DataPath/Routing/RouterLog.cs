@@ -27,6 +27,8 @@ internal sealed partial class RouterLog(ILogger logger)
     [LoggerMessage(2004, LogLevel.Warning, "The kernel's sets were not updated")]
     public partial void SetsNotUpdated(Exception error);
 
+    /// <summary>An unexpected EOF, a reset or a broken pipe usually means that an overloaded peer timed out. It
+    /// retries.</summary>
     [LoggerMessage(2005, LogLevel.Warning, "Serving a stream of {Peer} for {Purpose} failed")]
     public partial void PeerStreamFailed(IPAddress peer, string purpose, Exception error);
 
@@ -36,9 +38,12 @@ internal sealed partial class RouterLog(ILogger logger)
     [LoggerMessage(2007, LogLevel.Warning, "The known nodes were not saved")]
     public partial void PeersNotSaved(Exception error);
 
+    /// <summary>If connecting timed out and the peer is up, look for <c>neighbor table overflow</c> in the kernel log. With over
+    /// 1,024 neighbours, increase <c>net.ipv4.neigh.default.gc_thresh2</c> and <c>gc_thresh3</c>.</summary>
     [LoggerMessage(2008, LogLevel.Warning, "A guest's stream to {Peer} port {Port} is cut off: {Reason}")]
     public partial void CutOff(IPAddress peer, int port, string reason);
 
+    /// <summary>Unless the peer closed the connection, the cause is its certificate (docs/reference/security.md).</summary>
     [LoggerMessage(2009, LogLevel.Warning, "Security: {Host} does not prove to be a node of this fleet: {Reason}")]
     public partial void NotProved(IPAddress host, string reason);
 

@@ -12,11 +12,11 @@ public enum DropReason
     /// <summary>From an address that is no guest's.</summary>
     UnknownGuest,
 
-    /// <summary>From a host that is no known node, and did not prove to be one; or to a node that does not speak with this
+    /// <summary>From a host that is not accepted as a node, possibly forged; or to a node that does not accept this
     /// one.</summary>
     UnknownNode,
 
-    /// <summary>For a version that does not run here, after holding it.</summary>
+    /// <summary>For a version that does not run here, after holding it. This is normal after a version was stopped.</summary>
     NoSuchVersion,
 
     /// <summary>For a port that the application has not registered.</summary>

@@ -17,10 +17,8 @@ using VersionManager.Guests.Registry;
 
 namespace VersionManager.Guests.Api;
 
-/// <summary>
-/// The guest API: what guests ask of the daemon, over HTTP at <see cref="WellKnown.DaemonAddress"/>. A guest is known by its
-/// private address, which it cannot forge: the node's end of its link sets it.
-/// </summary>
+/// <summary>Guests call a separate API at <c>169.254.77.1:7078</c>, with bodies of up to 1 MiB. A guest is identified by its
+/// private address, which it cannot forge: the node's end of its link sets it. Other callers get 403.</summary>
 public static class GuestApi
 {
     // In bytes. Agents send parts of a command's output.
@@ -36,18 +34,28 @@ public static class GuestApi
     /// <param name="ports">Registers the ports that guests ask for.</param>
     public static void MapGuestApi(this IEndpointRouteBuilder routes, GuestManager guests, IPortRegistrar ports)
     {
+        // Returns the start command, user and environment.
         routes.MapGet(
             "/v1/guest/spec",
             For(guests, (http, guest) => WriteAsync(http, SpecOf(guest), AgentJson.Default.AgentSpec))
         );
+        // Reports the boot stage, and waits up to 60 s for the next command.
         routes.MapGet("/v1/guest/command", For(guests, (http, guest) => NextAsync(http, guests, guest)));
+        // Reports a command's result; 410 if the daemon no longer waits for it.
         routes.MapPost("/v1/guest/command/{id:long}", For(guests, CompleteAsync));
+        // Reports a command's progress.
         routes.MapPost("/v1/guest/command/{id:long}/progress", For(guests, AdvanceAsync));
+        // Sends part of a command's output.
         routes.MapPost("/v1/guest/command/{id:long}/output", For(guests, PassAsync));
+        // Opens the connection of an attached command.
         routes.MapPost("/v1/guest/command/{id:long}/attach", For(guests, AttachAsync));
+        // Reports why the guest is exiting.
         routes.MapPost("/v1/guest/ended", For(guests, EndAsync));
+        // Reports a crash of the worker.
         routes.MapPost("/v1/guest/worker-crashed", For(guests, (http, guest) => WorkerCrashedAsync(http, guests, guest)));
+        // Registers a port for the guest's application.
         routes.MapPost("/v1/ports/{protocol}/{port}", For(guests, (http, guest) => PortAsync(http, guest, ports.RegisterAsync)));
+        // Unregisters a port of the guest's application.
         routes.MapDelete(
             "/v1/ports/{protocol}/{port}",
             For(guests, (http, guest) => PortAsync(http, guest, ports.UnregisterAsync))

@@ -109,13 +109,6 @@ public sealed class ControlApiTests
     }
 
     [Fact]
-    public void Paths_AreDocumented()
-    {
-        string page = File.ReadAllText(Path.Combine(Root(), "docs", "reference", "control-api.md"));
-        Assert.All(Paths, path => Assert.Contains($"`{path}`", page, StringComparison.Ordinal));
-    }
-
-    [Fact]
     public async Task Node_DescribesItself()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();
@@ -281,14 +274,4 @@ public sealed class ControlApiTests
     public void Status_OfEveryProblem_IsAnError(ProblemCode code) => Assert.InRange(ProblemStatus.Of(code), 400, 599);
 
     public static TheoryData<ProblemCode> Codes() => [.. Enum.GetValues<ProblemCode>()];
-
-    private static string Root()
-    {
-        string folder = AppContext.BaseDirectory;
-        while (!File.Exists(Path.Combine(folder, "VersionManager.slnx")))
-            folder =
-                Path.GetDirectoryName(folder)
-                ?? throw new InvalidOperationException("The tests are not run from the repository.");
-        return folder;
-    }
 }
