@@ -5,7 +5,7 @@ using VersionManager.GatewayService.Proxies;
 
 namespace VersionManager.GatewayService.Canaries;
 
-/// <summary>Decides which requests belong to a canary (docs/reference/rollout-options.md).</summary>
+/// <summary>Decides which requests belong to a canary (docs/reference/rollouts.md).</summary>
 internal sealed class CanarySelector(CanaryRule rule)
 {
     private readonly CanaryAddresses _addresses = new(rule);

@@ -109,7 +109,7 @@ public sealed record SyncVersionRequest(string Application, Version Version, str
 /// <summary>Stops a version: <c>POST /v1/versions/{application}/{version}/stop</c>.</summary>
 /// <param name="DrainSeconds">How long open flows may last, 0 to 3600; 0 stops at once.</param>
 /// <param name="Obsolete">
-/// Whether the version is marked obsolete, never to come back. The mark spreads to every node and ends the version there. Without
+/// Whether the version is retired permanently. The tombstone spreads to every node and stops the version there. Without
 /// it the version is stopped on this node only, and may be started again.
 /// </param>
 /// <param name="RemoveState">Whether the state folders are deleted too; with <paramref name="Obsolete"/>, on every node.</param>

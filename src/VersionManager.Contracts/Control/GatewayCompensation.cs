@@ -11,7 +11,7 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Key">The write's idempotency key; null when it had none.</param>
 /// <param name="Outcome"><see cref="WriteOutcome.Committed"/>, or <see cref="WriteOutcome.Unknown"/> where the version may have
 /// committed.</param>
-/// <param name="Status">The status that the version answered; null when it did not answer.</param>
+/// <param name="Status">The status that the version returned; null when it did not answer.</param>
 public sealed record CompensationRequest(
     string Divergence,
     Version Version,

@@ -3,22 +3,22 @@ namespace VersionManager.Contracts.Control;
 /// <summary>The outcome of a write at one version.</summary>
 public enum WriteOutcome
 {
-    /// <summary>The version answered 2xx: it has the write.</summary>
+    /// <summary>The version returned 2xx: it has the write.</summary>
     Committed,
 
     /// <summary>The version answered a DELETE with 404 or 410: it does not have the target.</summary>
     Absent,
 
-    /// <summary>The version answered 3xx or 4xx: it does not have the write.</summary>
+    /// <summary>The version returned 3xx or 4xx: it does not have the write.</summary>
     Rejected,
 
-    /// <summary>The version answered 5xx.</summary>
+    /// <summary>The version returned 5xx.</summary>
     Failed,
 
     /// <summary>The version could not be connected to; it never saw the write.</summary>
     Unsent,
 
-    /// <summary>The connection broke, or no answer came in time: the version may have committed.</summary>
+    /// <summary>The connection broke, or no response came in time: the version may have committed.</summary>
     Unknown,
 }
 
@@ -37,15 +37,15 @@ public enum DivergenceEnd
     /// <summary>The application's compensate hook undid the write wherever it may have been committed.</summary>
     Compensated,
 
-    /// <summary>A version is gone for good, and the remaining ones agree.</summary>
+    /// <summary>A version is gone permanently, and the remaining ones agree.</summary>
     VersionLeft,
 }
 
 /// <summary>One version's part in a divergence.</summary>
 /// <param name="Version">The version.</param>
 /// <param name="Outcome">The write's outcome there.</param>
-/// <param name="Status">The HTTP status that the version answered; null when there was no answer.</param>
-/// <param name="Reason">Why there was no answer; null otherwise.</param>
+/// <param name="Status">The HTTP status that the version returned; null when there was no response.</param>
+/// <param name="Reason">Why there was no response; null otherwise.</param>
 public sealed record VersionWrite(Version Version, WriteOutcome Outcome, int? Status, string? Reason);
 
 /// <summary>A write that some versions committed, or may have, and others did not; its client got an error.</summary>

@@ -29,7 +29,7 @@ public sealed record GuestCommandOutput
     /// <summary>What it wrote to its standard error.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The exit status, 128 plus the signal where a signal ended the command; null while it runs.</summary>
+    /// <summary>The exit status, 128 plus the signal where a signal killed the command; null while it runs.</summary>
     public int? ExitStatus { get; init; }
 
     /// <summary>In the last part: what the operator should know about the guest; null for nothing.</summary>

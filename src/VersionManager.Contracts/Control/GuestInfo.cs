@@ -12,7 +12,7 @@ public enum GuestState
     /// <summary>Told to stop; its application is ending.</summary>
     Stopping,
 
-    /// <summary>Its application or its isolation ended by itself.</summary>
+    /// <summary>Its application or its isolation exited by itself.</summary>
     Failed,
 }
 

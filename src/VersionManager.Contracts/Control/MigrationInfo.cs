@@ -9,7 +9,7 @@ public enum MigrationState
     /// <summary>The state was copied and, where there is a verify hook, verified.</summary>
     Succeeded,
 
-    /// <summary>The migration failed for good; <see cref="MigrationInfo.Reason"/> says why.</summary>
+    /// <summary>The migration failed permanently; <see cref="MigrationInfo.Reason"/> says why.</summary>
     Failed,
 
     /// <summary>An operator cancelled the migration, or the version was stopped.</summary>

@@ -9,7 +9,7 @@ public enum ProblemCode
     /// <summary>The request is malformed.</summary>
     InvalidRequest,
 
-    /// <summary>No such path.</summary>
+    /// <summary>No such path, method or object.</summary>
     NotFound,
 
     /// <summary><c>release.json</c> is malformed; the detail names the field.</summary>
@@ -47,7 +47,7 @@ public enum ProblemCode
     /// <summary>The version was rolled back, and has not been published again.</summary>
     VersionWithdrawn,
 
-    /// <summary>The version is the last running one of its application.</summary>
+    /// <summary>The version is still needed, for example as the last running one of its application.</summary>
     VersionInUse,
 
     /// <summary>No older version of the application runs that a rollback could go back to.</summary>
@@ -86,7 +86,7 @@ public enum ProblemCode
     /// <summary>A migration of the application is under way already.</summary>
     MigrationInProgress,
 
-    /// <summary>The version's migration failed for good, or was cancelled.</summary>
+    /// <summary>The version's migration failed permanently, or was cancelled.</summary>
     MigrationFailed,
 
     /// <summary>The node's disk is full.</summary>

@@ -42,7 +42,7 @@ public enum UpgradeState
     /// <summary>Done.</summary>
     Succeeded,
 
-    /// <summary>Failed for good.</summary>
+    /// <summary>Failed permanently.</summary>
     Failed,
 
     /// <summary>Cancelled by an operator, or because the version became obsolete; begins again only when an operator asks for the

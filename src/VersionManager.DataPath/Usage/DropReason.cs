@@ -6,10 +6,10 @@ public enum DropReason
     /// <summary>A datagram too long to carry a header.</summary>
     Oversize,
 
-    /// <summary>Bytes on the overlay port that are no header.</summary>
+    /// <summary>Bytes on the overlay port that are not a header.</summary>
     Malformed,
 
-    /// <summary>From an address that is no guest's.</summary>
+    /// <summary>From an address that belongs to no guest.</summary>
     UnknownGuest,
 
     /// <summary>From a host that is not accepted as a node, possibly forged; or to a node that does not accept this
@@ -25,7 +25,7 @@ public enum DropReason
     /// <summary>To an unmanaged host, by policy.</summary>
     Denied,
 
-    /// <summary>More was held for one version or peer than may be.</summary>
+    /// <summary>The limit on held traffic for one version or peer was reached.</summary>
     HoldFull,
 
     /// <summary>Too many flows at once.</summary>

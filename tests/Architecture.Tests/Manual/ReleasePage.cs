@@ -13,7 +13,8 @@ internal static class ReleasePage
     public static string[] Blocks() =>
         [
             "# The release format",
-            "The fields of a [release](releases.md)'s manifest, `release.json`, as its [schema](../release.schema.json) defines them.",
+            "The fields of a [release](releases.md)'s manifest, `release.json`, "
+                + "as its [schema](../release.schema.json) defines them.",
             $"```json\n{s_schema["examples"]![0]}\n```",
             .. Sections("", s_schema),
         ];
