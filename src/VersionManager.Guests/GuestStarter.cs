@@ -63,6 +63,7 @@ internal sealed class GuestStarter(
             guest.Folders.Create(spec.Manifest, user);
             HostFolders.CreateSocketFolders(guest, user);
             LogFile.Begin(guest.LogPath, options.LogLimit);
+            guest.LogStart = new FileInfo(guest.LogPath).Length;
             NodeProcess process = await driver.BootAsync(guest, user, both.Token);
             table.Note(guest, record => record with { Process = process });
             supervisor.Watch(guest);

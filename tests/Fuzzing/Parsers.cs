@@ -15,6 +15,7 @@ using VersionManager.Fleet.Inventories;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Ssh;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Cutovers.Peers;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Verifications;
@@ -40,6 +41,7 @@ public static class Parsers
             ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-wal"] = RecipeParsers.ReadWal,
             ["elf"] = ReadElf,
+            ["error-output"] = ReadErrorOutput,
             ["etcd"] = EtcdParsers.Read,
             ["http-message"] = ReadHttpMessage,
             ["ignore-pattern"] = ReadIgnorePattern,
@@ -73,6 +75,12 @@ public static class Parsers
             ["unit-variables"] = ReadUnitVariables,
             ["verification"] = ReadVerification,
         };
+
+    private static void ReadErrorOutput(byte[] input)
+    {
+        string sentence = ErrorOutput.Describe(Encoding.UTF8.GetString(input));
+        Check(sentence.Length < 4000 && !sentence.Contains('\n'), "A cause is one short line.");
+    }
 
     private static void ReadCommandFrame(byte[] input)
     {

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Settings;
@@ -127,13 +128,14 @@ internal sealed class HostShell(string runFolder, ToolRunner tools, SettingStore
 
     private RefusalException Failed(string application, string what, ToolResult result)
     {
-        string said = (result.Error.Trim() is { Length: > 0 } error ? error : result.Output.Trim()).ReplaceLineEndings(" ");
-        said = settings.RedactTail(application, said);
+        string said = settings.RedactTail(
+            application,
+            result.Error.Trim() is { Length: > 0 } error ? error : result.Output.Trim()
+        );
+        said = ErrorOutput.FindCause(said) ?? said[Math.Max(0, said.Length - LongestError)..].ReplaceLineEndings(" ");
         return new RefusalException(
             ProblemCode.HandoverBlocked,
-            TerminalText.EscapeLine(
-                $"{what} failed with status {result.ExitCode}: {said[Math.Max(0, said.Length - LongestError)..]}"
-            )
+            TerminalText.EscapeLine($"{what} failed with status {result.ExitCode}: {said}")
         );
     }
 }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using VersionManager.Contracts;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Files;
 
 namespace VersionManager.ProxyService.Hosting;
 
@@ -29,12 +30,13 @@ internal static partial class HookOutput
         );
     }
 
-    /// <summary>The last line that says something other than how far the hook is, shortened; of a hook that was killed for its
-    /// time, just that.</summary>
+    /// <summary>Why a hook failed: its timeout, the cause in its stack trace, or its last line, shortened.</summary>
     public static string LastLine(CommandResult result, int limit)
     {
         if (result.TimedOut)
             return "It took too long and was killed.";
+        if (ErrorOutput.FindCause(result.Output) is { } cause)
+            return Shorten(cause, LongestNote);
         string[] lines = Lines(result);
         return Shorten(lines.LastOrDefault(line => !IsWarning(line)) ?? lines.LastOrDefault() ?? "it wrote nothing.", limit);
     }

@@ -9,7 +9,7 @@ namespace VersionManager.ProxyService.Hosting;
 /// <summary>Runs hooks in guests. The guest host redacts secrets from their output.</summary>
 internal sealed partial class HookRunner(ReleaseStore store, IGuestHost guests, SettingStore settings, ILogger<HookRunner> log)
 {
-    private const int TailLength = 4096;
+    private const int TailLength = 32 << 10;
 
     /// <summary>Whether the release has the hook, and it is meant for this member.</summary>
     public bool IsDue(Hook hook) =>

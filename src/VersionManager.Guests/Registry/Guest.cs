@@ -73,6 +73,9 @@ public sealed class Guest
     /// <summary>Why the guest ended, as its agent said; null where the agent has not said.</summary>
     internal string? EndReason { get; set; }
 
+    /// <summary>The length of the log when the guest started; 0 if an earlier daemon started it.</summary>
+    internal long LogStart { get; set; }
+
     internal GuestRecord Record
     {
         get => _record;
@@ -90,7 +93,11 @@ public sealed class Guest
 
     /// <summary>The last lines of the log without secrets, for an error message.</summary>
     internal string LastOutput() =>
-        LogFile.LastWords(LogPath, tail => Folders.Options.Settings?.RedactTail(Spec.Manifest.Application, tail) ?? tail);
+        LogFile.LastWords(
+            LogPath,
+            tail => Folders.Options.Settings?.RedactTail(Spec.Manifest.Application, tail) ?? tail,
+            LogStart
+        );
 
     /// <summary>Makes or removes something of the guest while nobody else does (<see cref="Gate"/>).</summary>
     internal async Task AloneAsync(Func<Task> work)

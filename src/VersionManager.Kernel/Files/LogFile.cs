@@ -8,7 +8,8 @@ namespace VersionManager.Kernel.Files;
 /// </summary>
 internal static class LogFile
 {
-    private const int LastWordsLimit = 600;
+    // Java prints up to 1,024 frames below an error.
+    private const int LastWordsLimit = 128 << 10;
 
     /// <summary>Creates the log where there is none, and trims that of an earlier guest.</summary>
     public static void Begin(string path, long limit)
@@ -61,25 +62,19 @@ internal static class LogFile
             to.Write(part, 0, read);
     }
 
-    /// <summary>The last lines of the log, as the end of a sentence; empty where there are none.</summary>
+    /// <summary>The last error or lines of the log, as a sentence; empty where there are none.</summary>
     /// <param name="path">The log.</param>
     /// <param name="redact">Removes secrets from the end of the log; null if it has none.</param>
-    public static string LastWords(string path, Func<string, string>? redact = null)
+    /// <param name="start">The log's length when the process started. What is before it is from an earlier run.</param>
+    public static string LastWords(string path, Func<string, string>? redact = null, long start = 0)
     {
         if (!File.Exists(path))
             return "";
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite);
-        file.Seek(-Math.Min(file.Length, LastWordsLimit), SeekOrigin.End);
+        file.Position = Math.Max(start <= file.Length ? start : 0, file.Length - LastWordsLimit);
         byte[] bytes = new byte[LastWordsLimit];
         int length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
         string tail = Encoding.UTF8.GetString(bytes, 0, length);
-        string[] lines = (redact?.Invoke(tail) ?? tail).Split(
-            '\n',
-            StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries
-        );
-        // The first line may be cut; the agent's own lines are reported elsewhere.
-        IEnumerable<string> last = lines.Where(line => !line.StartsWith("vmproxy init:", StringComparison.Ordinal)).TakeLast(3);
-        string words = string.Join(" | ", last);
-        return words.Length == 0 ? "" : "Its last output: " + words;
+        return ErrorOutput.Describe(redact?.Invoke(tail) ?? tail);
     }
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.FollowRecords;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Traffic;
@@ -22,7 +23,7 @@ internal static class FollowOutput
         if (line is null || result.TimedOut)
             return Failure($"The follow hook gave no report: {HookOutput.LastLine(result, LongestMessage)}");
         if (!result.Succeeded || Parse(line) is not { LagBytes: null or >= 0 } report)
-            return Failure(line);
+            return Failure(ErrorOutput.FindCause(result.Output) ?? line);
         string? message = report.Message is null ? null : Printable(report.Message);
         return new FollowRun(report with { Ready = report.Ready && !report.Stalled, Message = message }, IsReported: true);
     }
