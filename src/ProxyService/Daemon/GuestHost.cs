@@ -126,10 +126,11 @@ internal sealed class GuestHost : IGuestHost
     {
         if (_guests.Find(key.Application, key.Version) is not { State: GuestState.Running } guest)
             return null;
-        return VolatileFiles.FindFolders(guest.ToInfo().Pid, since) is [_, ..] folders
+        return VolatileFiles.FindFolders(guest, since) is [_, ..] folders
             ? TerminalText.EscapeLine(
                 $"It writes to {string.Join(", ", folders)}, outside its state folders. Those files are in memory, and are lost "
-                    + "when the guest stops. Write them to a state folder (New-AppRelease -State), or to /tmp."
+                    + "when the guest stops. Write data to a state folder (New-AppRelease -State), and scratch files to "
+                    + $"/tmp/cache. {guest.HiddenDataWarning}".TrimEnd()
             )
             : guest.HiddenDataWarning;
     }

@@ -5,12 +5,20 @@ namespace VersionManager.ProxyService.Health;
 /// <summary>Keeps <see cref="VersionHealth.Warning"/> up to date, and logs each new one.</summary>
 internal sealed class StorageCheck(HealthTable table, IGuestHost guests, TimeProvider clock, ILogger<StorageCheck> log)
 {
+    private static readonly TimeSpan AssumedStartup = TimeSpan.FromMinutes(1);
+
+    private readonly DateTimeOffset _daemonStarted = clock.GetUtcNow();
+
     /// <summary>Checks every running version. What one wrote while it started, it will write again at its next start.</summary>
     public void Run()
     {
         foreach (VersionHealth health in table.All.Where(health => health.IsRunning))
         {
-            string? warning = guests.FindStorageWarning(health.Key, clock.GetUtcNow() - (table.Now - health.Started.At));
+            DateTimeOffset since = clock.GetUtcNow() - (table.Now - health.Started.At);
+            // When a guest became healthy is not stored, and its files outlive a daemon.
+            if (guests.All.Of(health.Key)?.Started + AssumedStartup is { } healthy && healthy < _daemonStarted)
+                since = healthy;
+            string? warning = guests.FindStorageWarning(health.Key, since);
             if (warning == health.Warning)
                 continue;
             table.Update(health.Key, (current, _) => current.Run == health.Run ? current with { Warning = warning } : current);

@@ -8,7 +8,7 @@ namespace VersionManager.Guests.Launch;
 /// <summary>Finds files of the host that an application seems meant to use, but that its empty state folder would hide.</summary>
 internal static class HiddenData
 {
-    private const string RecipeMarker = "recipe/.vm-recipe";
+    internal const string RecipeMarker = "recipe/.vm-recipe";
 
     /// <summary>Returns a warning; null if nothing is hidden, or the version has data of its own or from an older one.</summary>
     /// <exception cref="GuestException">A recipe would start without the data that its release names.</exception>

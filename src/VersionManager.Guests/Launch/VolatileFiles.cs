@@ -1,71 +1,84 @@
 using System.Globalization;
-using System.IO.Enumeration;
+using System.Text.RegularExpressions;
+using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 
 namespace VersionManager.Guests.Launch;
 
 /// <summary>Finds what a guest writes outside its state folders. Those files are in memory, and are lost when it stops.</summary>
-public static class VolatileFiles
+public static partial class VolatileFiles
 {
     /// <summary>The link in a layer's folder that names the guest's folder which it covers.</summary>
     internal const string MountLink = "mount";
 
-    private const int MaximalFiles = 50_000,
+    private const int MaximalEntries = 50_000,
+        MaximalDepth = 32,
         MaximalFolders = 3;
 
-    // Programs expect to lose what they keep here.
-    private static readonly string[] Temporary = ["/tmp", "/run", "/var/tmp", "/var/cache"],
-        Caches = ["__pycache__", ".cache"];
-
-    private static readonly EnumerationOptions WithoutLinks = new()
-    {
-        RecurseSubdirectories = true,
-        AttributesToSkip = FileAttributes.ReparsePoint,
-    };
-
     /// <summary>The first few folders, as the guest names them, in which it has written a file since a given time. Empty if the
-    /// guest has exited, or an earlier daemon started it.</summary>
-    /// <param name="process">The id of the guest's first process.</param>
-    /// <param name="since">Earlier writes do not count.</param>
-    public static IReadOnlyList<string> FindFolders(int process, DateTimeOffset since) =>
-        FindFolders(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/root{GuestLayout.Layers}"), since);
+    /// guest has exited, or has no view of its layers.</summary>
+    public static IReadOnlyList<string> FindFolders(Guest guest, DateTimeOffset since) =>
+        FindFolders(
+            string.Create(CultureInfo.InvariantCulture, $"/proc/{guest.ToInfo().Pid}/root{GuestLayout.Layers}"),
+            since,
+            isRecipe: File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker))
+        );
 
-    private static List<string> FindFolders(string layers, DateTimeOffset since)
+    internal static string[] FindFolders(string layers, DateTimeOffset since, bool isRecipe, int entries = MaximalEntries)
     {
-        List<string> found = [];
+        SortedSet<string> found = new(StringComparer.Ordinal);
         try
         {
-            // A folder sorts before its subfolders, and stands for them.
-            foreach (
-                string folder in Directory.GetDirectories(layers).SelectMany(InLayer).Distinct().Order(StringComparer.Ordinal)
-            )
-                if (found.Count < MaximalFolders && !found.Any(parent => IsIn(folder, parent)))
-                    found.Add(folder);
+            foreach (string layer in Directory.GetDirectories(layers))
+            {
+                // The guest can write to the other folders here, and so could make a link of that name.
+                if (
+                    Path.GetFileName(layer).All(char.IsAsciiDigit) && new FileInfo($"{layer}/{MountLink}").LinkTarget is { } mount
+                )
+                    Scan($"{layer}/upper", mount, depth: 0);
+            }
+            Scan($"{layers}/tmp", "/tmp", depth: 0);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             // The guest has exited, or has no view of its layers.
         }
-        return found;
+        return [.. found.Take(MaximalFolders)];
 
-        IEnumerable<string> InLayer(string layer)
+        void Scan(string path, string guestPath, int depth)
         {
-            if (new FileInfo(Path.Combine(layer, MountLink)).LinkTarget is not { } mount)
-                return [];
-            string upper = Path.Combine(layer, "upper");
-            // The marker of a deleted file has no length.
-            return new FileSystemEnumerable<string?>(
-                upper,
-                (ref entry) =>
-                    !entry.IsDirectory && entry.Length > 0 && entry.LastWriteTimeUtc > since
-                        ? Path.Join(mount, entry.Directory[upper.Length..].TrimStart('/'))
-                        : null,
-                WithoutLinks
-            )
-                .Take(MaximalFiles)
-                .OfType<string>()
-                .Where(folder => !Temporary.Any(parent => IsIn(folder, parent)) && !folder.Split('/').Intersect(Caches).Any());
+            // Recipes refuse to keep data in temporary folders, and use them for their own work.
+            if (depth > MaximalDepth || guestPath is "/run" or "/var/cache" || (isRecipe && guestPath is "/tmp" or "/var/tmp"))
+                return;
+            // Held open, because the guest can replace it with a link at any moment.
+            using FolderHandle? folder = FolderHandle.Open(path);
+            if (folder is null)
+                return;
+            bool isTemporary = $"{guestPath}/".Contains("/tmp/", StringComparison.Ordinal);
+            List<string> subfolders = [];
+            foreach (FileSystemInfo entry in new DirectoryInfo(folder.PathOf("")).EnumerateFileSystemInfos().Take(entries))
+            {
+                entries--;
+                if (entry.Name is "__pycache__" or ".cache" || (isTemporary && RuntimeFile().IsMatch(entry.Name)))
+                    continue;
+                if (entry is DirectoryInfo)
+                    subfolders.Add(entry.Name);
+                // Sockets, pipes and the markers of deleted files have no length.
+                else if (entry is FileInfo { Exists: true, Length: > 0, LinkTarget: null } && entry.LastWriteTimeUtc > since)
+                {
+                    // A folder stands for its subfolders.
+                    if (found.Add(guestPath) && guestPath != "/")
+                        return;
+                }
+            }
+            foreach (string name in subfolders)
+                Scan(folder.PathOf(name), Path.Join(guestPath, name), depth + 1);
         }
     }
 
-    private static bool IsIn(string folder, string parent) => (folder + "/").StartsWith(parent + "/", StringComparison.Ordinal);
+    [GeneratedRegex(
+        @"^(hsperfdata_|\.java_pid|tomcat[.-]|jetty-|jna-|\.?dotnet|\.net$|NuGet|\.?npm|yarn--|tsx-|pymp-|pip-|_MEI|go-build)"
+            + @"|(^|[-_.])cache($|[-_.])|\.(pid|lock|lck|tmp|so)$"
+    )]
+    private static partial Regex RuntimeFile();
 }

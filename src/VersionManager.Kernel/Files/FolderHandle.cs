@@ -66,7 +66,8 @@ internal sealed partial class FolderHandle : IDisposable
         return folder;
     }
 
-    private static FolderHandle? Open(string path) =>
+    /// <summary>Opens a folder whose parents are trusted; null if it is missing or a link.</summary>
+    public static FolderHandle? Open(string path) =>
         OpenNative(path, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC) is { IsInvalid: false } handle ? new(handle) : null;
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]

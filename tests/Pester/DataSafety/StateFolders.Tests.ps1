@@ -16,7 +16,7 @@ Describe 'Writes outside the state folders' -Tag DataSafety {
     BeforeAll { Publish-Echo stray 7404 @{ State = '/data'; User = 'root' } -Before 'echo once >/etc/stray.conf' }
 
     It 'are not reported if they are temporary, or made at the start' {
-        $write = 'mkdir -p /var/cache/a; for f in /data/a /tmp/a /run/a /var/tmp/a /var/cache/a/b; do date >$f; done'
+        $write = 'mkdir -p /var/cache/a; for f in /data/a /tmp/a.pid /run/a /var/tmp/a.tmp /var/cache/a/b; do date >$f; done'
         Invoke-VmGuest stray 1.0 -Node $node -Command sh, -c, $write
 
         (Get-AppHealth stray -Node $node -WarningAction Stop).Warning | Should -BeNullOrEmpty
@@ -32,6 +32,15 @@ Describe 'Writes outside the state folders' -Tag DataSafety {
             $warnings | Should -BeLike "${node}: stray 1.0: It writes to /srv/uploads,*"
         }
         Invoke-TestNode 0 'vmproxy status' | Should -BeLike '*warning: It writes to /srv/uploads,*'
+    }
+
+    It 'are reported before an upgrade, also those in /tmp' {
+        Invoke-VmGuest stray 1.0 -Node $node -Command sh, -c, 'mkdir /tmp/uploads; date >/tmp/uploads/a'
+        $release = New-TestRelease stray 2.0 @{ 'run.sh' = "#!/bin/sh`n" } @{ Start = 'run.sh'; Port = 'tcp/7404' }
+
+        Invoke-AppUpgrade $release -Node $node -WhatIf -WarningVariable warnings -WarningAction SilentlyContinue
+
+        "$warnings" | Should -BeLike "*${node}: stray 1.0: It writes to */tmp/uploads,*"
     }
 }
 

@@ -65,6 +65,13 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         await new DataLossWarning(work)
             .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
             .ConfigureAwait(false);
+        IEnumerable<string> pending = fleet
+            .Pending(release.Manifest.Version)
+            .Intersect(fleet.Reachable)
+            .Select(node => node.Name);
+        await StorageWarning
+            .WriteAsync(work, nodes.IntersectBy(pending, node => node.Name), release.Manifest.Application)
+            .ConfigureAwait(false);
         // Nothing shows whether a server also runs background jobs.
         if (new RolloutPlanner(release.Manifest, fleet, options) is { Pending: [_, ..], Old.Working: [_, ..] working })
             work.Output.WriteHost($"Without -Keep, {NodeNames.Of(working)} will keep running, with any background jobs.");

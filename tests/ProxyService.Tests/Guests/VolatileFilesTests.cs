@@ -1,0 +1,59 @@
+using VersionManager.Guests.Launch;
+
+namespace VersionManager.ProxyService.Tests.Guests;
+
+public sealed class VolatileFilesTests : IDisposable
+{
+    private readonly string _layers = Directory.CreateTempSubdirectory("vmlayers").FullName;
+
+    public VolatileFilesTests()
+    {
+        Directory.CreateDirectory($"{_layers}/0");
+        File.CreateSymbolicLink($"{_layers}/0/mount", "/");
+    }
+
+    public void Dispose() => Directory.Delete(_layers, recursive: true);
+
+    [Theory]
+    [InlineData("tmp/photo.jpg", "/tmp")]
+    [InlineData("tmp/uploads/a tmp/uploads/1/b 0/upper/srv/.a", "/srv /tmp/uploads")]
+    [InlineData("0/upper/tmp/a 0/upper/var/tmp/a", "/tmp /var/tmp")]
+    [InlineData("tmp/hsperfdata_web/7 tmp/node-compile-cache/a tmp/.dotnet/shm/a tmp/pymp-x/a tmp/app.pid tmp/cache/a", "")]
+    [InlineData("run/a 0/upper/run/a 0/upper/var/cache/a 0/upper/usr/__pycache__/a", "")]
+    [InlineData("tmp/postgresql/log 0/upper/srv/a", "/srv", true)]
+    public void FindFolders_WrittenFiles_NamesThoseWithData(string files, string expected, bool isRecipe = false)
+    {
+        Write(files);
+
+        Assert.Equal(expected, string.Join(' ', VolatileFiles.FindFolders(_layers, default, isRecipe)));
+        Assert.Empty(VolatileFiles.FindFolders(_layers, DateTimeOffset.MaxValue, isRecipe));
+    }
+
+    [Fact]
+    public void FindFolders_Links_AreNotFollowed()
+    {
+        Write("host/a tmp/app.pid");
+        File.CreateSymbolicLink($"{_layers}/tmp/upper", $"{_layers}/host");
+        File.CreateSymbolicLink($"{_layers}/tmp/mount", $"{_layers}/host/a");
+
+        Assert.Empty(VolatileFiles.FindFolders(_layers, default, isRecipe: false));
+    }
+
+    [Fact]
+    public void FindFolders_TooManyEntries_Stops()
+    {
+        Write("tmp/a/b/c");
+
+        Assert.Single(VolatileFiles.FindFolders(_layers, default, isRecipe: false, entries: 3));
+        Assert.Empty(VolatileFiles.FindFolders(_layers, default, isRecipe: false, entries: 2));
+    }
+
+    private void Write(string files)
+    {
+        foreach (string path in files.Split(' ').Select(file => Path.Combine(_layers, file)))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllText(path, "data");
+        }
+    }
+}
