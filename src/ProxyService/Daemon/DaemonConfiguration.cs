@@ -103,8 +103,17 @@ internal sealed record DaemonConfiguration
 
     /// <summary>The configuration at <paramref name="path"/>; the defaults where there is none.</summary>
     /// <exception cref="InvalidDataException">The file is malformed; the message says where.</exception>
-    public static DaemonConfiguration Load(string path) =>
-        File.Exists(path) ? new ConfigurationReader(path, File.ReadAllBytes(path)).Read() : new DaemonConfiguration();
+    public static DaemonConfiguration Load(string path)
+    {
+        try
+        {
+            return File.Exists(path) ? new ConfigurationReader(path, InputFile.Read(path)).Read() : new DaemonConfiguration();
+        }
+        catch (FileLimitException error)
+        {
+            throw new InvalidDataException(error.Message, error);
+        }
+    }
 
     /// <summary>The options of migrations.</summary>
     public MigrationOptions ToMigrationOptions()

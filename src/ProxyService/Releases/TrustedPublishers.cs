@@ -45,7 +45,7 @@ internal sealed class TrustedPublishers(string file, int threshold, string folde
                 "Sign it (New-AppRelease -SigningKey), and publish it again."
             );
         }
-        byte[] signers = await File.ReadAllBytesAsync(file, cancellation);
+        byte[] signers = InputFile.Read(file, InputFile.ListLimit);
         string verdict = string.Join(
             ' ',
             new[] { signers, signed.Manifest, signed.Signature }.Select(bytes => Convert.ToHexString(SHA256.HashData(bytes)))

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Signing;
 using VersionManager.Storage;
@@ -86,7 +87,7 @@ internal sealed class TrustedOperators(string? file, SignatureVerifier verifier,
 
     private async Task<(SignatureVerdict, string)> VerifyAsync(SignedStatement statement, CancellationToken cancellation)
     {
-        byte[] keys = File.Exists(file) ? await File.ReadAllBytesAsync(file, cancellation) : [];
+        byte[] keys = File.Exists(file) ? InputFile.Read(file, InputFile.ListLimit) : [];
         byte[] text = Encoding.UTF8.GetBytes(statement.Text);
         string signature = statement.Signature!.ReplaceLineEndings("\n");
         string id = $"{statement.Application} {Hash(keys)} {Hash(text)} {Hash(Encoding.ASCII.GetBytes(signature))}";

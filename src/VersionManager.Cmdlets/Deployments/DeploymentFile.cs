@@ -117,15 +117,24 @@ internal sealed class DeploymentFile
     public ReleaseException Error(Ast? at, string message) => ErrorAt(at?.Extent, message);
 
     // A finished release may contain another tool's file of this name.
-    private static bool IsForeign(string file, string folder) =>
-        File.Exists(Path.Combine(folder, Contracts.WellKnown.ManifestName))
-        && Parser.ParseFile(file, out _, out ParseError[] errors) is var script
-        && errors is []
-        && (script.Find(part => part is HashtableAst, false) as HashtableAst)?.KeyValuePairs.Count(pair =>
-            Keys.Contains(pair.Item1.Extent.Text.Trim('\'', '"'), StringComparer.OrdinalIgnoreCase)
-        )
-            is null
-                or < 2;
+    private static bool IsForeign(string file, string folder)
+    {
+        if (!File.Exists(Path.Combine(folder, Contracts.WellKnown.ManifestName)))
+            return false;
+        try
+        {
+            ScriptBlockAst script = Parser.ParseInput(TextFile.ReadText(file), out _, out ParseError[] errors);
+            int? known = (script.Find(part => part is HashtableAst, false) as HashtableAst)?.KeyValuePairs.Count(pair =>
+                Keys.Contains(pair.Item1.Extent.Text.Trim('\'', '"'), StringComparer.OrdinalIgnoreCase)
+            );
+            return errors is [] && known is null or < 2;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // Parse reports it.
+            return false;
+        }
+    }
 
     private static string[] In(string folder, string pattern) =>
         Directory.GetFiles(folder, pattern, new EnumerationOptions { MatchCasing = MatchCasing.CaseInsensitive });
@@ -157,6 +166,10 @@ internal sealed class DeploymentFile
                     is { ParamBlock: null, UsingStatements: [], EndBlock: { Unnamed: true, Traps: null, Statements: [var only] } }
                 ? Expression(only)
                 : throw Error(null, "The file must hold one table, @{ ... }, and nothing else.");
+        }
+        catch (FileLimitException error)
+        {
+            throw new ReleaseException(ReleaseErrorKind.InvalidDeploymentFile, FullName, error.Message, error);
         }
         catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException)
         {

@@ -53,8 +53,8 @@ public static class TextFile
     }
 
     /// <summary>Reads a file as <see cref="Decode"/> does.</summary>
-    /// <exception cref="IOException">The file cannot be read.</exception>
-    public static string ReadText(string path) => Decode(File.ReadAllBytes(path));
+    /// <exception cref="IOException">The file cannot be read, or has more than <paramref name="limit"/> bytes.</exception>
+    public static string ReadText(string path, int limit = InputFile.DefaultLimit) => Decode(InputFile.Read(path, limit));
 
     /// <summary>Keys or signatures as OpenSSH requires them: each line trimmed and ended by LF, and no blank lines around
     /// them.</summary>

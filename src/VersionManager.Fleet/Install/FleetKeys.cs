@@ -73,7 +73,7 @@ internal sealed class FleetKeys
 
     private static string CheckedText(string path)
     {
-        string text = TextFile.DecodeTrimmed(File.ReadAllBytes(path));
+        string text = TextFile.DecodeTrimmed(InputFile.Read(path));
         try
         {
             using X509Certificate2 certificate = X509Certificate2.CreateFromPem(text, text);

@@ -7,8 +7,6 @@ namespace VersionManager.Fleet.Install;
 /// <summary>Reads certificates and keys for nodes. Anything else in the files, such as a CA's key, is left out.</summary>
 internal static class PemFiles
 {
-    private const int MaximalBytes = 1 << 20;
-
     /// <exception cref="InvalidDataException">The file has no usable certificate.</exception>
     public static string ReadCertificates(string path)
     {
@@ -60,7 +58,5 @@ internal static class PemFiles
     }
 
     private static string ReadText(string path) =>
-        new FileInfo(path).Length is > 0 and <= MaximalBytes
-            ? TextFile.ReadText(path)
-            : throw new InvalidDataException($"{path} is empty, or too large for a PEM file.");
+        TextFile.ReadText(path) is { Length: > 0 } text ? text : throw new InvalidDataException($"{path} is empty.");
 }

@@ -6,7 +6,6 @@ namespace VersionManager.Fleet.Inventories;
 /// files is mirrored in a private temporary folder, with its variable folders.</summary>
 internal sealed class AnsibleSource : IDisposable
 {
-    private const int LargestConvertedBytes = 16 << 20;
     private static readonly string[] VariableFolders = ["group_vars", "host_vars"];
 
     private readonly string _folder;
@@ -62,14 +61,11 @@ internal sealed class AnsibleSource : IDisposable
     {
         try
         {
-            FileSystemInfo target = File.ResolveLinkTarget(file, returnFinalTarget: true) ?? new FileInfo(file);
-            if (target is not FileInfo { Length: > 0 and <= LargestConvertedBytes })
-                return null;
-            byte[] content = File.ReadAllBytes(file);
+            byte[] content = InputFile.Read(file, InputFile.ListLimit);
             ReadOnlySpan<byte> utf8 = TextFile.ToUtf8(content).Span;
             return utf8.SequenceEqual(content) ? null : utf8.ToArray();
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        catch (Exception error) when (error is (IOException and not FileLimitException) or UnauthorizedAccessException)
         {
             return null;
         }

@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.Inventories;
@@ -16,7 +17,7 @@ internal sealed class InventoryReader(string workingFolder, Action<string> warn)
         {
             IReadOnlyList<InventoryHost>? hosts = Directory.Exists(path)
                 ? null
-                : InventoryText.Parse(await File.ReadAllBytesAsync(path, cancellation).ConfigureAwait(false), path, warn);
+                : InventoryText.Parse(InputFile.Read(path, InputFile.ListLimit), path, warn);
             hosts ??= AnsibleListing.Parse(
                 await AnsibleProgram.ListAsync(path, workingFolder, warn, cancellation).ConfigureAwait(false),
                 path,

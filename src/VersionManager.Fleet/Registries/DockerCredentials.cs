@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Security.Authentication;
 using System.Text.Json;
 using OrasProject.Oras.Registry.Remote.Auth;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Registries;
 
@@ -28,9 +29,7 @@ internal sealed class DockerCredentials(string folder, string registry) : ICrede
             return found;
         try
         {
-            byte[] content = File.Exists(_file)
-                ? await File.ReadAllBytesAsync(_file, cancellationToken).ConfigureAwait(false)
-                : [];
+            byte[] content = File.Exists(_file) ? InputFile.Read(_file) : [];
             (string? helper, Credential stored) = DockerConfig.Find(content, registry);
             _helper = helper is null ? null : "docker-credential-" + helper;
             _found = _helper is null ? stored : await AskAsync(Locate(_helper), cancellationToken).ConfigureAwait(false);

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using OrasProject.Oras.Registry.Remote.Auth;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Registries;
 
@@ -94,7 +95,7 @@ internal sealed class RegistryTransport : DelegatingHandler, IRealmValidator
         {
             try
             {
-                chain.ChainPolicy.CustomTrustStore.ImportFromPemFile(file);
+                chain.ChainPolicy.CustomTrustStore.ImportFromPem(TextFile.ReadText(file));
             }
             catch (Exception error) when (error is CryptographicException or IOException or UnauthorizedAccessException)
             {

@@ -27,8 +27,15 @@ internal sealed class IgnoreRules
         string file = Path.Combine(folder, FileName);
         if (!File.Exists(file))
             return this;
-        Rule[] rules = Parse(TextFile.ReadText(file).Split('\n'), depth, file, line => $"{file}, line {line}");
-        return new IgnoreRules(_parameters, [.. rules, .. _files]);
+        try
+        {
+            Rule[] rules = Parse(TextFile.ReadText(file).Split('\n'), depth, file, line => $"{file}, line {line}");
+            return new IgnoreRules(_parameters, [.. rules, .. _files]);
+        }
+        catch (FileLimitException error)
+        {
+            throw new ReleaseException(ReleaseErrorKind.InvalidExclusion, file, error.Message, error);
+        }
     }
 
     public bool Excludes(LocalEntry entry)

@@ -33,22 +33,19 @@ internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte
                 path,
                 $"The folder '{path}' has no {WellKnown.ManifestName}. Make one with New-AppRelease -Path '{path}'."
             );
-        if (new FileInfo(file).Length is > ReleaseManifestReader.MaximalLength and long length)
-            throw new ReleaseException(
-                ReleaseErrorKind.InvalidRelease,
-                file,
-                $"'{file}' has {length} bytes; at most {ReleaseManifestReader.MaximalLength} are read. "
-                    + "Put fewer files into the release."
-            );
-        byte[] bytes = File.ReadAllBytes(file);
         string signature = System.IO.Path.Combine(path, ReleaseSignature.FileName);
         try
         {
+            byte[] bytes = InputFile.Read(file, ReleaseManifestReader.MaximalLength);
             ReleaseManifest manifest = ReleaseManifestReader.Read(bytes);
             if (!File.Exists(signature))
                 return new ReleaseFolder(path, manifest, bytes, null);
-            (byte[] signed, byte[] signatures) = SignedBytes.Restore(bytes, File.ReadAllBytes(signature));
+            (byte[] signed, byte[] signatures) = SignedBytes.Restore(bytes, InputFile.Read(signature));
             return new ReleaseFolder(path, manifest, signed, signatures);
+        }
+        catch (FileLimitException error)
+        {
+            throw new ReleaseException(ReleaseErrorKind.InvalidRelease, file, error.Message, error);
         }
         catch (ReleaseFormatException error)
         {

@@ -14,21 +14,28 @@ internal sealed class ReleaseSigner(
     string subject = "the release"
 )
 {
-    private const int MaximalKeyLength = 1 << 20;
-
     /// <summary>The signature of a manifest's bytes. It may take until somebody touches the hardware that has the key.</summary>
     /// <exception cref="ReleaseException">The key cannot sign, or this machine has no <c>ssh-keygen</c>.</exception>
     public byte[] Sign(byte[] manifest, CancellationToken cancellation)
     {
         if (!File.Exists(keyFile))
             throw Failed("There is no such file.");
+        try
+        {
+            // ssh-keygen would read an endless file until memory runs out.
+            _ = InputFile.Read(keyFile);
+        }
+        catch (Exception unreadable) when (unreadable is IOException or UnauthorizedAccessException)
+        {
+            throw Failed(unreadable.Message);
+        }
         (bool succeeded, byte[] signature, string error) = SshKeygen.Run(
             ["sign", "-f", keyFile],
             manifest,
             cancellation,
             signatureNamespace
         );
-        if (!succeeded && KeyPair().Any(file => !Normalized(file).SequenceEqual(File.ReadAllBytes(file))))
+        if (!succeeded && KeyPair().Any(file => !Normalized(file).SequenceEqual(InputFile.Read(file))))
             (succeeded, signature, error) = SignWithNormalizedCopy(manifest, cancellation);
         return succeeded ? signature : throw Failed(Explain(error));
     }
@@ -62,11 +69,11 @@ internal sealed class ReleaseSigner(
     {
         string other = Path.GetExtension(keyFile) == ".pub" ? Path.ChangeExtension(keyFile, null) : keyFile + ".pub";
         return new[] { keyFile, other }.Where(file =>
-            new FileInfo(file) is { Exists: true, Length: > 0 and <= MaximalKeyLength }
+            new FileInfo(file) is { Exists: true, Length: > 0 and <= InputFile.DefaultLimit }
         );
     }
 
-    private static byte[] Normalized(string file) => Encoding.UTF8.GetBytes(TextFile.DecodeTrimmed(File.ReadAllBytes(file)));
+    private static byte[] Normalized(string file) => Encoding.UTF8.GetBytes(TextFile.DecodeTrimmed(InputFile.Read(file)));
 
     private static string Explain(string said)
     {

@@ -1,6 +1,7 @@
 using Renci.SshNet;
 using Renci.SshNet.Common;
 using Renci.SshNet.Security;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Ssh;
 
@@ -33,7 +34,18 @@ internal sealed class HostKeyCheck
     public (NodeErrorKind Kind, string Message)? Refusal { get; private set; }
 
     /// <summary>Reads the known_hosts files that <paramref name="settings"/> name.</summary>
-    public static HostKeyCheck For(SshHostSettings settings) => new(settings, KnownHosts.Load(settings.KnownHostsFiles));
+    /// <exception cref="NodeException">A file is too large.</exception>
+    public static HostKeyCheck For(SshHostSettings settings)
+    {
+        try
+        {
+            return new(settings, KnownHosts.Load(settings.KnownHostsFiles));
+        }
+        catch (FileLimitException error)
+        {
+            throw NodeErrorKind.SshConfigInvalid.At(settings.Alias, error.Message, error);
+        }
+    }
 
     /// <summary>Makes the connection ask first for a certificate, if one can be checked, and then for keys of the known
     /// types.</summary>

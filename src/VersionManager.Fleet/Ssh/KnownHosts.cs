@@ -34,7 +34,7 @@ internal sealed class KnownHosts
         foreach (string file in files.Where(File.Exists))
         {
             int number = 0;
-            foreach (string line in TextFile.ReadText(file).Split('\n'))
+            foreach (string line in TextFile.ReadText(file, InputFile.ListLimit).Split('\n'))
             {
                 if (KnownHostEntry.Parse(line, $"{file}:{++number}") is KnownHostEntry entry)
                     entries.Add(entry);
@@ -87,7 +87,7 @@ internal sealed class KnownHosts
             string? folder = Path.GetDirectoryName(file);
             if (!string.IsNullOrEmpty(folder))
                 Directory.CreateDirectory(folder);
-            byte[] content = File.Exists(file) ? File.ReadAllBytes(file) : [];
+            byte[] content = File.Exists(file) ? InputFile.Read(file, InputFile.ListLimit) : [];
             string existing = TextFile.Decode(content);
             string separator = existing.Length == 0 || existing.EndsWith('\n') ? "" : "\n";
             File.AppendAllText(

@@ -50,7 +50,7 @@ internal sealed class SshConfigFile
             throw new FormatException($"{path}: more than {MaximalDepth} files include each other.");
         SshConfigSection section = outer;
         int number = 0;
-        byte[] content = File.ReadAllBytes(path);
+        byte[] content = InputFile.Read(path, InputFile.ListLimit);
         HasConvertedText |= content.Contains((byte)0) || (content.Contains((byte)'\r') && !content.Contains((byte)'\n'));
         foreach (string text in TextFile.Decode(content).Split('\n'))
         {

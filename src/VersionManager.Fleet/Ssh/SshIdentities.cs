@@ -106,7 +106,7 @@ internal sealed class SshIdentities : IPrivateKeySource
 
     private static string KeyText(string file)
     {
-        byte[] content = File.ReadAllBytes(file);
+        byte[] content = InputFile.Read(file);
         string text = TextFile.Decode(content);
         // The checksum of a PuTTY key covers its comment, including trailing spaces.
         return text.StartsWith("PuTTY-", StringComparison.Ordinal) ? text : TextFile.DecodeTrimmed(content);
@@ -129,6 +129,7 @@ internal sealed class SshIdentities : IPrivateKeySource
         {
             FileNotFoundException or DirectoryNotFoundException =>
                 $"the private key file {file} does not exist. Give another with -KeyFilePath, or make one with ssh-keygen.",
+            FileLimitException => $"the private key file {error.Message}",
             UnauthorizedAccessException => $"the private key file {file} may not be read. Check its owner and mode.",
             SshPassPhraseNullOrEmptyException => $"the private key file {file} is encrypted. "
                 + "Give its passphrase with -KeyPassphrase, or add the key to ssh-agent.",

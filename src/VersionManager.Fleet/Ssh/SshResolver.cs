@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
+using VersionManager.Contracts;
 
 namespace VersionManager.Fleet.Ssh;
 
@@ -53,7 +54,8 @@ internal sealed class SshResolver(string? path = null, string program = "ssh")
         {
             return SshConfig.Load(path);
         }
-        catch (Exception error) when (error is FormatException or IOException or UnauthorizedAccessException)
+        catch (Exception error)
+            when (error is FormatException or (IOException and not FileLimitException) or UnauthorizedAccessException)
         {
             // ssh accepts syntax that the built-in reader does not.
             return null;
@@ -116,7 +118,7 @@ internal sealed class SshResolver(string? path = null, string program = "ssh")
 
     private Process? Start(IEnumerable<string> arguments)
     {
-        if (FindProgram() is not { } file)
+        if (ProgramPath.Find(program) is not { } file)
             return null;
         try
         {
@@ -135,12 +137,4 @@ internal sealed class SshResolver(string? path = null, string program = "ssh")
             throw new IOException($"{file} cannot be started: {error.Message}", error);
         }
     }
-
-    // Process.Start would also look in the working directory.
-    private string? FindProgram() =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "")
-            .Split(Path.PathSeparator)
-            .Where(Path.IsPathRooted)
-            .Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? program + ".exe" : program))
-            .FirstOrDefault(File.Exists);
 }
