@@ -78,6 +78,7 @@ internal sealed class ReleaseBuilder(string folder)
         ];
         Report(findings, ReleaseErrorKind.InvalidScript, folder);
         Report(AssetChecks.Find(folder, manifest), ReleaseErrorKind.InvalidRelease, folder);
+        GitIgnoredFiles.Warn(folder, manifest, Warn, cancellation);
     }
 
     private void Report(IReadOnlyList<Finding> findings, ReleaseErrorKind kind, string path)
