@@ -29,7 +29,7 @@ internal sealed class GuestHost : IGuestHost
         guests.Failed += guest =>
         {
             if (guest.Spec.Shadow is null)
-                Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it ended.");
+                Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it exited.");
         };
         guests.WorkerCrashed += (guest, status) =>
             WorkerCrashed?.Invoke(new ReleaseKey(guest.Application, guest.Version), $"The worker exited with status {status}.");

@@ -71,7 +71,7 @@ internal sealed class GatewayStarter(
     public RefusalException Ended(GatewaySpec spec) =>
         new(
             ProblemCode.InternalError,
-            $"The gateway of '{spec.Application}' ended. {LogFile.LastWords(folders.LogOf(spec.Application))}".TrimEnd(),
+            $"The gateway of '{spec.Application}' exited. {LogFile.LastWords(folders.LogOf(spec.Application))}".TrimEnd(),
             $"Its log is {folders.LogOf(spec.Application)}."
         );
 

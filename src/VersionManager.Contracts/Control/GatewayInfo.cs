@@ -9,7 +9,7 @@ public enum GatewayState
     /// <summary>The process serves clients.</summary>
     Running,
 
-    /// <summary>The process cannot be started, or soon ended; <see cref="GatewayInfo.Reason"/> says why. It is started
+    /// <summary>The process cannot be started, or soon exited; <see cref="GatewayInfo.Reason"/> says why. It is started
     /// again.</summary>
     Failed,
 

@@ -4,13 +4,11 @@ using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Contracts.Control;
 
-/// <summary>
-/// Answers a gateway's long poll, <c>GET /v1/gateways/{application}?after=SEQUENCE&amp;wait=SECONDS</c>: the versions that it may
-/// use. A gateway that asks <c>after</c> a sequence uses that sequence's routes.
-/// </summary>
-/// <param name="Sequence">Asking <c>after</c> it is answered when something has changed.</param>
+/// <summary>The response to a gateway's long poll, <c>GET /v1/gateways/{application}?after=SEQUENCE&amp;wait=SECONDS</c>: the
+/// versions that it may use. A gateway that asks <c>after</c> a sequence uses that sequence's routes.</summary>
+/// <param name="Sequence">Asking <c>after</c> it returns when something has changed.</param>
 /// <param name="Versions">The running versions whose releases have a gateway section, newest first.</param>
-/// <param name="Returning">Versions that have clients' writes, whose guests ended and are being started again: a write waits for
+/// <param name="Returning">Versions that have clients' writes, whose guests exited and are being started again: a write waits for
 /// them a while. Null for none.</param>
 public sealed record GatewayRoutes(long Sequence, IReadOnlyList<GatewayRoute> Versions, IReadOnlyList<Version>? Returning = null)
 {

@@ -19,7 +19,7 @@ public sealed record GuestCommandLine(IReadOnlyList<string> Command, double Time
 /// <param name="Rows">Its height.</param>
 public sealed record GuestTerminal(string Type, ushort Columns, ushort Rows);
 
-/// <summary>A part of the answer to a <see cref="GuestCommandLine"/>, in a line of its own. The last part has the exit
+/// <summary>A part of the response to a <see cref="GuestCommandLine"/>, in a line of its own. The last part has the exit
 /// status.</summary>
 public sealed record GuestCommandOutput
 {

@@ -64,7 +64,7 @@ public record MigrationInfo(
     double VerifySeconds = 0
 );
 
-/// <summary>Answers a long poll of migrations; see <see cref="UpgradeList"/>.</summary>
+/// <summary>The response to a long poll of migrations; see <see cref="UpgradeList"/>.</summary>
 /// <param name="Sequence">The sequence to ask again with.</param>
 /// <param name="Items">The migrations.</param>
 public sealed record MigrationList(long Sequence, IReadOnlyList<MigrationInfo> Items);

@@ -9,12 +9,12 @@ namespace VersionManager.Contracts.Control;
 /// <param name="Started">When the daemon started.</param>
 /// <param name="ResidentBytes">The daemon's resident memory.</param>
 /// <param name="Isolations">The isolations that work on this node.</param>
-/// <param name="Warnings">What an operator should mend, a sentence each: state that cannot be saved, or was damaged; a
-/// firewall that drops guests' packets. Null for nothing.</param>
-/// <param name="RequiresSignature">Whether the node runs only releases that a publisher signed whom it trusts; otherwise it runs
-/// any release.</param>
+/// <param name="Warnings">What an operator should fix, a sentence each: state that cannot be saved, or was damaged; a firewall
+/// that drops guests' packets. Null for nothing.</param>
+/// <param name="RequiresSignature">Whether the node runs only releases signed by a trusted publisher; otherwise it runs any
+/// release.</param>
 /// <param name="FleetKeys">The fingerprints of the fleet keys whose nodes it accepts (<see cref="FleetFingerprint"/>), its own
-/// fleet's first; null where it speaks with every host.</param>
+/// fleet's first; null where it accepts any host as a peer.</param>
 /// <param name="KeylessNodes">The addresses of nodes that it accepts though they have not joined the fleet yet; null for
 /// none.</param>
 /// <param name="Ip6Address">The host's IPv6 address, which its guests have too; null where guests have no IPv6.</param>

@@ -103,8 +103,8 @@ public record UpgradeInfo(
     public bool IsRolledBack { get; init; }
 }
 
-/// <summary>Answers a long poll of upgrades.</summary>
-/// <param name="Sequence">The sequence to ask again with: <c>?after=Sequence&amp;wait=SECONDS</c> is answered when something has
+/// <summary>The response to a long poll of upgrades.</summary>
+/// <param name="Sequence">The sequence to ask again with: <c>?after=Sequence&amp;wait=SECONDS</c> returns when something has
 /// changed.</param>
 /// <param name="Items">The upgrades.</param>
 public sealed record UpgradeList(long Sequence, IReadOnlyList<UpgradeInfo> Items);

@@ -3,7 +3,7 @@ namespace VersionManager.Contracts.Control;
 /// <summary>What one run of a hook has compared between a copy and its source. A long list ends with "N more".</summary>
 /// <param name="Member">The address of the node that ran the hook.</param>
 /// <param name="Phase">The hook's <c>VM_PHASE</c>: precopy, final, verify, follow or waiting.</param>
-/// <param name="Time">When the hook ended.</param>
+/// <param name="Time">When the hook exited.</param>
 /// <param name="Method">What was compared, and how.</param>
 /// <param name="Objects">The tables, indexes or key spaces that were found equal.</param>
 /// <param name="Items">Their rows or keys.</param>

@@ -51,16 +51,16 @@ public sealed record GatewayManifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Assets { get; init; }
 
-    /// <summary>Requests that go to one version, the newest that can answer.</summary>
+    /// <summary>Requests that go to one version, the newest that can respond.</summary>
     public required IReadOnlyList<GatewayRule> Reads { get; init; }
 
     /// <summary>Requests that go to all running versions, and succeed only if all commit.</summary>
     public required IReadOnlyList<GatewayRule> Writes { get; init; }
 
-    /// <summary>Statuses, 300 to 499, by which this version says that an older one may have the answer.</summary>
+    /// <summary>Statuses, 300 to 499, by which this version says that an older one may have the resource.</summary>
     public required IReadOnlyList<int> Older { get; init; }
 
-    /// <summary>How long this version may take to begin its answer, 1 to 3600 seconds.</summary>
+    /// <summary>How long this version may take to begin its response, 1 to 3600 seconds.</summary>
     public required int TimeoutSeconds { get; init; }
 
     /// <summary>Whether writes to the same path reach all versions in the same order, one after another.</summary>
@@ -69,7 +69,7 @@ public sealed record GatewayManifest
 
 /// <summary>Turns requests in the predecessor's interface into this version's (docs/reference/gateway-extensions.md).</summary>
 /// <param name="Upstream">The TCP port of the guest on which the translator serves, 1 to 65535.</param>
-/// <param name="Answers">Whether it also translates this version's answers back; otherwise clients get them unchanged.</param>
+/// <param name="Answers">Whether it also translates this version's responses back; otherwise clients get them unchanged.</param>
 public sealed record GatewayTranslator(int Upstream, bool Answers);
 
 /// <summary>A rule that matches requests; in <c>release.json</c> a method alone may be written as a string.</summary>

@@ -21,7 +21,7 @@ internal sealed partial class RouterLog(ILogger logger)
     [LoggerMessage(2002, LogLevel.Information, "{Peer} is a {State} now")]
     public partial void PeerChanged(IPAddress peer, PeerState state);
 
-    [LoggerMessage(2003, LogLevel.Error, "An event was lost to a defect")]
+    [LoggerMessage(2003, LogLevel.Error, "An event was lost to an internal error")]
     public partial void Defect(Exception error);
 
     [LoggerMessage(2004, LogLevel.Warning, "The kernel's sets were not updated")]
@@ -29,10 +29,10 @@ internal sealed partial class RouterLog(ILogger logger)
 
     /// <summary>An unexpected EOF, a reset or a broken pipe usually means that an overloaded peer timed out. It
     /// retries.</summary>
-    [LoggerMessage(2005, LogLevel.Warning, "Serving a stream of {Peer} for {Purpose} failed")]
+    [LoggerMessage(2005, LogLevel.Warning, "Serving a connection from {Peer} for {Purpose} failed")]
     public partial void PeerStreamFailed(IPAddress peer, string purpose, Exception error);
 
-    [LoggerMessage(2006, LogLevel.Debug, "Stream from {Peer} to port {Port} refused: {Status}")]
+    [LoggerMessage(2006, LogLevel.Debug, "Connection from {Peer} to port {Port} refused: {Status}")]
     public partial void Refused(IPAddress peer, int port, Contracts.Wire.StreamStatus status);
 
     [LoggerMessage(2007, LogLevel.Warning, "The known nodes were not saved")]
@@ -40,7 +40,7 @@ internal sealed partial class RouterLog(ILogger logger)
 
     /// <summary>If connecting timed out and the peer is up, look for <c>neighbor table overflow</c> in the kernel log. With over
     /// 1,024 neighbours, increase <c>net.ipv4.neigh.default.gc_thresh2</c> and <c>gc_thresh3</c>.</summary>
-    [LoggerMessage(2008, LogLevel.Warning, "A guest's stream to {Peer} port {Port} is cut off: {Reason}")]
+    [LoggerMessage(2008, LogLevel.Warning, "A guest's connection to {Peer} port {Port} is cut off: {Reason}")]
     public partial void CutOff(IPAddress peer, int port, string reason);
 
     /// <summary>Unless the peer closed the connection, the cause is its certificate (docs/reference/security.md).</summary>
@@ -50,7 +50,7 @@ internal sealed partial class RouterLog(ILogger logger)
     [LoggerMessage(2010, LogLevel.Warning, "Clients over IPv6 are not served at port {Port}: {Reason}")]
     public partial void NotServedOverIp6(int port, string reason);
 
-    [LoggerMessage(2011, LogLevel.Warning, "Guests do not hear each other's multicast and broadcast: {Uplink} carries none")]
+    [LoggerMessage(2011, LogLevel.Warning, "Guests do not receive each other's multicast and broadcast: {Uplink} carries none")]
     public partial void NoGroups(string uplink);
 
     [LoggerMessage(
@@ -63,7 +63,7 @@ internal sealed partial class RouterLog(ILogger logger)
     [LoggerMessage(
         2013,
         LogLevel.Warning,
-        "This node knows {Count} others, and has room for no more: guests do not reach further ones"
+        "This node knows {Count} others, which is the limit: guests do not reach further ones"
     )]
     public partial void PeersFull(int count);
 

@@ -217,7 +217,7 @@ internal sealed class GuestAgent : IDisposable
         {
             lock (_lock)
                 _application = null;
-            return CommandResult.NotDone($"The application ended at once, with status {application.Wait()}.");
+            return CommandResult.NotDone($"The application exited at once, with status {application.Wait()}.");
         }
         _signalledStop = GuestCommand.Stop(_spec.StopHook ?? [], SignalledStopTimeout) with { Environment = command.Environment };
         lock (_lock)
@@ -251,7 +251,7 @@ internal sealed class GuestAgent : IDisposable
                 return;
             _stopping = true;
         }
-        string reason = $"The application ended by itself, with status {exitCode.ToString(CultureInfo.InvariantCulture)}.";
+        string reason = $"The application exited by itself, with status {exitCode.ToString(CultureInfo.InvariantCulture)}.";
         _log.Say(reason);
         TrySend(
             "/v1/guest/ended",

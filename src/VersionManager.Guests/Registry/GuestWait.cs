@@ -7,7 +7,7 @@ internal static class GuestWait
 {
     /// <summary>Why a guest ended: what its agent said, and the application's last output.</summary>
     public static string WhyEnded(Guest guest) =>
-        $"{guest.EndReason ?? "The guest ended by itself."} {guest.LastOutput()}".Trim();
+        $"{guest.EndReason ?? "The guest exited by itself."} {guest.LastOutput()}".Trim();
 
     /// <summary>Awaits <paramref name="work"/>.</summary>
     /// <exception cref="GuestException">The guest ended first, or did not <paramref name="what"/> within

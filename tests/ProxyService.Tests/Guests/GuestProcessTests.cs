@@ -54,7 +54,7 @@ public sealed class GuestProcessTests
         await node.StartDaemonAsync();
         Assert.Equal(
             string.Join('\n', Enumerable.Range(0, 100_001))
-                + "\nvmproxy init: The application ended by itself, with status 137.\n",
+                + "\nvmproxy init: The application exited by itself, with status 137.\n",
             Log(guest)
         );
     }

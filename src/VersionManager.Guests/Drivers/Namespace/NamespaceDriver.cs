@@ -87,7 +87,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
         return NodeProcess.Find(pid)
             ?? throw new GuestException(
                 ProblemCode.GuestFailed,
-                $"The guest ended as soon as it was started. {guest.LastOutput()}".TrimEnd()
+                $"The guest exited as soon as it was started. {guest.LastOutput()}".TrimEnd()
             );
     }
 
