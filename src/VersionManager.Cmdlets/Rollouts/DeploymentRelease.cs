@@ -49,7 +49,11 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
         arguments["Exclude"] = exclude;
         arguments["Force"] = true;
         NestedCommand.Run<NewAppReleaseCommand>(caller, arguments);
-        return Check(ReleaseFolder.Load(target));
+        var release = ReleaseFolder.Load(target);
+        // The copy is outside the repository.
+        if (scratch is not null)
+            GitIgnoredFiles.Warn(_folder, release.Manifest, caller.WriteWarning, cancellation);
+        return Check(release);
     }
 
     private ReleaseFolder Check(ReleaseFolder release)

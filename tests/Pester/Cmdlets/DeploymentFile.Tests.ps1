@@ -77,6 +77,22 @@ Describe 'A deployment file' -Tag Unit {
         Test-Path -LiteralPath "$folder/release.json" | Should -BeFalse
     }
 
+    It 'warns once of a file that Git ignores, with WhatIf <_>' -ForEach $true, $false {
+        git init -q $folder
+        Set-Content -LiteralPath "$folder/.gitignore", "$folder/dev.sqlite" -Value '*.sqlite'
+        Set-File -Release "Exclude = '.git'"
+
+        $result = Invoke-Deployment @{ Version = '2.0'; WhatIf = $_ }
+
+        @($result.Warnings) -like "*Git ignores: 'dev.sqlite'*" | Should -HaveCount 1
+    }
+
+    It 'is refused if it is huge, also beside a release' {
+        truncate -s 200M "$folder/deploy.psd1" "$folder/release.json"
+
+        "$((Invoke-Deployment).Errors)" | Should -BeLike "*deploy.psd1' is larger than the limit of 1 MiB*"
+    }
+
     It 'applies to piped nodes' {
         Set-File -Rollout 'BakeSec = 60'
 
