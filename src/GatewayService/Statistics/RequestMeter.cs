@@ -32,6 +32,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
     private readonly Lock _gate = new();
     private readonly LinkedList<long> _waiting = [];
     private readonly Dictionary<Counter, long> _routes = [];
+    private int _streams;
 
     public KnownUrls Urls { get; } = new();
 
@@ -46,6 +47,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         {
             Requests = _counters.Read().Plus(background),
             Background = background,
+            Streams = Volatile.Read(ref _streams),
             Waiting = ReadWaiting(),
             // Read after the errors, so that each of those is found among the routes.
             Routes = usage.Running ? ReadRoutes() : null,
@@ -127,10 +129,18 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
     {
         private readonly UrlKind _kind = meter.KindOf(request);
         private bool _hasFailed;
+        private bool _isStream;
 
         /// <summary>Records the arrival of the response headers.</summary>
-        public void Responded(HttpResponseMessage response) =>
+        public void Responded(HttpResponseMessage response)
+        {
+            if (!_isStream && EndlessResponse.Matches(request.Method, response))
+            {
+                _isStream = true;
+                Interlocked.Increment(ref meter._streams);
+            }
             Record(Grpc.IsServerError(response) ? RouteCount.Broken : (int)response.StatusCode);
+        }
 
         /// <summary>Records a failure for which the version is responsible.</summary>
         public void Fail() => Record(RouteCount.Broken);
@@ -138,6 +148,8 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         /// <summary>Counts an abandoned request with the time that it has waited.</summary>
         public void Dispose()
         {
+            if (_isStream)
+                Interlocked.Decrement(ref meter._streams);
             if (start.List is not null)
                 meter.Stop(start, null);
         }

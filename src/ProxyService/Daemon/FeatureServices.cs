@@ -284,6 +284,7 @@ internal static class FeatureServices
             .AddSingleton<VersionDivergences>()
             .AddSingleton<ClientTable>()
             .AddSingleton<OpenFlows>()
+            .AddSingleton<DrainResults>()
             .AddSingleton<VersionPresence>()
             .AddAlias<IVersionPresence, VersionPresence>()
             .AddSingleton<EventJournal>()

@@ -4,6 +4,12 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.ProxyService.Gateways;
 
+/// <summary>What a gateway has in flight at one version.</summary>
+/// <param name="Requests">The requests that are expected to end.</param>
+/// <param name="Streams">WebSockets, event streams and the like.</param>
+/// <param name="HasOldRoutes">Whether it may still send new requests to a draining version.</param>
+internal readonly record struct GatewayLoad(int Requests, int Streams = 0, bool HasOldRoutes = false);
+
 /// <summary>What upgrades, migrations and stops need of the gateways; every call answers at once where an application has
 /// none.</summary>
 internal interface IGateways
@@ -14,10 +20,8 @@ internal interface IGateways
     /// <summary>Waits for a few seconds at most until the application's gateway uses the latest routes.</summary>
     Task WaitUntilCurrentAsync(string application, CancellationToken cancellation);
 
-    /// <summary>Waits until the gateway uses the latest routes and has no request in flight at the version, or until the
-    /// deadline.</summary>
-    /// <returns>How many were in flight at the deadline.</returns>
-    Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation);
+    /// <summary>What is in flight at the version; null if the gateway does not respond.</summary>
+    Task<GatewayLoad?> LoadAsync(ReleaseKey key, CancellationToken cancellation);
 
     /// <summary>A migration has made good what the version missed.</summary>
     Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation);

@@ -1,16 +1,24 @@
 using System.Collections.Concurrent;
 using System.Collections.Immutable;
+using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Comparisons;
 using VersionManager.Contracts.Control;
+using VersionManager.Kernel.Sockets;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Gateways;
 
 /// <summary>The node's gateways, for the parts of the daemon that must go step by step with them.</summary>
-internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, GatewayProcesses fleet, TimeProvider clock)
-    : IGateways,
-        IDisposable
+internal sealed class NodeGateways(
+    PublishedRoutes table,
+    ReleaseStore store,
+    GatewayProcesses fleet,
+    GatewayStore records,
+    IGuestHost guests,
+    TimeProvider clock
+) : IGateways, IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ApplyTimeout = TimeSpan.FromSeconds(10);
@@ -39,30 +47,21 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
         WaitForAsync(application, table.Of(application).Sequence, ApplyTimeout, cancellation);
 
     /// <inheritdoc/>
-    public async Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation)
+    public async Task<GatewayLoad?> LoadAsync(ReleaseKey key, CancellationToken cancellation)
     {
-        GatewayRoutes routes = table.Of(key.Application);
+        long sequence = table.Of(key.Application).Sequence;
         if (store.Find(key)?.Manifest.Gateway is null)
-            return 0;
-        long started = clock.GetTimestamp();
-        while (fleet.IsUp(key.Application))
-        {
-            if (fleet.IsProgram(key.Application))
-            {
-                // It says what it uses, and not what is under way: open flows at the version do.
-                await WaitForAsync(key.Application, routes.Sequence, deadline, cancellation);
-                return 0;
-            }
-            GatewayUsage? usage = await UsageAsync(key.Application, cancellation);
-            long inFlight = usage?.Versions.FirstOrDefault(version => version.Version == key.Version)?.InFlight ?? 0;
-            if (
-                (usage is not null && usage.Sequence >= routes.Sequence && inFlight == 0)
-                || clock.GetElapsedTime(started) >= deadline
-            )
-                return inFlight;
-            await Task.Delay(Interval, clock, cancellation);
-        }
-        return 0;
+            return new(Requests: 0);
+        if (!fleet.IsUp(key.Application))
+            return new(CountInReplaced(key));
+        // A program reports only which routes it uses.
+        if (fleet.IsProgram(key.Application))
+            return new(CountInReplaced(key), HasOldRoutes: (fleet.UsedBy(key.Application) ?? -1) < sequence);
+        if (await UsageAsync(key.Application, cancellation) is not { } usage)
+            return null;
+        GatewayVersionUsage? version = usage.Versions.FirstOrDefault(known => known.Version == key.Version);
+        int streams = version?.Streams ?? 0;
+        return new(Math.Max(0, (version?.InFlight ?? 0) - streams) + CountInReplaced(key), streams, usage.Sequence < sequence);
     }
 
     /// <inheritdoc/>
@@ -121,6 +120,25 @@ internal sealed class NodeGateways(PublishedRoutes table, ReleaseStore store, Ga
             if (used >= sequence)
                 return;
             await Task.Delay(Interval, clock, cancellation);
+        }
+    }
+
+    // A replaced process finishes its requests but has no control socket, so its connections to the guest stand in for them.
+    private int CountInReplaced(ReleaseKey key)
+    {
+        if (guests.All.Of(key) is not { } guest)
+            return 0;
+        var connections = new ProcessConnections(new HashSet<IPAddress> { IPAddress.Parse(guest.PrivateAddress) });
+        try
+        {
+            return records
+                .All.Where(old => old is { Retiring: not null, Spec.Release: null } && old.Spec.Application == key.Application)
+                .Sum(old => connections.Count(old.Process.Id));
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // The process is exiting, or cannot be inspected. Neither may block a stop.
+            return 0;
         }
     }
 

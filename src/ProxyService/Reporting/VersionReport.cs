@@ -20,6 +20,7 @@ internal sealed class VersionReport(
     HealthTable health,
     IGuestHost guests,
     WorkingSettings settings,
+    DrainResults drains,
     DataFolder data
 )
 {
@@ -50,6 +51,7 @@ internal sealed class VersionReport(
         bool isReplaced = key.Version < view.TrafficOf(key.Application).Active;
         if (state == AppVersionState.Available && isRestartable && isReplaced)
             reason = "kept for a rollback.";
+        (int Requests, int Connections)? cut = life.ShallRun || life.IsBeingStopped ? null : drains.Of(key);
         return new AppVersionInfo(
             key.Application,
             key.Version,
@@ -75,6 +77,8 @@ internal sealed class VersionReport(
             IsRollbackTarget = IsRollbackTarget(key, view),
             IsRestartable = isRestartable,
             StopsJobs = release?.Manifest.StopsJobs() == true,
+            CutRequests = cut?.Requests,
+            CutConnections = cut?.Connections,
             HasLog = File.Exists(guests.LogPath(key)),
             Warning = checks?.Warning ?? (state == AppVersionState.Running && isReplaced ? JobWarning(release?.Manifest) : null),
         };

@@ -140,6 +140,9 @@ internal sealed class RolloutIntake(
         versions.Apply(
             key,
             new VersionEvent.StopAsked(Mark: null, RemoveState: false, now + AbandonedDrain, "another rollout has started.", now)
+            {
+                FinishRequests = true,
+            }
         );
         stops.Begin([key]);
     }

@@ -113,7 +113,10 @@ internal sealed class FinalMigration(
         if (!IsWanted())
             return false;
         if (versions.View.StateOf(key) is VersionState.Stopping && LosesGateway(key, successor.Version))
-            await drain.DrainGatewayAsync(key, timeout, cancellation);
+        {
+            start = clock.GetTimestamp();
+            await drain.DrainGatewayAsync(key, HasTimeLeft, cancellation);
+        }
         return await drain.TryFenceAsync(key, cancellation);
 
         bool IsWanted() => versions.View.StateOf(key).PendingMigration is not null && CanFence(key, successor);

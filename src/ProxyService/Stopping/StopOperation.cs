@@ -124,6 +124,7 @@ internal sealed class StopOperation(
 
     private async Task EndAsync(CancellationToken cancellation)
     {
+        _cut += await drain.FinishAsync(key, hasFlows: _cut > 0, cancellation);
         await removal.RunAsync(key, cancellation);
         StopLog.Stopped(log, key.ToString(), _cut);
     }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.DataPath;
@@ -22,6 +23,7 @@ internal sealed class VersionDrain(
     IGateways gateways,
     IRouterUsage router,
     OpenFlows openFlows,
+    DrainResults results,
     UpgradeOptions options,
     TimeProvider clock,
     ILogger<VersionDrain> log
@@ -31,32 +33,28 @@ internal sealed class VersionDrain(
 
     private static readonly TimeSpan LongestInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan SuccessorTimeout = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(StopVersionRequest.RequestSeconds);
 
-    /// <summary>Returns when nothing uses the version any more, or at <see cref="VersionState.Stopping.DrainUntil"/>. Before, a
+    // A stop with a final migration drains the gateway twice, within one request timeout.
+    private readonly ConcurrentDictionary<ReleaseKey, long> _gatewayDrainStarts = new();
+    private readonly ConcurrentDictionary<ReleaseKey, int> _fencedClients = new();
+
+    /// <summary>Returns when nothing uses the version any more, or its time is up. Before, a
     /// version that another node's mark has ended goes on serving until clients have another one.</summary>
-    /// <returns>How many flows and requests are cut off.</returns>
+    /// <returns>How many flows are cut off.</returns>
     public async Task<long> RunAsync(ReleaseKey key, CancellationToken cancellation)
     {
         // A migration into the version that is being stopped is of no use any more.
         await migrationRunner.TryCancelAsync(key, UpgradeRunner.Stopped);
         TimeSpan least = await WaitForSuccessorAsync(key, cancellation) ? options.MarkedDrain : TimeSpan.Zero;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var end = new DrainEnd(clock);
         long began = clock.GetTimestamp();
-        Task<long> requests = DrainGatewayAsync(key, Left(), ended.Token);
-        try
-        {
-            bool isInUse;
-            // Counting flows is expensive, so a long drain does it less often.
-            for (int round = 1; (isInUse = IsInUse(key, requests)) && Left() is var left && left > TimeSpan.Zero; round++)
-                await Task.Delay(new[] { Interval * round, LongestInterval, left + Interval }.Min(), clock, cancellation);
-            return (isInUse ? openFlows.Of(key) : 0) + (requests.IsCompletedSuccessfully ? requests.Result : 0);
-        }
-        finally
-        {
-            await ended.CancelAsync();
-            await ((Task)requests).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        await DrainGatewayAsync(key, () => Left() > TimeSpan.Zero, cancellation);
+        bool isInUse;
+        // Counting flows is expensive, so a long drain does it less often.
+        for (int round = 1; (isInUse = IsInUse(key)) && Left() is var left && left > TimeSpan.Zero; round++)
+            await Task.Delay(new[] { Interval * round, LongestInterval, left + Interval }.Min(), clock, cancellation);
+        return isInUse ? openFlows.Of(key) : 0;
 
         TimeSpan Left()
         {
@@ -66,27 +64,50 @@ internal sealed class VersionDrain(
         }
     }
 
-    /// <summary>Takes the version's share of requests away, and returns how many are in flight at the timeout.</summary>
-    public Task<long> DrainGatewayAsync(ReleaseKey key, TimeSpan timeout, CancellationToken cancellation)
+    /// <summary>Takes the version's share of requests away, and waits for those in flight while <paramref name="hasTime"/>
+    /// returns true. With <see cref="VersionState.Stopping.FinishRequests"/>, all but streams get longer.</summary>
+    public async Task DrainGatewayAsync(ReleaseKey key, Func<bool> hasTime, CancellationToken cancellation)
     {
+        long start = _gatewayDrainStarts.GetOrAdd(key, clock.GetTimestamp());
         versions.Apply(key.Application, new TrafficEvent.DrainRequested(key.Version));
-        return gateways.WaitUntilIdleAsync(key, timeout, cancellation);
+        var load = new GatewayLoad(Requests: 0, HasOldRoutes: true);
+        while (hasTime() || RequestsHaveTime())
+        {
+            load = await gateways.LoadAsync(key, cancellation) ?? load;
+            if (load.Requests == 0 && (load is { Streams: 0, HasOldRoutes: false } || !hasTime()))
+                return;
+            await Task.Delay(UpgradeOptions.PollAfter(clock.GetElapsedTime(start), Interval), clock, cancellation);
+        }
+
+        bool RequestsHaveTime() =>
+            versions.View.StateOf(key) is VersionState.Stopping { FinishRequests: true }
+            && clock.GetElapsedTime(start) < RequestTimeout;
+    }
+
+    /// <summary>Records what stopping the guest now cuts off. Returns the gateway's part of it.</summary>
+    public async Task<int> FinishAsync(ReleaseKey key, bool hasFlows, CancellationToken cancellation)
+    {
+        GatewayLoad load = await gateways.LoadAsync(key, cancellation) ?? default;
+        _gatewayDrainStarts.TryRemove(key, out _);
+        _fencedClients.TryRemove(key, out int fenced);
+        results.Record(key, load.Requests, load.Streams + fenced + (hasFlows ? CountClients(key) : 0));
+        return load.Requests + load.Streams;
     }
 
     /// <summary>Waits until clients have closed their connections, or <paramref name="keepWaiting"/> returns false.</summary>
     public async Task WaitForClientsAsync(ReleaseKey key, Func<bool> keepWaiting, CancellationToken cancellation)
     {
         await reconciler.WaitForRoutesAsync(cancellation);
-        while (keepWaiting() && router.Clients().Any(IsConnected))
+        while (keepWaiting() && CountClients(key) > 0)
             await Task.Delay(Interval, clock, cancellation);
-
-        bool IsConnected(ClientFlows client) => new ReleaseKey(client.Application, client.Version) == key && client.OpenFlows > 0;
     }
 
     /// <summary>Disconnects the clients of a version. Peers, the gateway and migration hooks still reach it.</summary>
     /// <returns>False if the version is the default, so that clients still reach it.</returns>
     public async Task<bool> TryFenceAsync(ReleaseKey key, CancellationToken cancellation)
     {
+        if (versions.View.HoldOf(key) is null && !versions.View.IsDefault(key) && CountClients(key) is > 0 and var clients)
+            _fencedClients[key] = clients;
         versions.Apply(key.Application, new TrafficEvent.FenceRequested(key.Version));
         try
         {
@@ -100,8 +121,13 @@ internal sealed class VersionDrain(
         }
     }
 
-    private bool IsInUse(ReleaseKey key, Task requests) =>
-        !requests.IsCompleted || openFlows.Of(key) > 0 || migrations.Running(key.Application)?.From == key.Version;
+    private int CountClients(ReleaseKey key) =>
+        router
+            .Clients()
+            .Where(client => new ReleaseKey(client.Application, client.Version) == key)
+            .Sum(client => client.OpenFlows);
+
+    private bool IsInUse(ReleaseKey key) => openFlows.Of(key) > 0 || migrations.Running(key.Application)?.From == key.Version;
 
     /// <summary>
     /// Waits until clients have another version. One that this node knows has a minute for that. Where none is known, it may be

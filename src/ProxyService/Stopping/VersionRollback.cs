@@ -42,7 +42,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
         )
         {
             var stop = new StopVersionRequest(
-                // No other version has these requests, so they get time to finish.
+                // No other version has these streams and connections, so they get time to finish.
                 DrainSeconds: view.TrafficOf(from.Application).FinishesRequests ? DrainSeconds : 0,
                 Obsolete: true,
                 RemoveState: false,
@@ -51,6 +51,7 @@ internal sealed class VersionRollback(VersionTable versions, StopRunner stops, I
                 SkipMigration: true
             )
             {
+                FinishRequests = true,
                 Signature = request.Signature,
             };
             await stops.StopAsync(from, stop, request.Obsolete ? MarkKind.Obsolete : MarkKind.Withdrawn);

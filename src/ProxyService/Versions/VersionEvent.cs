@@ -57,6 +57,9 @@ internal abstract record VersionEvent
         /// <summary>Whether the node still takes part in the application, although it loses its last version.</summary>
         public bool AwaitsSuccessor { get; init; }
 
+        /// <inheritdoc cref="StopVersionRequest.FinishRequests"/>
+        public bool FinishRequests { get; init; }
+
         /// <summary>Whether the stop still needs a final migration.</summary>
         public FinalMigrationNeed Migration { get; init; }
 
@@ -80,6 +83,7 @@ internal abstract record VersionEvent
             {
                 Migration = migration,
                 IsForced = request.Force,
+                FinishRequests = request.FinishRequests,
                 Signature = request.Signature,
             };
     }

@@ -85,6 +85,7 @@ internal static class VersionLife
                 EndsApplication = state.EndsApplication || asked.EndsApplication,
                 Migrate = migrated ? null : state.PendingMigration,
                 Migrated = migrated,
+                FinishRequests = asked.FinishRequests,
             }
             : new VersionState.Stopping(then, asked.RemoveState, asked.DrainUntil)
             {
@@ -99,6 +100,7 @@ internal static class VersionLife
                 AwaitsSuccessor = asked.AwaitsSuccessor,
                 EndsApplication = asked.EndsApplication,
                 Migrated = migrated,
+                FinishRequests = asked.FinishRequests,
             };
     }
 
@@ -146,6 +148,8 @@ internal static class VersionLife
             {
                 Migrate = state.IsMarked || heard.DrainUntil is not null ? state.PendingMigration : null,
                 Migrated = state.IsMarked && stopping?.Migrated != false,
+                FinishRequests =
+                    stopping?.FinishRequests ?? (state as Ending)?.Request.FinishRequests ?? heard.DrainUntil is not null,
             }
         );
     }

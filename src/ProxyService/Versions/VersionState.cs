@@ -104,6 +104,10 @@ internal abstract record VersionState
         /// <summary>Whether the last migration has succeeded, or is not wanted.</summary>
         public bool Migrated { get; init; }
 
+        /// <inheritdoc cref="StopVersionRequest.FinishRequests"/>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool FinishRequests { get; init; }
+
         /// <summary>Why the final migration failed and is being retried; null if it has not failed.</summary>
         public string? Failure { get; init; }
 

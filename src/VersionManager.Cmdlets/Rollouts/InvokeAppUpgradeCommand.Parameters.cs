@@ -11,6 +11,8 @@ public sealed partial class InvokeAppUpgradeCommand
 
     private static readonly RolloutOptions Defaults = new();
 
+    private int? _drainSec;
+
     /// <summary>A folder with a deploy.psd1, such a file under any name, or a release that New-AppRelease made.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ValidateNotNullOrEmpty]
@@ -163,11 +165,16 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     public SwitchParameter Retire { get; set; }
 
-    /// <summary>How long -Keep and -Retire wait for open connections, in seconds. The default is 10.</summary>
+    /// <summary>How long -Keep and -Retire wait for requests and open connections, in seconds. By default, gateway requests
+    /// get 300 s, and streams and other connections 10 s.</summary>
     [Parameter]
     [ValidateRange(0, 3600)]
     [NumberTransformation]
-    public int DrainSec { get; set; } = Defaults.Times.Drain;
+    public int DrainSec
+    {
+        get => _drainSec ?? Defaults.Times.Drain;
+        set => _drainSec = value;
+    }
 
     /// <summary>How long a cutover may pause clients: seconds, a TimeSpan, or text such as '500ms'. The default is the
     /// release's limit.</summary>
@@ -217,7 +224,8 @@ public sealed partial class InvokeAppUpgradeCommand
                 startTimeout,
                 GateTimeoutSec,
                 DrainSec,
-                MaxPause?.TotalSeconds
+                MaxPause?.TotalSeconds,
+                FinishRequests: _drainSec is null
             ),
         };
     }

@@ -34,14 +34,20 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
     private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
     private volatile bool _telling;
     private RecordSigner _signer = RecordSigner.None;
+    private int? _drainSec;
 
-    /// <summary>How long to wait for open connections before they are reset, in seconds, 0 to 3600. It applies first to
-    /// clients, and after the final migration to peers.</summary>
+    /// <summary>How long to wait for requests and open connections before they are cut off, in seconds, 0 to 3600. It applies
+    /// first to clients, and after the final migration to peers. By default, gateway requests get 300 s, and streams and other
+    /// connections 10 s.</summary>
     [Parameter]
     [Alias("DrainSeconds")]
     [ValidateRange(0, 3600)]
     [NumberTransformation]
-    public int DrainSec { get; set; } = 10;
+    public int DrainSec
+    {
+        get => _drainSec ?? 10;
+        set => _drainSec = value;
+    }
 
     /// <summary>Stops the version on these nodes only, without marking it obsolete: it may be started again, and comes back by
     /// itself when another node announces it.</summary>
@@ -87,7 +93,8 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
             ? $"The version is still stopping. See it with Get-AppVersion -Application {Application} -Version {Version}."
             : null;
 
-    private StopVersionRequest Request => new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration);
+    private StopVersionRequest Request =>
+        new(DrainSec, !NotObsolete, RemoveState, Force, Reason, SkipMigration) { FinishRequests = _drainSec is null };
 
     /// <inheritdoc/>
     protected override void BeginProcessing()
@@ -158,11 +165,7 @@ public sealed class StopAppVersionCommand : VersionActionCmdlet
 
     private string Plan(TrafficSurvey survey, Version version) =>
         $"Stop {survey.Application} {version}"
-        + (
-            survey.NeedsCutover ? ""
-            : DrainSec == 0 ? " at once"
-            : $" after up to {DrainSec} s for open flows"
-        )
+        + (survey.NeedsCutover ? "" : $" {new DrainLimit(DrainSec, Request.FinishRequests)}")
         + (NotObsolete ? " on this node" : ", mark it obsolete on every node")
         + (SkipMigration && !survey.NeedsCutover ? ", do not migrate its state before" : "")
         + (RemoveState ? ", delete its state" : "");

@@ -7,14 +7,14 @@ using VersionManager.Fleet.Rollbacks;
 namespace VersionManager.Cmdlets;
 
 /// <summary>
-/// Goes back to the older version: the fleet's newest version is stopped at once and withdrawn from every node,
+/// Goes back to the older version: the fleet's newest version loses its clients at once and is withdrawn from every node,
 /// and an upgrade or migration to it is cancelled. No node upgrades to it again until it is published again.
 /// </summary>
 /// <remarks>
 /// A version that Invoke-AppUpgrade -Keep has stopped is started first, and must become healthy on every node.
 /// One question shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not answer are reported and delay no other; they go back when they hear of the mark.
-/// With the single strategy, requests in flight get up to 10 s to finish.
+/// Gateway requests in flight get up to 300 s to finish. The command does not wait for them.
 /// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
 /// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
 /// </remarks>

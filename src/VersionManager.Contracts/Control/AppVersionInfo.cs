@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Signing;
 
@@ -98,6 +99,13 @@ public record AppVersionInfo(
 
     /// <summary>What may be lost although the version runs, such as files outside its state folders; null for nothing.</summary>
     public string? Warning { get; init; }
+
+    /// <summary>The gateway requests that were still in flight when it was stopped. Null unless the running daemon stopped it,
+    /// and from older daemons.</summary>
+    public int? CutRequests { get; init; }
+
+    /// <summary>The WebSockets, event streams and connections of direct clients that the stop closed; null likewise.</summary>
+    public int? CutConnections { get; init; }
 }
 
 /// <summary>Tells a node that a version exists: <c>POST /v1/upgrades</c>, as a version header would.</summary>
@@ -128,6 +136,13 @@ public sealed record StopVersionRequest(
     bool SkipMigration = false
 )
 {
+    /// <summary>The limit of <see cref="FinishRequests"/>.</summary>
+    public const int RequestSeconds = 300;
+
+    /// <summary>Whether gateway requests, except for streams, get up to 300 s even if the drain is shorter.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool FinishRequests { get; init; }
+
     /// <summary>The operator's signature of the tombstone; null for none.</summary>
     public TombstoneSignature? Signature { get; init; }
 }

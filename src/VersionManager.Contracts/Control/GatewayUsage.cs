@@ -38,6 +38,9 @@ public sealed record GatewayVersionUsage(
     IReadOnlyList<string> Clients
 )
 {
+    /// <summary>How many of the requests in flight are streams that need never end; null from older gateways.</summary>
+    public int? Streams { get; init; }
+
     /// <summary>The outcomes of its requests since the gateway started; null from older gateways.</summary>
     public RequestStatistics? Requests { get; init; }
 

@@ -30,6 +30,13 @@ public sealed record AppRollout(
 {
     /// <summary>The number of steps.</summary>
     public int StepCount => Steps.Count;
+
+    /// <summary>The gateway requests that were still in flight when this command stopped versions; null if the command only
+    /// read the rollout.</summary>
+    public int? CutRequests { get; init; }
+
+    /// <summary>The WebSockets, event streams and connections of direct clients that it closed; null likewise.</summary>
+    public int? CutConnections { get; init; }
 }
 
 /// <summary>A node in a rollout.</summary>

@@ -112,7 +112,8 @@ internal sealed record RollbackPlan(
             .GroupBy(step => step.To, step => step.Node)
             .Select(nodes => $"Start the kept version {nodes.Key} on {Names(nodes)}, and move the clients once it is healthy.");
         string stop =
-            Cutovers.Count + Restarts.Count == 0 ? $"Stop {Application} {From} at once" : $"Then stop {Application} {From}";
+            $"{(Cutovers.Count + Restarts.Count == 0 ? "Stop" : "Then stop")} {Application} {From}"
+            + (Cutovers.Count == 0 ? $" after up to {StopVersionRequest.RequestSeconds} s for requests in flight," : "");
         return string.Join(
             Environment.NewLine,
             [.. start, .. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]

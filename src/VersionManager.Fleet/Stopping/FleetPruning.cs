@@ -4,9 +4,18 @@ using VersionManager.Fleet.Signing;
 namespace VersionManager.Fleet.Stopping;
 
 /// <summary>Stops old versions without a tombstone, and prunes those that are not kept. It is safe to repeat.</summary>
-internal sealed class FleetPruning(string application, int drainSeconds, RecordSigner signer, FleetWork work)
+internal sealed class FleetPruning(
+    string application,
+    DrainLimit drain,
+    RecordSigner signer,
+    FleetWork work,
+    Action<AppVersion> stopped
+)
 {
-    private readonly StopVersionRequest _stop = new(drainSeconds, Obsolete: false, RemoveState: false, Force: false);
+    private readonly StopVersionRequest _stop = new(drain.Seconds, Obsolete: false, RemoveState: false, Force: false)
+    {
+        FinishRequests = drain.FinishRequests,
+    };
 
     /// <exception cref="NodeException">A node is unreachable, or still needs an old version.</exception>
     public async Task RunAsync(IReadOnlyList<NodeReference> nodes, IReadOnlyList<Version> kept, IReadOnlyList<Version> pruned)
@@ -61,9 +70,11 @@ internal sealed class FleetPruning(string application, int drainSeconds, RecordS
     {
         try
         {
-            await new VersionStop(application, version, _stop, signer, work.Output)
-                .RunAsync(node, work.Cancellation)
-                .ConfigureAwait(false);
+            stopped(
+                await new VersionStop(application, version, _stop, signer, work.Output)
+                    .RunAsync(node, work.Cancellation)
+                    .ConfigureAwait(false)
+            );
         }
         catch (ProblemException error) when (error.Code == ProblemCode.VersionWithdrawn)
         {

@@ -30,6 +30,10 @@ internal static class UsageText
             ? $"Waiting for {Count(usage)}"
             : "Stopping the guest";
 
+    /// <summary>What a stop has cut off; empty for nothing.</summary>
+    public static string Cut(AppVersionInfo stopped) =>
+        Count((stopped.CutRequests ?? 0, "request"), (stopped.CutConnections ?? 0, "open connection"));
+
     private static async Task<AppUsage?> FindAsync(
         VmNode node,
         string application,
@@ -51,13 +55,10 @@ internal static class UsageText
         }
     }
 
-    private static string Count(AppUsage usage) =>
-        string.Join(
-            " and ",
-            new[] { (usage.OpenFlows, "open flow"), (usage.InFlight, "request") }
-                .Where(c => c.Item1 > 0)
-                .Select(c => $"{c.Item1} {c.Item2}{(c.Item1 == 1 ? "" : "s")}")
-        );
+    private static string Count(AppUsage usage) => Count((usage.OpenFlows, "open flow"), (usage.InFlight, "request"));
+
+    private static string Count(params (long, string)[] counts) =>
+        string.Join(" and ", counts.Where(c => c.Item1 > 0).Select(c => $"{c.Item1} {c.Item2}{(c.Item1 == 1 ? "" : "s")}"));
 
     private static string LastUse(AppUsage usage) =>
         $"was used {Math.Max(0, (DateTimeOffset.UtcNow - usage.LastUse!.Value).TotalSeconds):0} s ago";

@@ -26,7 +26,12 @@ internal sealed class VersionStop(
     public async Task<AppVersion> RunAsync(VmNode node, CancellationToken cancellation)
     {
         await StopAsync(node, cancellation).ConfigureAwait(false);
-        return await WaitAsync(node, cancellation).ConfigureAwait(false);
+        AppVersion stopped = await WaitAsync(node, cancellation).ConfigureAwait(false);
+        if (UsageText.Cut(stopped) is { Length: > 0 } cut)
+            output.WriteWarning(
+                $"{node.Name}: stopping {application} {version} cut off {cut} at the drain limit. -DrainSec sets a longer one."
+            );
+        return stopped;
     }
 
     private async Task StopAsync(VmNode node, CancellationToken cancellation)
@@ -47,7 +52,8 @@ internal sealed class VersionStop(
 
     private Task<AppVersion> WaitAsync(VmNode node, CancellationToken cancellation)
     {
-        TimeSpan limit = TimeSpan.FromSeconds(request.DrainSeconds) + ExitTimeout;
+        TimeSpan limit =
+            TimeSpan.FromSeconds(new DrainLimit(request.DrainSeconds, request.FinishRequests).RequestSeconds) + ExitTimeout;
         TimeSpan? stopTimeout = null;
 
         // A version with a tombstone stays Stopping while its node retries the migration.

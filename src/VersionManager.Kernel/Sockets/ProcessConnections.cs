@@ -16,6 +16,9 @@ internal sealed class ProcessConnections(IReadOnlySet<IPAddress> peers)
     /// <summary>Whether a process has such a socket that was not shut down here.</summary>
     public bool AnyOpen(int process) => Find(process).Any();
 
+    /// <summary>The number of those sockets.</summary>
+    public int Count(int process) => Find(process).Count();
+
     /// <summary>Shuts down those sockets of a process, and returns their number.</summary>
     public int ShutDown(int process)
     {

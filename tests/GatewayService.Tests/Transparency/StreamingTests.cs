@@ -1,3 +1,7 @@
+using System.Net.Http.Json;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+
 namespace VersionManager.GatewayService.Tests.Transparency;
 
 /// <summary>Each side gets the other's bytes without waiting for more.</summary>
@@ -68,6 +72,42 @@ public sealed class StreamingTests
         await client.WriteAsync($"POST / HTTP/1.1\r\nHost: a\r\n{Chunked}xyz\r\n");
 
         Assert.Equal("400", (await client.ReadHeadAsync()).Status);
+    }
+
+    [Theory]
+    [InlineData("GET", "Connection: Upgrade\r\nUpgrade: websocket", 101, 1)]
+    [InlineData("GET", "Content-Type: text/event-stream; charset=utf-8", 200, 1)]
+    [InlineData("POST", "Content-Type: application/grpc-web", 200, 1)]
+    [InlineData("POST", "Content-Type: text/event-stream", 200, 0)]
+    [InlineData("GET", "Content-Type: text/csv", 200, 0)]
+    public async Task Usage_OpenResponse_IsAStreamIfItNeedNeverEnd(string method, string headers, int status, int streams)
+    {
+        var counted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var server = new RawServer(
+            async (connection, _) =>
+            {
+                await connection.WriteAsync($"HTTP/1.1 {status} OK\r\n{headers}\r\n\r\n");
+                await counted.Task;
+                return false;
+            }
+        );
+        await using TestGateway gateway = await Strategies.StartAsync("single", server.Port);
+        using HttpClient control = gateway.Control();
+        using (RawConnection client = await RawConnection.OpenAsync(gateway.Port))
+        {
+            await client.WriteAsync($"{method} / HTTP/1.1\r\nHost: a\r\n{headers}\r\n\r\n");
+            await client.ReadHeadAsync();
+
+            Assert.Equal((1, streams), await CountAsync());
+        }
+        counted.SetResult();
+        await Wait.UntilAsync(async () => await CountAsync() == (0, 0));
+
+        async Task<(int, int?)> CountAsync()
+        {
+            GatewayUsage usage = (await control.GetFromJsonAsync("usage", ContractsJson.Default.GatewayUsage))!;
+            return (usage.Versions[0].InFlight, usage.Versions[0].Streams);
+        }
     }
 
     [Theory]

@@ -44,7 +44,8 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
             $result.Errors | Should -BeNullOrEmpty
             $result.Questions.Count | Should -Be 1
             $lines = $result.Questions[0] -split '\r?\n'
-            $lines[0] | Should -Be 'Stop web 2.0 at once and withdraw it from every node, until it is published anew:'
+            $lines[0] | Should -Be ('Stop web 2.0 after up to 300 s for requests in flight, ' +
+                'and withdraw it from every node, until it is published anew:')
             $lines[1] -split ' {2,}' | Should -Be '', 'node', 'runs now', 'will run'
             $lines[2] -split ' {2,}' | Should -Be '', $first.name, '1.0, 1.1, 2.0', '1.1'
             $lines[5] -split ' {2,}' | Should -Be '', $fourth.name, '1.0, 1.1 (2.0 Failed)', '1.1'

@@ -9,6 +9,7 @@ BeforeAll {
 
     function New-Site([string] $Version, [string] $Command = 'exec busybox httpd -f -p 7621') {
         $files = @{ 'run.sh' = "#!/bin/sh`n$Command`n"; 'index.html' = $Version }
+        $files['cgi-bin/slow.sh'] = "#!/bin/sh`nprintf 'Content-Type: text/plain\r\n\r\n'`nhead -c 1`necho $Version`n"
         $with = @{ Start = 'run.sh'; Strategy = 'Single'; Gateway = @{ listen = 'tcp/7620'; upstream = 7621 } }
         New-TestRelease staged-site $Version $files $with
     }
@@ -116,5 +117,37 @@ Describe 'Invoke-FleetUpgrade.ps1' -Tag Demo {
         $rollout.Steps[1] | Should -BeLike "Canary*$($nodes[2])*"
         Get-Served | Should -Be '3.0', '3.0', '3.0'
         "$TestDrive/good.html" | Should -Exist
+    }
+}
+
+Describe 'An upload in flight during a rollout' -Tag Demo {
+    BeforeEach {
+        $client = [Net.Sockets.TcpClient]::new("$($fleet.Hosts[0].Address)", 7620)
+        $client.ReceiveTimeout = 60000
+        $head = "POST /cgi-bin/slow.sh HTTP/1.0`r`nHost: a`r`nContent-Length: 1`r`n`r`n"
+        $null = $client.Client.Send([Text.Encoding]::ASCII.GetBytes($head))
+    }
+
+    AfterEach { $client.Dispose() }
+
+    It 'finishes after more than the 10 s that connections get' {
+        # The body follows 13 s after the last gate.
+        $jobs = [Collections.Generic.List[object]]::new()
+        $send = { Start-Sleep 13; $args[0].Send([byte[]] 33) }
+        $gate = { if ($_.Phase -eq 'Wave') { $jobs.Add((Start-ThreadJob $send -ArgumentList $client.Client)) } }
+
+        $rollout = Invoke-AppUpgrade (New-Site '4.0') @quick -Keep 2 -Wave 2 -Gate $gate
+
+        $jobs | Receive-Job -Wait -AutoRemoveJob | Should -Be 1
+        [IO.StreamReader]::new($client.GetStream()).ReadToEnd() | Should -BeLike 'HTTP/1.1 200*!3.0*'
+        $rollout.Steps[-1] | Should -BeLike '*300 s for gateway requests*'
+        $rollout.CutRequests | Should -Be 0
+    }
+
+    It 'is cut off and counted with -DrainSec' {
+        $rollout = Invoke-AppUpgrade (New-Site '5.0') @quick -Keep 2 -DrainSec 0 -WarningVariable warnings 3>$null
+
+        $rollout.CutRequests | Should -Be 1
+        "$warnings" | Should -BeLike '*4.0 cut off 1 request*'
     }
 }

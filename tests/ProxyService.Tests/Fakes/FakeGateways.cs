@@ -21,8 +21,8 @@ internal sealed class FakeGateways(Action<string> note) : IGateways
 
     public Task WaitUntilCurrentAsync(string application, CancellationToken cancellation) => Task.CompletedTask;
 
-    public Task<long> WaitUntilIdleAsync(ReleaseKey key, TimeSpan deadline, CancellationToken cancellation) =>
-        Task.FromResult(0L);
+    public Task<GatewayLoad?> LoadAsync(ReleaseKey key, CancellationToken cancellation) =>
+        Task.FromResult<GatewayLoad?>(new(Requests: 0));
 
     public Task CaughtUpAsync(ReleaseKey key, CancellationToken cancellation)
     {

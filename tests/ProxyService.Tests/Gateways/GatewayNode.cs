@@ -16,9 +16,11 @@ internal sealed class GatewayNode : IAsyncDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("vmgw-").FullName;
     private readonly List<FakeVersion> _versions = [];
     private readonly FakeGuestHost _guests = new() { Address = slot => $"127.0.0.{slot}" };
+    private readonly TimeProvider _clock;
 
-    private GatewayNode()
+    private GatewayNode(TimeProvider clock)
     {
+        _clock = clock;
         Port = FreePort.Reserve();
         // On nodes the gateway is one file; here it needs the runtime beside it.
         Program = Path.Combine(_root, "vmgateway");
@@ -64,9 +66,9 @@ internal sealed class GatewayNode : IAsyncDisposable
             ).ControlGroups("store"),
         ];
 
-    public static async Task<GatewayNode> StartAsync()
+    public static async Task<GatewayNode> StartAsync(TimeProvider? clock = null)
     {
-        var node = new GatewayNode();
+        var node = new GatewayNode(clock ?? TimeProvider.System);
         await node.StartDaemonAsync();
         return node;
     }
@@ -79,7 +81,7 @@ internal sealed class GatewayNode : IAsyncDisposable
             configure: parts =>
                 parts with
                 {
-                    Clock = TimeProvider.System,
+                    Clock = _clock,
                     Gateways = Configure(
                         new GatewayProcessOptions
                         {

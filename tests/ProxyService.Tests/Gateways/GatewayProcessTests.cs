@@ -188,7 +188,8 @@ public sealed class GatewayProcessTests
         await node.StartDaemonAsync();
         await hammer.MoreAsync(200);
         gateways = node.Daemon.Get<NodeGateways>();
-        Assert.Equal(0, await node.Daemon.Get<VersionDrain>().DrainGatewayAsync(oneKey, TimeSpan.FromSeconds(30), Cancellation));
+        Task drained = node.Daemon.Get<VersionDrain>().DrainGatewayAsync(oneKey, () => true, Cancellation);
+        await drained.WaitAsync(TimeSpan.FromSeconds(30), Cancellation);
         Assert.Equal(
             HttpStatusCode.Accepted,
             (

@@ -30,6 +30,7 @@ public sealed class StopFenceTests
         Assert.Single(node.DataPath.Native);
         await ObsoleteAsync(node);
         Assert.Equal([0], _clients);
+        Assert.Equal(1, node.Version(One.Key)!.CutConnections);
     }
 
     [Fact]

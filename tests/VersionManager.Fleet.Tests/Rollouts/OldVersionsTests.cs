@@ -52,6 +52,24 @@ public sealed class OldVersionsTests
             StringComparison.Ordinal
         );
 
+    [Theory]
+    [InlineData(2, true, "300 s for gateway requests and 10 s for other connections.")]
+    [InlineData(null, false, "10 s for requests and connections.")]
+    public void Plan_ThatStopsVersions_StatesTheDrainLimit(int? keep, bool finishRequests, string limit)
+    {
+        var options = new RolloutOptions
+        {
+            Keep = keep,
+            Retire = keep is null,
+            Times = new(FinishRequests: finishRequests),
+        };
+
+        Assert.Contains(
+            PlanText.Lines(Fleet(History).Plan(Fleets.Web, options)),
+            line => line.EndsWith(limit, StringComparison.Ordinal)
+        );
+    }
+
     [Fact]
     public void Plan_WithRetire_LeavesStoppedVersions() =>
         Assert.Equal(" Retired: 1.2, 1.4.", Outcome(History, Fleets.Web, new() { Retire = true }));

@@ -89,6 +89,21 @@ public sealed class StopTests(CannedFleet fleet) : IClassFixture<CannedFleet>
         Assert.Equal(NodeErrorKind.MigrationFailed, error.Kind);
     }
 
+    [Fact]
+    public async Task Stop_CutsRequests_CountsThemAndWarns()
+    {
+        AppVersion stopped = await StopAsync(
+            Versions(Known("1.0", AppVersionState.Obsolete) with { CutRequests = 2, CutConnections = 1 })
+        );
+
+        Assert.Equal(2, stopped.CutRequests);
+        Assert.Contains(
+            "cut off 2 requests and 1 open connection",
+            Assert.Single(fleet.Output.Warnings),
+            StringComparison.Ordinal
+        );
+    }
+
     private static CannedAnswer Usage(int openFlows) =>
         new(
             200,

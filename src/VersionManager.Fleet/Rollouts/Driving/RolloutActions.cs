@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
@@ -11,6 +12,10 @@ namespace VersionManager.Fleet.Rollouts;
 internal sealed class RolloutActions(RolloutTarget target, FleetWork work, DriverSettings settings) : IRolloutActions
 {
     private readonly string _application = target.Record.Application;
+    private readonly ConcurrentDictionary<(string Node, Version Version), AppVersion> _stopped = new();
+
+    /// <summary>The versions that these actions have stopped, once for each node.</summary>
+    public IEnumerable<AppVersion> Stopped => _stopped.Values;
 
     public bool HasRelease => target.Release is not null;
 
@@ -66,11 +71,16 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
 
     public async Task StopAsync(string member, CancellationToken cancellation)
     {
-        var request = new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: true);
+        var request = new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: true)
+        {
+            FinishRequests = true,
+        };
         VmNode node = await target[member].ConnectAsync(cancellation).ConfigureAwait(false);
-        await new VersionStop(_application, target.Record.Version, request, target.Author.Signer, work.Output)
-            .RunAsync(node, cancellation)
-            .ConfigureAwait(false);
+        Remember(
+            await new VersionStop(_application, target.Record.Version, request, target.Author.Signer, work.Output)
+                .RunAsync(node, cancellation)
+                .ConfigureAwait(false)
+        );
     }
 
     public async Task RetireAsync(Version version, CancellationToken cancellation)
@@ -90,21 +100,26 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             RemoveState: Plan.Pruning is { RemoveState: true },
             Force: false,
             $"{target.Record.Version} was rolled out."
-        );
+        )
+        {
+            FinishRequests = Plan.Times.FinishRequests,
+        };
         var stop = new VersionStop(_application, version, request, target.Author.Signer, work.Output);
         await Task.WhenAll(
                 survey
                     .Nodes.Where(node => node.StateOf(version) is not null)
                     .Select(async node =>
-                        await stop.RunAsync(await node.Node.ConnectAsync(cancellation).ConfigureAwait(false), cancellation)
-                            .ConfigureAwait(false)
+                        Remember(
+                            await stop.RunAsync(await node.Node.ConnectAsync(cancellation).ConfigureAwait(false), cancellation)
+                                .ConfigureAwait(false)
+                        )
                     )
             )
             .ConfigureAwait(false);
     }
 
     public Task PruneAsync(CancellationToken cancellation) =>
-        new FleetPruning(_application, Plan.Times.Drain, target.Author.Signer, Step(cancellation)).RunAsync(
+        new FleetPruning(_application, Plan.Times.DrainLimit(), target.Author.Signer, Step(cancellation), Remember).RunAsync(
             Nodes,
             Plan.Pruning!.Kept,
             Plan.Pruning.Pruned
@@ -118,6 +133,8 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
         GateContext local = context with { Node = [.. context.Node.Select(member => target[member].Reference.Name)] };
         return settings.Gates[index](local, cancellation);
     }
+
+    private void Remember(AppVersion stopped) => _stopped.TryAdd((stopped.Node, stopped.Version), stopped);
 
     private FleetWork Step(CancellationToken cancellation) => work with { Cancellation = cancellation };
 

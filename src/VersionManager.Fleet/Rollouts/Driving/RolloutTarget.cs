@@ -57,13 +57,18 @@ internal sealed class RolloutTarget
     )
     {
         var reporter = new RolloutReporter(Fleet, Record, work.Output, work.Cancellation);
-        var driver = new RolloutDriver(Fleet, Envelope, new RolloutActions(this, work, settings), reporter)
+        var actions = new RolloutActions(this, work, settings);
+        var driver = new RolloutDriver(Fleet, Envelope, actions, reporter)
         {
             Force = settings.TakesLock,
             ApprovalTimeout = settings.ApprovalTimeoutSec * TimeSpan.FromSeconds(1),
         };
         AppRollout rollout = await operation(driver, work.Cancellation).ConfigureAwait(false);
         await reporter.FlushAsync().ConfigureAwait(false);
-        return rollout;
+        return rollout with
+        {
+            CutRequests = actions.Stopped.Sum(old => old.CutRequests),
+            CutConnections = actions.Stopped.Sum(old => old.CutConnections),
+        };
     }
 }

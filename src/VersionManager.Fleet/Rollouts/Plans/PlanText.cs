@@ -47,6 +47,8 @@ internal static class PlanText
         string nodes = NodeNames.Of(step.Nodes, maxNames);
         string time = plan.ObservationOf(step) is > 0 and var seconds ? $" for {seconds} s" : "";
         string gates = step.Gate is null ? "" : $", then check the gates{time}";
+        // A cutover has already moved every client.
+        string drain = plan.Baselines.Count > 0 ? "" : $" Old versions stop {plan.Times.DrainLimit()}.";
         return step.Kind switch
         {
             StepKind.Upload => $"Upload the release to {nodes}.",
@@ -61,9 +63,11 @@ internal static class PlanText
             StepKind.Prune => (
                 Clause("Stop and keep for a rollback", plan.Pruning!.Kept, maxNames)
                 + Clause("Prune the releases and logs of", plan.Pruning.Pruned, maxNames)
+                + drain
             ).TrimStart(),
             _ => $"Retire {NodeNames.Of(plan.Retired, maxNames)} permanently, on every node"
-                + (plan.Pruning is { RemoveState: true } ? ", and delete the state folders." : "."),
+                + (plan.Pruning is { RemoveState: true } ? ", and delete the state folders." : ".")
+                + drain,
         };
     }
 

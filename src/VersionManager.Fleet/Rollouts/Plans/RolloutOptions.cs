@@ -34,5 +34,9 @@ internal sealed record RolloutTimes(
     int StartTimeout = 600,
     int GateTimeout = 600,
     int Drain = 10,
-    double? MaxPause = null
-);
+    double? MaxPause = null,
+    bool FinishRequests = false
+)
+{
+    public DrainLimit DrainLimit() => new(Drain, FinishRequests);
+}

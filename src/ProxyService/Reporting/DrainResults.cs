@@ -1,0 +1,14 @@
+using System.Collections.Concurrent;
+using VersionManager.Contracts;
+
+namespace VersionManager.ProxyService.Reporting;
+
+/// <summary>What the latest stop of each version cut off. It is not stored.</summary>
+internal sealed class DrainResults
+{
+    private readonly ConcurrentDictionary<ReleaseKey, (int Requests, int Connections)?> _cut = new();
+
+    public (int Requests, int Connections)? Of(ReleaseKey key) => _cut.GetValueOrDefault(key);
+
+    public void Record(ReleaseKey key, int requests, int connections) => _cut[key] = (requests, connections);
+}
