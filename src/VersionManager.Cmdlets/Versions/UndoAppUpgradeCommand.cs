@@ -7,13 +7,13 @@ using VersionManager.Fleet.Rollbacks;
 namespace VersionManager.Cmdlets;
 
 /// <summary>
-/// Goes back to the older version: the fleet's newest version loses its clients at once and is withdrawn from every node,
+/// Rolls back to the older version: the fleet's newest version loses its clients at once and is withdrawn from every node,
 /// and an upgrade or migration to it is cancelled. No node upgrades to it again until it is published again.
 /// </summary>
 /// <remarks>
 /// A version that Invoke-AppUpgrade -Keep has stopped is started first, and must become healthy on every node.
-/// One question shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
-/// changed. Nodes that do not answer are reported and delay no other; they go back when they hear of the mark.
+/// One prompt shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
+/// changed. Nodes that do not respond are reported and delay no other; they roll back when a peer reports the withdrawal.
 /// Gateway requests in flight get up to 300 s to finish. The command does not wait for them.
 /// With the cutover strategy, clients are first switched back, and the reverse hook copies their writes. The version is withdrawn
 /// only after every node has switched, so a node that is down blocks the rollback unless -Exclude names it.
@@ -21,12 +21,12 @@ namespace VersionManager.Cmdlets;
 /// <example>
 /// <code>Get-VmNode | Undo-AppUpgrade sourcerouter -Reason 'answers twice'</code>
 /// <para>Rolls the whole fleet back from its newest version, wherever that runs, failed or is upgrading, after one
-/// question.</para>
+/// confirmation.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Undo-AppUpgrade sourcerouter 2.0 -Obsolete -Force</code>
-/// <para>Goes back from that version and no other, for good and without a question. Scripts should name the version: run twice,
-/// they go back only once.</para>
+/// <para>Rolls back 2.0 permanently, without confirmation. Scripts should name the version, so that a second run does not roll
+/// back further.</para>
 /// </example>
 /// <example>
 /// <code>Get-VmNode | Undo-AppUpgrade shop 2.0 -AcceptDataLoss</code>
@@ -40,21 +40,22 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     private readonly List<(NodeReference Node, string Application, Version? Version)> _asked = [];
     private volatile string? _advice;
 
-    /// <summary>The version to leave; when absent, the newest that runs, is upgrading or failed on any of the nodes.</summary>
+    /// <summary>The version to roll back. The default is the newest that is running, is upgrading or has failed on any of the
+    /// nodes.</summary>
     [Parameter(Position = 1, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(VersionCompleter))]
     [VersionTransformation]
     public Version? Version { get; set; }
 
-    /// <summary>The reason; Get-AppVersion shows it, on every node.</summary>
+    /// <summary>The reason for the rollback, which Get-AppVersion shows on every node.</summary>
     [Parameter]
     public string? Reason { get; set; }
 
-    /// <summary>Marks the version obsolete, for good: it cannot be published again.</summary>
+    /// <summary>Marks the version permanently obsolete: it cannot be published again.</summary>
     [Parameter]
     public SwitchParameter Obsolete { get; set; }
 
-    /// <summary>Goes back even if the nodes will run different versions.</summary>
+    /// <summary>Rolls back even if the nodes will run different versions.</summary>
     [Parameter]
     public SwitchParameter AllowMixed { get; set; }
 
@@ -83,7 +84,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
                 RollBack(ready);
         }
         _advice =
-            $"Nodes that were told go back. See them with Get-AppVersion -Application {Application}; "
+            $"Nodes that got the request roll back. See them with Get-AppVersion -Application {Application}; "
             + "run Undo-AppUpgrade with the version again for the others.";
         base.EndProcessing();
     }
@@ -98,7 +99,7 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     {
         if (plan.Restarts.Count == 0)
             return plan;
-        _advice = $"The kept version goes on starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
+        _advice = $"The kept version is still starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
         RollbackPlan? ready = Prepare(
             $"Starting the kept version of {plan.Application}",
             work => new KeptRestart(plan, Options, work).RunAsync(nodes, Obsolete, AllowMixed)

@@ -49,7 +49,7 @@ internal sealed record RollbackPlan(
                     + (
                         taking.Any(a => a.Versions.Any(v => v.Version == from && RollbackTargets.IsKept(v)))
                             ? $"Name the version to leave. To return to this one, first run New-VmGuest {application} {from}."
-                            : $"Go back from that one first, or end {from} alone with Stop-AppVersion {application} {from}."
+                            : $"Go back from that one first, or stop {from} alone with Stop-AppVersion {application} {from}."
                     )
             );
         }
@@ -96,7 +96,7 @@ internal sealed record RollbackPlan(
         [
             ("node", "runs now", "will run"),
             .. Nodes.Select(n => (n.Node.Name, n.Now, n.To?.ToString() ?? "nothing, as now")),
-            .. NotReached.Select(name => (name, "not reached", "the same, once it hears of it")),
+            .. NotReached.Select(name => (name, "not reached", "the same, once a peer tells it")),
         ];
         int first = rows.Max(r => r.Item1.Length),
             second = rows.Max(r => r.Item2.Length);
@@ -105,8 +105,8 @@ internal sealed record RollbackPlan(
             rows.Select(r => $"  {r.Item1.PadRight(first)}  {r.Item2.PadRight(second)}  {r.Item3}")
         );
         string fate = obsolete
-            ? "mark it obsolete on every node, for good"
-            : "withdraw it from every node, until it is published anew";
+            ? "mark it obsolete on every node, permanently"
+            : "withdraw it from every node, until it is published again";
         string[] cancel = Switching.Count == 0 ? [] : [$"Cancel the cutover to {From} on {Names(Switching)}."];
         IEnumerable<string> start = Restarts
             .GroupBy(step => step.To, step => step.Node)
@@ -181,7 +181,7 @@ internal sealed record RollbackPlan(
             NodeErrorKind.NoOlderVersion,
             names,
             $"{names} would be left with nothing: no version of {application} older than {from} runs there, and going back spreads to "
-                + $"every node. {way}, or end {from} anyway with Stop-AppVersion {application} {from} -Force."
+                + $"every node. {way}, or stop {from} anyway with Stop-AppVersion {application} {from} -Force."
         );
     }
 

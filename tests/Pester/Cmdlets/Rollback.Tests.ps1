@@ -45,7 +45,7 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
             $result.Questions.Count | Should -Be 1
             $lines = $result.Questions[0] -split '\r?\n'
             $lines[0] | Should -Be ('Stop web 2.0 after up to 300 s for requests in flight, ' +
-                'and withdraw it from every node, until it is published anew:')
+                'and withdraw it from every node, until it is published again:')
             $lines[1] -split ' {2,}' | Should -Be '', 'node', 'runs now', 'will run'
             $lines[2] -split ' {2,}' | Should -Be '', $first.name, '1.0, 1.1, 2.0', '1.1'
             $lines[5] -split ' {2,}' | Should -Be '', $fourth.name, '1.0, 1.1 (2.0 Failed)', '1.1'
@@ -56,7 +56,7 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
             $result = Invoke-InSession -ArgumentList (, $nodes.name) {
                 param($names) Undo-AppUpgrade web -Node $names -Obsolete -Force -WhatIf
             }
-            $plan = "What if: *mark it obsolete on every node, for good:*$($fourth.name)*"
+            $plan = "What if: *mark it obsolete on every node, permanently:*$($fourth.name)*"
             $result.Lines | Where-Object { $_ -like $plan } | Should -Not -BeNullOrEmpty
             Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
 
@@ -82,7 +82,7 @@ Describe 'Undo-AppUpgrade' -Tag Unit {
         $result.Errors.FullyQualifiedErrorId | Should -Be 'TimedOut,VersionManager.Cmdlets.UndoAppUpgradeCommand'
         $result.Errors.TargetObject | Should -Be $third.name
         $result.Output.Node | Sort-Object | Should -Be ($first.name, $second.name | Sort-Object)
-        $result.Questions[0] | Should -BeLike "*$($third.name) *not reached *the same, once it hears of it*"
+        $result.Questions[0] | Should -BeLike "*$($third.name) *not reached *the same, once a peer tells it*"
         Get-Rollback $third | Should -BeNullOrEmpty
     }
 
