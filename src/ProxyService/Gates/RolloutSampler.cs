@@ -64,6 +64,7 @@ internal sealed class RolloutSampler(
         var latest = new ReadingPair(LatestOf(candidate), LatestOf(old));
         if (!_windows.TryGetValue(record.Application, out SampleWindow? window) || window.Id != record.Id)
             window = new(record.Id, record.Step, latest, latest) { EarlierRoutes = old?.Routes?.Earlier ?? [] };
+        window = window.For(record.Observation, latest);
 
         // A version that has lost its clients may have shrunk, so it is no baseline after a restart of the daemon.
         if (record.Gates.MaxMemoryRatio is not null)

@@ -47,6 +47,20 @@ internal sealed record SampleWindow(
             OldMemory = OldMemory.Add(now, old),
         };
 
+    /// <summary>See <see cref="RolloutRecord.Observation"/>.</summary>
+    private int Observation { get; init; }
+
+    /// <summary>The window of an observation. A new one keeps only what is known about the old version.</summary>
+    public SampleWindow For(int observation, ReadingPair now) =>
+        observation == Observation
+            ? this
+            : new(Id, Step, now, now)
+            {
+                Observation = observation,
+                EarlierRoutes = EarlierRoutes,
+                OldMemory = OldMemory,
+            };
+
     /// <summary>The window after a new reading.</summary>
     public SampleWindow Advance(int step, ReadingPair now, HealthHistory? old, bool expectsRequests)
     {

@@ -153,7 +153,7 @@ internal sealed class MigrationRunner : IAsyncDisposable
     /// for the version again, it is migrated as if for the first time.</summary>
     public void Forget(ReleaseKey to)
     {
-        if (!_versions.View.IsInSync(to))
+        if (!_versions.View.IsInSync(to) && _runner.Find(to.Application)?.Operation.Key != to)
             _table.Remove([to]);
     }
 

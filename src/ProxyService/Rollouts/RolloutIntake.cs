@@ -162,7 +162,10 @@ internal sealed class RolloutIntake(
             record.State,
             [.. record.Members.Select(member => member.Address)],
             record.Canary
-        );
+        )
+        {
+            IsSuspected = record.IsSuspected,
+        };
     }
 
     private MemberStage? StageIn(RolloutRecord record) =>

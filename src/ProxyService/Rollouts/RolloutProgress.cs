@@ -25,6 +25,10 @@ internal sealed class RolloutProgress(UpgradeTable upgrades, ReleaseStore store,
     {
         if (view.Serves(key) && gateways.FaultOf(key) is { } fault)
             return fault.Reason;
+        if (view.HoldOf(key) is { IsRejected: false, IsSuspected: true, Stage: >= MemberStage.Canary })
+            return !view.IsDefault(key) ? $"{key} gets no clients while a gate suspects it."
+                : view.TrafficOf(key.Application).IsExclusive ? "Clients move by cutover."
+                : "No older version runs that could take its clients.";
         if (view.HoldOf(key) is not { IsRejected: false } hold || Reached(view, key) >= hold.Stage)
             return null;
 

@@ -49,7 +49,7 @@ internal sealed class RolloutService(
         lock (_runs)
         {
             RolloutRecord? record = table.Find(application);
-            var run = new Run(record?.Id, record?.IsAborted == true, record?.State == RolloutState.RolledBack);
+            var run = new Run(record);
             if (_runs.GetValueOrDefault(application) is { } previous && !previous.TryReplaceWith(run))
                 return;
 
@@ -104,11 +104,16 @@ internal sealed class RolloutService(
         }
     }
 
-    /// <summary>The work for one rollout. It starts over when the rollout is aborted, and when it has been rolled back.</summary>
-    private sealed class Run(string? id, bool isAborted, bool isRolledBack)
+    /// <summary>The work for one rollout. It starts over when a suspicion or a rollback begins or ends.</summary>
+    private sealed class Run(RolloutRecord? record)
     {
         private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly (string?, bool, bool) _phase = (id, isAborted, isRolledBack);
+        private readonly (string?, bool?, bool?, bool) _phase = (
+            record?.Id,
+            record?.IsSuspected,
+            record?.IsAborted,
+            record?.State == RolloutState.RolledBack
+        );
 
         public Task Replaced => _replaced.Task;
 

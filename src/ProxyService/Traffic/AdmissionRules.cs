@@ -61,12 +61,19 @@ internal static class AdmissionRules
         };
 
         Share ShareOf(Version version) =>
-            IsWithheld(record, version, versions) ? Share.Withheld
+            IsWithheld(record, version, versions) || IsHiddenFromProgram(version) ? Share.Withheld
             : !available.Contains(version) ? Share.None
             : version == canary?.Version && !(record.IsSingle && sharing.Contains(version)) ? Share.Canary
             : !sharing.Contains(version) ? Share.None
             : record.ReplicatesWrites && version == record.Rollout?.Version && version != record.Active ? Share.Writes
             : Share.Full;
+
+        // A gateway program cannot send a version writes without reads.
+        bool IsHiddenFromProgram(Version version) =>
+            record.Rollout is { IsSuspected: true } hold
+            && version == hold.Version
+            && version != record.Active
+            && placed.Any(other => other.Manifest?.Gateway?.Program is not null);
     }
 
     // The admission of a version that gets no new connections.

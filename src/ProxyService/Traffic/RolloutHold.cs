@@ -25,6 +25,10 @@ internal sealed record RolloutHold(
     bool IsCaughtUp = false
 )
 {
+    /// <summary>Whether the version gets no clients for now. Unlike a rejected one, it still gets replicated writes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSuspected { get; init; }
+
     /// <summary>Whether the rollout has yet to end.</summary>
     [JsonIgnore]
     public bool IsOpen => State is not (RolloutState.Completed or RolloutState.RolledBack);
@@ -34,7 +38,7 @@ internal sealed record RolloutHold(
     public bool IsRejected => Failure is not null || State is RolloutState.RollingBack or RolloutState.RolledBack;
 
     /// <summary>Whether the version may be in a stage.</summary>
-    public bool Allows(MemberStage stage) => !IsRejected && Stage >= stage;
+    public bool Allows(MemberStage stage) => !IsRejected && Stage >= stage && !(IsSuspected && stage == MemberStage.Promoted);
 
     /// <summary>Whether a version must not be deployed here.</summary>
     public bool Forbids(Version version) => IsOpen && (version == Version ? !Allows(MemberStage.Standby) : version > Baseline);

@@ -11,7 +11,7 @@ internal static class RolloutRules
         {
             Rollout = (record.Rollout, happened) switch
             {
-                ({ } hold, TrafficEvent.RolloutChanged { Hold: { } next }) when hold.Id == next.Id => Revise(hold, next),
+                ({ } hold, TrafficEvent.RolloutChanged { Hold: { } next }) when hold.Id == next.Id => Revise(record, hold, next),
                 (_, TrafficEvent.RolloutChanged e) => e.Hold is null ? null : Begin(record, e.Hold, versions),
                 ({ IsOpen: true, IsRejected: false } hold, TrafficEvent.CanaryFailed e) when e.Id == hold.Id => hold with
                 {
@@ -71,6 +71,7 @@ internal static class RolloutRules
     /// <summary>The canary and its clients; null if there is none.</summary>
     public static CanaryRoute? CanaryOf(TrafficRecord record, VersionFacts versions) =>
         record is { IsExclusive: false, Rollout: { Stage: MemberStage.Canary, IsRejected: false, IsCaughtUp: true } hold }
+        && !hold.IsSuspected
         && hold.Version != record.Active
         && versions.Serving.Contains(hold.Version)
         && !record.Fenced.Contains(hold.Version)
@@ -92,7 +93,7 @@ internal static class RolloutRules
             };
 
     // An operator who suspends the rollout may not have seen its latest revision.
-    private static RolloutHold Revise(RolloutHold hold, RolloutHold next) =>
+    private static RolloutHold Revise(TrafficRecord record, RolloutHold hold, RolloutHold next) =>
         hold with
         {
             Stage = next.Stage > hold.Stage ? next.Stage : hold.Stage,
@@ -100,5 +101,8 @@ internal static class RolloutRules
                 hold.State is RolloutState.RollingBack or RolloutState.RolledBack && !next.IsRejected ? hold.State : next.State,
             Members = next.Members,
             Canary = next.Canary,
+            IsSuspected = next.IsSuspected,
+            // What the old version was sent during a suspicion must be migrated before the clients leave it again.
+            IsCaughtUp = hold.IsCaughtUp && !(hold.IsSuspected && !next.IsSuspected && record.Active != hold.Version),
         };
 }

@@ -5,9 +5,10 @@ using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Lets a paused rollout continue: one that requires approval, or whose gates had too little data.</summary>
+/// <summary>Lets a paused rollout continue: one that requires approval, or whose gates were inconclusive.</summary>
 /// <remarks>An approval covers one step, and never overrides a failed gate. If the command that drove the rollout still waits, it
-/// continues and this one returns. Otherwise this command drives the rollout to its end.</remarks>
+/// continues and this one returns. Otherwise this command drives the rollout to its end. Clients that a suspicion returned to
+/// the old version move to the new one again.</remarks>
 /// <example>
 /// <code>Approve-AppRollout shop</code>
 /// <para>Accepts the canary, so that the remaining nodes are upgraded.</para>

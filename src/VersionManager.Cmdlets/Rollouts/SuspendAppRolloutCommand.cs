@@ -7,7 +7,7 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Holds a rollout at its current step until it is resumed.</summary>
 /// <remarks>It needs no lock. The nodes of the current step finish it, and the new version keeps its clients unless it
-/// fails.</remarks>
+/// fails or a gate suspects it.</remarks>
 /// <example>
 /// <code>Suspend-AppRollout shop -Reason 'checking the payment logs'</code>
 /// <para>Keeps the rollout from starting its next step.</para>

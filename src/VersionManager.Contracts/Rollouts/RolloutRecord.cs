@@ -38,6 +38,14 @@ public sealed record RolloutRecord(
     /// <summary>The clients of members in the stage <see cref="MemberStage.Canary"/>; null for none.</summary>
     public CanaryRule? Canary { get; init; }
 
+    /// <summary>Whether a gate suspects the version, so that it gets no clients in any stage.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSuspected { get; init; }
+
+    /// <summary>Increases when a suspicion moves clients, either way. Nodes then discard the rollout's samples.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Observation { get; init; }
+
     /// <summary>Who wrote this revision, as <c>user@host</c>.</summary>
     public string? Operator { get; init; }
 
@@ -69,7 +77,7 @@ public enum RolloutState
     /// <summary>It advances while an operator holds the lock.</summary>
     Running,
 
-    /// <summary>It waits for approval, as planned or because a gate had too little data.</summary>
+    /// <summary>It waits for approval, as planned or because a gate was inconclusive.</summary>
     Paused,
 
     /// <summary>An operator suspended it.</summary>

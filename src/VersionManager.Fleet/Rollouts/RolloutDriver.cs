@@ -32,8 +32,12 @@ internal sealed class RolloutDriver(RolloutFleet fleet, RolloutEnvelope known, I
     public Task<AppRollout> ResumeAsync(CancellationToken cancellation) =>
         known.Open().IsHeld() ? ReleaseAsync(Revisions.Resume, cancellation) : TakeOverAsync(cancellation);
 
+    /// <summary>Approves the pause that the operator saw, and not a suspicion that has arisen since.</summary>
     public Task<AppRollout> ApproveAsync(CancellationToken cancellation) =>
-        ReleaseAsync(record => record.Approve(known.Open().Step), cancellation);
+        ReleaseAsync(
+            record => record.IsSuspected && !known.Open().IsSuspected ? record : record.Approve(known.Open().Step),
+            cancellation
+        );
 
     public Task<AppRollout> SuspendAsync(string reason, CancellationToken cancellation) =>
         ChangeAsync(record => record.Suspend(reason), cancellation);

@@ -71,6 +71,11 @@ internal sealed class RolloutLoop(
             return await new RollbackStep(session, actions).RunAsync(record, cancellation).ConfigureAwait(false);
 
         var context = new StepContext(record, session, actions, reporter);
+        if (record.IsSuspected)
+            return await new SuspicionStep(context).ReturnClientsAsync(cancellation).ConfigureAwait(false)
+                ?? await WaitForOperatorAsync(context, cancellation).ConfigureAwait(false);
+        if (context.Plan.Suspected is not null)
+            return await new SuspicionStep(context).RestoreClientsAsync(cancellation).ConfigureAwait(false);
         if (record.IsHeld())
             return await WaitForOperatorAsync(context, cancellation).ConfigureAwait(false);
         // No step ends while it is unclear whether a member counts against the budget. Only gates start without knowing.

@@ -14,6 +14,9 @@ internal sealed class FleetDrain(string application, Version version, TimeSpan t
     // One deadline for all nodes, however many are worked on at once.
     private readonly Stopwatch _elapsed = Stopwatch.StartNew();
 
+    /// <summary>What the warning says about a node that fails.</summary>
+    public string Consequence { get; init; } = "The final migration may miss the last writes of this node's clients.";
+
     /// <summary>The nodes that run a version while a newer one is their default.</summary>
     public static NodeReference[] NodesOf(TrafficSurvey survey, Version version) =>
         [
@@ -25,12 +28,7 @@ internal sealed class FleetDrain(string application, Version version, TimeSpan t
 
     /// <summary>Waits for clients to leave until the timeout, then disconnects the rest.</summary>
     public Task RunAsync(IEnumerable<NodeReference> nodes) =>
-        work.OnEachAsync(
-            nodes,
-            DrainAsync,
-            (_, error) =>
-                work.Output.WriteWarning($"{error.Message} The final migration may miss the last writes of this node's clients.")
-        );
+        work.OnEachAsync(nodes, DrainAsync, (_, error) => work.Output.WriteWarning($"{error.Message} {Consequence}"));
 
     private async Task DrainAsync(VmNode node)
     {

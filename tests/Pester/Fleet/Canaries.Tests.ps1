@@ -9,9 +9,12 @@ BeforeAll {
         $start = @(
             '#!/bin/sh'
             "perl -MIO::Socket -e '`$s = IO::Socket::INET->new(Proto => q(udp), LocalPort => 7471); $reply' &"
-            'exec busybox httpd -f -p 7471'
+            '[ $VM_VERSION = 1.0 ] || echo /shop:user:password >/tmp/httpd.conf'
+            'touch /tmp/httpd.conf'
+            'exec busybox httpd -f -p 7471 -c /tmp/httpd.conf'
         )
-        New-TestRelease split $version -Files @{ 'run.sh' = $start -join "`n"; 'index.html' = "$version`n" } -With @{
+        $files = @{ 'run.sh' = $start -join "`n"; 'index.html' = "$version`n"; 'shop' = 'open' }
+        New-TestRelease split $version -Files $files -With @{
             Start = 'run.sh'; Port = 'tcp/7471', 'udp/7471'; Strategy = 'Single'
             Gateway = @{ listen = 'tcp/7472'; upstream = 7471 }
         }
@@ -61,5 +64,34 @@ Describe 'A canary of 30 %' -Tag Integration {
         $null = Stop-AppRollout split -Node $node -Confirm:$false
         Get-UdpVersion | Should -Be '1.0'
         (Get-Served 7471) + (Get-Served 7472) | Select-Object -Unique | Should -Be '1.0'
+    }
+}
+
+Describe 'A release that responds with 401' -Tag Integration {
+    BeforeAll {
+        function Get-Status {
+            $requests = '-o /dev/null http://127.0.0.1:7472/shop ' * 60
+            -split (Invoke-TestNode 0 "curl -sS -m 20 -w '%{http_code} ' $requests") | Select-Object -Unique
+        }
+
+        $visiting = @{ Node = $node; Gate = { $null = Get-Status }; ApprovalTimeoutSec = 0 }
+    }
+
+    It 'loses its clients when the rollout pauses' {
+        Get-Status | Should -Be 200
+
+        { Invoke-AppUpgrade $new @visiting -ObserveSec 1 -SampleTimeoutSec 1 -RequireApproval } |
+            Should -Throw '*are back on 1.0*got 401*' -ErrorId 'RolloutPaused,*'
+
+        Get-Status | Should -Be 200
+        Get-UdpVersion | Should -Be '1.0'
+        Get-Served 7471 | Select-Object -Unique | Should -Be '1.0'
+    }
+
+    It 'gets them back with an approval, and keeps them in a planned pause' {
+        { Approve-AppRollout split @visiting } | Should -Throw '*2.0 keeps its clients*Wait for approval*'
+
+        Get-Status | Should -Be 401
+        Get-Served 7471 | Select-Object -Unique | Should -Be '2.0'
     }
 }

@@ -140,6 +140,7 @@ Describe 'A rollout behind HAProxy' -Tag Recipes {
         Start-Client
         $result = Invoke-Rollout (New-Site 'location = /items/2 { return 410; }') @{ SampleTimeoutSec = 8 }
         $result.Message | Should -BeLike "*-AcceptStatus 'GET /items/{id} 410'*"
+        Get-Page /items/2 | Should -Be ($state.Version - 1)
         (Approve-AppRollout site -Node $nodes -Confirm:$false 6>$null).State | Should -Be Completed
     }
 }

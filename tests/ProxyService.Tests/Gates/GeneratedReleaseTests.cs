@@ -7,6 +7,8 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
 {
     private static readonly IEnumerable<int> Seeds = Enumerable.Range(Setting("GATE_FIRST", 1), Setting("GATE_RELEASES", 100));
 
+    internal static Lazy<Trial[]> Broken { get; } = new(() => [.. Seeds.Select(seed => Run(seed, isBroken: true))]);
+
     [Fact]
     public void RollOut_GoodReleases_NoneIsRolledBack()
     {
@@ -23,7 +25,7 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
     [Fact]
     public void RollOut_BrokenReleases_AtLeast95PercentAreStopped()
     {
-        Trial[] trials = [.. Seeds.Select(seed => Run(seed, isBroken: true))];
+        Trial[] trials = Broken.Value;
         Trial[] felt = [.. trials.Where(trial => trial.Affected >= 20)];
         Report("broken, 20 or more requests affected", felt, GateOutcome.Passed);
         Report("broken, fewer affected", [.. trials.Except(felt)], null);
@@ -101,7 +103,7 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
         }
         var fleet = new ModelFleet(site, seed, nodes, Pick(10, 30, 80));
         GateOutcome outcome = fleet.RollOut(splitsClients: Pick(false, true));
-        return new(seed, site, outcome, fleet.Affected, $"{nodes} nodes, {fleet}");
+        return new(seed, site, outcome, fleet.Affected, $"{nodes} nodes, {fleet}", fleet.Results);
 
         T Pick<T>(params T[] choices) => choices[random.Next(choices.Length)];
     }
@@ -118,5 +120,12 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
         int Count(GateOutcome outcome) => trials.Count(trial => trial.Outcome == outcome);
     }
 
-    private sealed record Trial(int Seed, Site Site, GateOutcome Outcome, int Affected, string Verdict);
+    internal sealed record Trial(
+        int Seed,
+        Site Site,
+        GateOutcome Outcome,
+        int Affected,
+        string Verdict,
+        IReadOnlyList<GateResult> Results
+    );
 }

@@ -120,6 +120,55 @@ public sealed class RolloutNodeTests
         await node.UntilAsync(() => node.Get<PublishedRoutes>().Of("web").Provisional is null);
     }
 
+    [Theory]
+    [InlineData(ReleaseStrategy.Single, MemberStage.Canary, "1.0")]
+    [InlineData(ReleaseStrategy.Single, MemberStage.Promoted, "1.0")]
+    [InlineData(null, MemberStage.Canary, "2.0 1.0, 0 % to 2.0")]
+    [InlineData(null, MemberStage.Promoted, "2.0 1.0, 0 % to 2.0")]
+    public async Task Suspicion_OutlastsARestart_AndItsEndMigratesAgain(
+        ReleaseStrategy? strategy,
+        MemberStage stage,
+        string routes
+    )
+    {
+        await using NodeHarness first = await NodeHarness.StartAsync();
+        await first.RunAsync(WebRelease.Of("1.0", Migrating));
+        await first.PublishAsync(WebRelease.Of("2.0", Migrating), start: false);
+        await PutAsync(first, Record(first, stage));
+        await first.UpgradeAsync(Two.Key, UpgradeState.Succeeded);
+        string before = Clients(first);
+
+        RolloutStatus status = await PutAsync(
+            first,
+            Record(first, stage) with
+            {
+                Term = 1,
+                State = RolloutState.Paused,
+                IsSuspected = true,
+            }
+        );
+        Assert.Equal((MemberStage.Standby, One.Key.Version, routes), (status.Reached, status.Active, Clients(first)));
+        await using NodeHarness node = await first.KilledAndStartedAgainAsync();
+        Assert.Equal(routes, Clients(node));
+
+        string? duringMigration = null;
+        node.Guests.Hook = (_, _) =>
+        {
+            duringMigration ??= Clients(node);
+            return new(0, "");
+        };
+        await PutAsync(node, Record(node, stage) with { Term = 2 });
+        await node.UntilAsync(() => Clients(node) == before);
+        Assert.Equal(routes, duringMigration);
+
+        ReleaseManifest Migrating(ReleaseManifest manifest) =>
+            manifest with
+            {
+                Strategy = strategy,
+                Hooks = new() { Migrate = ["/bin/true"] },
+            };
+    }
+
     [Fact]
     public async Task FailedStart_IsReportedAfterOneAttempt()
     {

@@ -20,14 +20,19 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
     public bool IsPartitioned { get; set; }
     public bool Crashes { get; set; }
     public bool ReturnsErrors { get; set; }
+    public bool DeniesAccess { get; set; }
+    public bool UsesMoreMemory { get; set; }
+    public bool HasOldDaemon { get; set; }
     public bool IsIdle { get; set; }
     public bool HasOldVersion { get; set; } = true;
     public bool IsRetired { get; set; }
     public RolloutLock? Lock => clock.GetUtcNow() < _expiry ? _lock : null;
 
+    private bool IsSuspected => Record is { IsSuspected: true } && !HasOldDaemon;
+
     private MemberStage Reached =>
         Active == Fleets.New ? MemberStage.Promoted
-        : isCutover && Stage > MemberStage.Waiting ? MemberStage.Standby
+        : (isCutover || IsSuspected) && Stage > MemberStage.Waiting ? MemberStage.Standby
         : Stage;
 
     public RolloutStatus Status() =>
@@ -58,7 +63,8 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
         // After the completion, a cutover is automatic again.
         Activate(
             isCutover && Record.State != RolloutState.Completed ? Active
-            : Stage == MemberStage.Promoted && (!HasOldVersion || (Failure is null && !Record.IsAborted)) ? Fleets.New
+            : Stage == MemberStage.Promoted && (!HasOldVersion || (Failure is null && !Record.IsAborted && !IsSuspected))
+                ? Fleets.New
             : Fleets.Old
         );
         return Status();
@@ -90,6 +96,7 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
     private VersionSample Measure(Version version, bool fails)
     {
         const int count = 2000;
+        long memory = (version == Fleets.New ? 400L : 100) << 20;
         RequestStatistics requests = IsIdle
             ? RequestStatistics.Empty
             : new(fails ? count : 0, new(LatencyHistogram.BucketOf(1), [count], count));
@@ -101,6 +108,16 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
             UptimeSeconds: 60,
             new(requests, requests, requests, LatencyHistogram.Empty, Seconds: 60),
             Probes: null
-        );
+        )
+        {
+            Routes = DeniesAccess ? Pages(version == Fleets.New ? 401 : 200, count) : null,
+            Memory = UsesMoreMemory ? new(memory, memory, memory) : null,
+        };
+    }
+
+    private static RouteSample Pages(int status, int count)
+    {
+        RouteCount[] rows = [.. "abcdefgh".Select(page => new RouteCount($"GET /{page}", status, UrlKind.Known, count / 8))];
+        return new(rows, rows, rows, count, Seconds: 60);
     }
 }

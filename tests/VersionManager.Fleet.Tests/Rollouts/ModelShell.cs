@@ -13,7 +13,7 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
     /// <summary>Whether it reaches no node. To them, that is the same as a killed shell.</summary>
     public bool IsCutOff { get; set; }
 
-    public Problem? SwitchProblem { get; init; }
+    public Problem? SwitchProblem { get; set; }
     public Problem? StopProblem { get; init; }
     public bool HasRelease { get; init; } = true;
     public Func<GateContext, Task<string?>>? Gate { get; init; }
@@ -23,6 +23,8 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
 
     /// <summary>The gate results that nodes were given.</summary>
     public HashSet<GateResult> Results { get; } = [];
+
+    public List<string> Disconnected { get; } = [];
 
     public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null)
     {
@@ -56,6 +58,12 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
             },
             cancellation
         );
+
+    public Task DisconnectAsync(IReadOnlyList<string> members, CancellationToken cancellation)
+    {
+        Disconnected.AddRange(members);
+        return Task.CompletedTask;
+    }
 
     public Task StopAsync(string member, CancellationToken cancellation) =>
         StopProblem is null

@@ -11,6 +11,8 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Carries out a rollout's actions with the code behind Publish-, Switch- and Stop-AppVersion.</summary>
 internal sealed class RolloutActions(RolloutTarget target, FleetWork work, DriverSettings settings) : IRolloutActions
 {
+    private static readonly TimeSpan SuspectedDrain = TimeSpan.FromSeconds(10);
+
     private readonly string _application = target.Record.Application;
     private readonly ConcurrentDictionary<(string Node, Version Version), AppVersion> _stopped = new();
 
@@ -68,6 +70,12 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
             return await new CutoverPlanner(options, step).PlanAsync(survey, _ => version).ConfigureAwait(false);
         }
     }
+
+    public Task DisconnectAsync(IReadOnlyList<string> members, CancellationToken cancellation) =>
+        new FleetDrain(_application, target.Record.Version, SuspectedDrain, Step(cancellation))
+        {
+            Consequence = $"Open connections may stay on {target.Record.Version}.",
+        }.RunAsync(members.Select(member => target[member].Reference));
 
     public async Task StopAsync(string member, CancellationToken cancellation)
     {

@@ -42,13 +42,43 @@ internal static class Revisions
                     raised.Contains(member.Name) && member.Stage < step.Stage ? member with { Stage = step.Stage } : member
                 ),
             ],
-            Canary = step.Clients ?? record.Canary,
+            Canary = plan.Steps.Take(index + 1).LastOrDefault(passed => passed.Clients is not null)?.Clients,
+            IsSuspected = false,
+            Observation = record.Observation + (record.IsSuspected ? 1 : 0),
             Message = step.Kind == StepKind.Complete ? $"{record.Version} is rolled out." : PlanText.Step(record, plan, index),
             Plan = plan.ToJson(),
         };
     }
 
     public static RolloutRecord Pause(this RolloutRecord record, string reason) => record.Become(RolloutState.Paused, reason);
+
+    /// <summary>Pauses for inconclusive gates. If they suspect the version, it loses its clients on every member.</summary>
+    public static RolloutRecord Pause(this RolloutRecord record, string reason, IReadOnlyList<GateResult> results, bool isEarly)
+    {
+        RolloutPlan plan = RolloutPlan.Require(record) with { PausedEarly = isEarly };
+        RolloutRecord held =
+            record.State == RolloutState.Suspended
+                ? record.Become(RolloutState.Suspended, $"{record.Message} {reason}")
+                : record.Pause(reason);
+        if (!plan.CanReturnClients || Suspicion.Among(results).Length == 0)
+            return held with { Plan = plan.ToJson() };
+        return held with
+        {
+            IsSuspected = true,
+            // Daemons that do not know IsSuspected obey this.
+            Canary = null,
+            Observation = record.Observation + 1,
+            Plan = (plan with { Suspected = Suspicion.Acceptable(results) }).ToJson(),
+        };
+    }
+
+    /// <summary>Notes that the version has its clients again. The pause of a cutover must not count as its latency.</summary>
+    public static RolloutRecord Restored(this RolloutRecord record) =>
+        record with
+        {
+            Observation = record.Observation + 1,
+            Plan = (RolloutPlan.Require(record) with { Suspected = null }).ToJson(),
+        };
 
     public static RolloutRecord Abort(this RolloutRecord record, string reason) =>
         record.IsAborted ? record : record.Become(RolloutState.RollingBack, reason);
@@ -80,8 +110,8 @@ internal static class Revisions
 
     /// <summary>Approves the step that the operator saw. The driver still checks for failures before it moves on.</summary>
     public static RolloutRecord Approve(this RolloutRecord record, int step) =>
-        record.State == RolloutState.Paused && record.Step == step
-            ? record.Enter(RolloutPlan.Require(record) with { Approved = step }, step).NextTerm() with
+        record.State == RolloutState.Paused && record.Step == step && RolloutPlan.Require(record) is var plan
+            ? record.Accept(plan.Suspected ?? []).Enter(plan with { Approved = step }, step).NextTerm() with
             {
                 Message = "Approved.",
             }

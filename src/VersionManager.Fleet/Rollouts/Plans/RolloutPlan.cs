@@ -36,6 +36,21 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
     /// <summary>Whether the operator accepted that a rollback loses writes, because there is no reverse hook.</summary>
     public bool RollbackLosesData { get; init; }
 
+    /// <summary>Whether no member that the rollout changes has an old version.</summary>
+    public bool IsFirstDeployment { get; init; }
+
+    /// <summary>Whether each version has writes that neither the gateway nor a cutover gives to the other.</summary>
+    public bool HasSeparateData { get; init; }
+
+    /// <summary>What an approval would accept. It is set from a suspicion until the version has its clients again.</summary>
+    public IReadOnlyList<GateResult>? Suspected { get; init; }
+
+    /// <summary>Whether the last pause began before the step's observation and scripts had finished.</summary>
+    public bool PausedEarly { get; init; }
+
+    /// <summary>Whether a suspicion can return the clients to an old version.</summary>
+    internal bool CanReturnClients => !IsFirstDeployment && !RollbackLosesData;
+
     /// <summary>The versions to retire, oldest first.</summary>
     public IReadOnlyList<Version> Retired { get; init; } = [];
 
@@ -106,6 +121,7 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
                     : Pruning is { Kept: not null, Pruned: not null }
             )
             && names.Count == record.Members.Count
+            && Suspected?.Any(change => change is null) != true
             && Steps.All(step =>
                 step?.Nodes?.All(names.Contains) == true && (step.Kind == StepKind.Split) == (step.Clients is not null)
             )

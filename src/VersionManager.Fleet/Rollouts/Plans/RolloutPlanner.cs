@@ -67,6 +67,8 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             Newcomers = IsCutover ? [] : Names(Pending.Where(node => node is { Error: null, Active: null })),
             SwitchesTogether = SwitchesTogether,
             RollbackLosesData = LacksReverseHook && options.AcceptDataLoss,
+            IsFirstDeployment = IsFirstDeployment,
+            HasSeparateData = !IsCutover && release.OwnsData() && release is not { Strategy: null, Gateway: not null },
             Retired = Old.Retired,
             Pruning = Old.Pruning,
             Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,

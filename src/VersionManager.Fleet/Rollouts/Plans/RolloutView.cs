@@ -59,20 +59,20 @@ internal static class RolloutView
             where failure is not null
             select $" It has failed on {member.Name}: {failure}"
         );
+        AppRolloutNode[] nodes = [.. record.Members.Select(Describe)];
+        string? message = Clients(record, plan, nodes) is { } clients ? $"{clients} {record.Message}" : record.Message;
         return new AppRollout(
             record.Application,
             record.Version,
             record.State,
             Math.Min(record.Step + 1, steps.Length),
-            TerminalText.Escape(
-                failures.Length == 0 ? record.Message : PlanText.Sentence(record.Message + failures, MessageLength)
-            ),
+            TerminalText.Escape(failures.Length == 0 ? message : PlanText.Sentence(message + failures, MessageLength)),
             TerminalText.Escape(record.Operator),
             record.Updated,
             record.Id,
             holder,
             steps,
-            record.Members.Select(Describe).ToArray()
+            nodes
         );
 
         AppRolloutNode Describe(RolloutMember member)
@@ -89,5 +89,39 @@ internal static class RolloutView
                 TerminalText.Escape(reason)
             );
         }
+    }
+
+    // Where the clients of a waiting rollout are, as the nodes report it.
+    private static string? Clients(RolloutRecord record, RolloutPlan? plan, AppRolloutNode[] nodes)
+    {
+        if (record is not ({ State: RolloutState.Paused } or { State: RolloutState.Suspended, IsSuspected: true }))
+            return null;
+        AppRolloutNode[] exposed = [.. nodes.Where(node => node.Stage >= MemberStage.Canary)];
+        AppRolloutNode[] kept =
+        [
+            .. exposed.Where(node =>
+                node.Active == record.Version || (node.Reached == MemberStage.Canary && !record.IsSuspected)
+            ),
+        ];
+        List<string> sentences = [];
+        if (kept.Length > 0)
+        {
+            string? why =
+                record.IsSuspected ? kept[0].Reason
+                : plan is { RollbackLosesData: true } ? "Switching back would lose their writes."
+                : null;
+            sentences.Add(
+                $"{record.Version} keeps its clients on {NodeNames.Of(kept.Select(node => node.Node))}. {why}".TrimEnd()
+            );
+        }
+        foreach (var same in exposed.Except(kept).Where(_ => record.IsSuspected).GroupBy(node => node.Active, node => node.Node))
+            sentences.Add(
+                same.Key is null
+                    ? $"{NodeNames.Of(same)} did not report where the clients are."
+                    : $"The clients of {NodeNames.Of(same)} are back on {same.Key}."
+            );
+        if (record.IsSuspected && kept.Length < exposed.Length && plan is { HasSeparateData: true })
+            sentences.Add($"What they wrote to {record.Version} stays there, out of their reach until the rollout continues.");
+        return sentences.Count == 0 ? null : string.Join(" ", sentences);
     }
 }

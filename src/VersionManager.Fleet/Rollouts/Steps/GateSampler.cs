@@ -9,6 +9,7 @@ internal sealed class GateSampler
 {
     private const int BaselineNodes = 20;
     private const int RequestsPerSecond = 200;
+    private const int MaximalSuspicions = 50;
 
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan SampleLifetime = TimeSpan.FromSeconds(5);
@@ -17,6 +18,7 @@ internal sealed class GateSampler
     private readonly MemberLink[] _placed;
     private readonly Dictionary<MemberLink, Task> _requests;
     private readonly ConcurrentDictionary<MemberLink, (RolloutSample Sample, long Time)> _samples = [];
+    private Dictionary<string, RolloutSample> _evaluated = [];
 
     public GateSampler(StepContext context)
     {
@@ -55,6 +57,7 @@ internal sealed class GateSampler
             .Where(entry => _context.IsHealthy(entry.Key) && _context.Clock.GetElapsedTime(entry.Value.Time) < SampleLifetime)
             .OrderBy(entry => entry.Key.Name, StringComparer.Ordinal)
             .ToDictionary(entry => entry.Key.Name, entry => entry.Value.Sample);
+        _evaluated = samples;
         IReadOnlyList<GateResult> results = GateRules.Evaluate(_context.Record, samples, _context.Step.Nodes, isFinal);
         if (_context.Plan.FailureBudget > 0 && GateRules.Outcome(results) == GateOutcome.Failed)
             return [.. results, .. FailuresByNode(samples).Except(results)];
@@ -66,6 +69,29 @@ internal sealed class GateSampler
                 .. results,
                 new GateResult("Nodes", GateOutcome.Inconclusive, $"There is no sample from {NodeNames.Of(missing)}."),
             ];
+    }
+
+    /// <summary>What would speak against the version if the last evaluation had been the final one.</summary>
+    public IReadOnlyList<GateResult> Suspicions()
+    {
+        // Gates name only the worst few routes. The others show once those are accepted, and one approval must cover all.
+        List<GateResult> all = [];
+        while (all.Count < MaximalSuspicions)
+        {
+            RolloutRecord record = _context.Record.Accept(Suspicion.Acceptable(all));
+            GateResult[] more =
+            [
+                .. Suspicion
+                    .Among(GateRules.Evaluate(record, _evaluated, _context.Step.Nodes, isFinal: true))
+                    .ExceptBy(all.Select(Key), Key),
+            ];
+            if (more.Length == 0)
+                break;
+            all.AddRange(more);
+        }
+        return all;
+
+        static (string, string?, int?) Key(GateResult result) => (result.Gate, result.Route, result.Status);
     }
 
     /// <summary>Reports failed gates, and returns the revision that follows from them; null if none failed.</summary>

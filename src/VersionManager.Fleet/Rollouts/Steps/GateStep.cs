@@ -5,10 +5,18 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Watches the built-in gates while the observation time passes, the scripts run and the sample fills.</summary>
 internal sealed class GateStep(StepContext context)
 {
-    private const double ApprovedMemoryGrowth = 1.5;
+    // Time for a gate to turn a suspicion into a failure.
+    private const int UrgentSeconds = 5;
+
+    // Longer than a cold start may take.
+    private const int LastingSeconds = 60;
 
     private readonly GateSampler _sampler = new(context);
     private IReadOnlyList<GateResult> _results = [];
+    private long? _suspectedSince;
+    private bool _hasObserved;
+
+    private bool IsApproved => context.Plan.Approved == context.Record.Step;
 
     private string SelectionHint =>
         context.Step.Clients is { Percent: > 0, Cookie: null }
@@ -17,9 +25,8 @@ internal sealed class GateStep(StepContext context)
 
     public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
     {
-        // An approved step ran its scripts before it paused.
-        if (context.Plan.Approved == context.Record.Step)
-            return await EvaluateAsync(isFinal: true, cancellation).ConfigureAwait(false) ?? AcceptChanges(context.Advance());
+        if (IsApproved && !context.Plan.PausedEarly)
+            return await PassAsync(cancellation).ConfigureAwait(false);
 
         var observation = TimeSpan.FromSeconds(context.Plan.ObservationOf(context.Step));
         if (
@@ -41,10 +48,11 @@ internal sealed class GateStep(StepContext context)
                 return rejected;
             context.Reporter.Judged(context.Record, [await script.ConfigureAwait(false)]);
         }
-        return await DecideAsync(cancellation).ConfigureAwait(false);
+        _hasObserved = true;
+        return await (IsApproved ? PassAsync(cancellation) : DecideAsync(cancellation)).ConfigureAwait(false);
     }
 
-    /// <summary>Watches the gates until a task ends. Returns the next revision if one fails first.</summary>
+    /// <summary>Watches the gates until a task ends. Returns the next revision if one stops the step first.</summary>
     public async Task<RolloutRecord?> WatchAsync(Task until, CancellationToken cancellation)
     {
         while (!until.IsCompleted)
@@ -67,74 +75,66 @@ internal sealed class GateStep(StepContext context)
             if (await EvaluateAsync(isFinal, cancellation).ConfigureAwait(false) is { } rejected)
                 return rejected;
             bool hasPassed = GateRules.Outcome(_results) == GateOutcome.Passed;
-            string missing = string.Join(
-                " ",
-                _results
-                    .Where(result => result.Outcome != GateOutcome.Passed)
-                    .Select(result => result.Node is null ? result.Message : $"{result.Node}: {result.Message}")
-                    .Distinct()
-            );
+            string missing = Describe(_results);
             if (hasPassed || isFinal)
             {
-                context.Reporter.Judged(context.Record, _results);
-                return hasPassed
-                    ? context.Advance()
-                    : context.Record.Pause(
-                        _results.Any(result => result.Outcome == GateOutcome.Inconclusive && result.Value > result.Limit)
-                            ? $"The gates were inconclusive after {timeout} s. {missing}"
-                            : $"The gates had too little data after {timeout} s. {missing}{SelectionHint}"
-                    );
+                GateResult[] results = [.. _results.Union(hasPassed ? [] : _sampler.Suspicions())];
+                context.Reporter.Judged(context.Record, results);
+                string reason =
+                    Suspicion.Among(results).Length > 0
+                        ? $"The gates were inconclusive after {timeout} s. {missing}"
+                        : $"The gates had too little data after {timeout} s. {missing}{SelectionHint}";
+                return hasPassed ? context.Advance() : context.Record.Pause(reason, results, isEarly: false);
             }
             context.Reporter.Waiting($"Collecting samples. {missing}");
             await _sampler.SleepAsync(isUrgent: true, cancellation).ConfigureAwait(false);
         }
     }
 
-    // An approved change of statuses or memory would otherwise pause every later step again.
-    private RolloutRecord AcceptChanges(RolloutRecord next)
+    private static string Describe(IEnumerable<GateResult> results) =>
+        string.Join(
+            " ",
+            results
+                .Where(result => result.Outcome != GateOutcome.Passed)
+                .Select(result => result.Node is null ? result.Message : $"{result.Node}: {result.Message}")
+                .Distinct()
+        );
+
+    private async Task<RolloutRecord> PassAsync(CancellationToken cancellation)
     {
-        if (context.Step.Kind == StepKind.Approval)
-            return next;
-        GateResult[] changes =
-        [
-            .. _results.Where(result =>
-                result is { Outcome: GateOutcome.Inconclusive, Status: < 500 }
-                || (result is { Outcome: GateOutcome.Inconclusive, Gate: GateRules.Memory } && result.Baseline > 0)
-            ),
-        ];
+        if (await EvaluateAsync(isFinal: true, cancellation).ConfigureAwait(false) is { } rejected)
+            return rejected;
+        GateResult[] changes = context.Step.Kind == StepKind.Approval ? [] : Suspicion.Acceptable(_results);
         if (changes.Length > 0)
-            context.Reporter.Judged(
-                context.Record,
-                [
-                    .. changes.Select(change =>
-                        change with
-                        {
-                            Outcome = GateOutcome.Passed,
-                            Message = change.Route is null
-                                ? "The approval accepts this memory use for this rollout."
-                                : $"The approval accepts {change.Route} {change.Status} for this rollout.",
-                        }
-                    ),
-                ]
-            );
-        GatePolicy gates = changes.FirstOrDefault(change => change.Route is null) is { Value: { } used, Baseline: { } old }
-            ? next.Gates with
-            {
-                MaxMemoryRatio = Math.Ceiling(ApprovedMemoryGrowth * used / old),
-            }
-            : next.Gates;
-        return next with
-        {
-            Gates = gates.Accepting([
-                .. changes.Select(change => StatusRule.Parse($"{change.Route} {change.Status}")).OfType<StatusRule>(),
-            ]),
-        };
+            context.Reporter.Judged(context.Record, changes);
+        return context.Advance().Accept(changes);
+    }
+
+    // Clients must not stay on a suspected version for the rest of a timeout, a bake period or a wait for an operator.
+    private RolloutRecord? PauseEarly()
+    {
+        if (IsApproved || context.Record.IsSuspected || !context.Plan.CanReturnClients)
+            return null;
+        // A version that is still starting has its own timeout.
+        GateResult[] shown = [.. Suspicion.Among(_results).Where(result => result.Gate != GateRules.Health)];
+        _suspectedSince = shown.Length == 0 ? null : _suspectedSince ?? context.Clock.GetTimestamp();
+        double seconds = _suspectedSince is { } since ? context.Clock.GetElapsedTime(since).TotalSeconds : 0;
+        if (seconds < UrgentSeconds || _sampler.Suspicions() is not [_, ..] suspicions)
+            return null;
+        if (!Suspicion.IsUrgent(suspicions) && seconds < Math.Max(LastingSeconds, context.Plan.Times.SampleTimeout))
+            return null;
+        context.Reporter.Judged(context.Record, suspicions);
+        return context.Record.Pause(
+            $"The gates suspect {context.Record.Version}. {Describe(shown)}",
+            suspicions,
+            isEarly: !_hasObserved
+        );
     }
 
     private async Task<RolloutRecord?> EvaluateAsync(bool isFinal, CancellationToken cancellation)
     {
         _results = await _sampler.EvaluateAsync(isFinal, cancellation).ConfigureAwait(false);
-        return _sampler.Reject(_results);
+        return _sampler.Reject(_results) ?? (isFinal ? null : PauseEarly());
     }
 
     private async Task<GateResult> RunScriptAsync(int index, CancellationToken cancellation)

@@ -25,6 +25,9 @@ internal interface IRolloutActions
     /// Cancels a cutover in the other direction.</summary>
     Task SwitchAsync(IReadOnlyList<string> members, Version target, CancellationToken cancellation);
 
+    /// <summary>Closes the connections that clients keep to the new version's managed ports. Failures are warnings.</summary>
+    Task DisconnectAsync(IReadOnlyList<string> members, CancellationToken cancellation);
+
     /// <summary>Stops the new version on a member that has no other.</summary>
     Task StopAsync(string member, CancellationToken cancellation);
 

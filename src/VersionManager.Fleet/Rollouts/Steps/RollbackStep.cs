@@ -13,7 +13,7 @@ internal sealed class RollbackStep(RolloutSession session, IRolloutActions actio
         // Without cutover, a member has moved its clients by the time it confirms the record.
         RolloutPlan? plan = RolloutPlan.Read(record);
         if (plan is { Baselines.Count: > 0 })
-            await SwitchBackAsync(record, plan, cancellation).ConfigureAwait(false);
+            RequireSuccess(record, await SwitchBackAsync(record, plan, cancellation).ConfigureAwait(false));
         await session.SettleAsync(cancellation).ConfigureAwait(false);
         // A node keeps its last version running even after a withdrawal.
         IEnumerable<MemberLink> newcomers = session.Links.Where(link =>
@@ -41,12 +41,13 @@ internal sealed class RollbackStep(RolloutSession session, IRolloutActions actio
         }
     }
 
-    private async Task SwitchBackAsync(RolloutRecord record, RolloutPlan plan, CancellationToken cancellation)
+    /// <summary>Returns why each cutover to the old version failed, or null.</summary>
+    public Task<string?[]> SwitchBackAsync(RolloutRecord record, RolloutPlan plan, CancellationToken cancellation)
     {
         IEnumerable<MemberLink[]> groups = session
             .Links.Where(link => plan.Baselines.ContainsKey(link.Name))
             .Chunk(plan.SwitchesTogether ? int.MaxValue : 1);
-        RequireSuccess(record, await Task.WhenAll(groups.Select(SwitchGroupAsync)).ConfigureAwait(false));
+        return Task.WhenAll(groups.Select(SwitchGroupAsync));
 
         async Task<string?> SwitchGroupAsync(MemberLink[] group)
         {

@@ -17,12 +17,13 @@ internal sealed class RolloutReporter(RolloutFleet fleet, RolloutRecord known, I
 
     public void Revised(RolloutRecord record)
     {
+        string clients = record.IsSuspected ? " Clients return to the old version." : "";
         string line =
             $"[{Math.Min(record.Step + 1, _steps)}/{_steps}] "
             + record.State switch
             {
-                RolloutState.Paused => $"Paused: {record.Message} Approve-AppRollout {record.Application} continues.",
-                RolloutState.Suspended => $"{record.Message} Resume-AppRollout {record.Application} continues.",
+                RolloutState.Paused => $"Paused: {record.Message}{clients} Approve-AppRollout {record.Application} continues.",
+                RolloutState.Suspended => $"{record.Message}{clients} Resume-AppRollout {record.Application} continues.",
                 RolloutState.RollingBack => $"Rolling back: {record.Message}",
                 RolloutState.RolledBack => $"{record.Version} is rolled back.",
                 _ => record.Message,

@@ -7,17 +7,29 @@ internal sealed class StageStep(StepContext context)
 {
     private static readonly TimeSpan SupplyInterval = TimeSpan.FromSeconds(3);
 
-    private IEnumerable<MemberLink> Behind =>
-        context.Targets.Where(link => context.IsHealthy(link) && !(link.IsInSync && link.Status?.Reached >= context.Step.Stage));
+    public async Task<RolloutRecord> RunAsync(CancellationToken cancellation) =>
+        await WaitAsync(context.Targets, _ => context.Step.Stage, cancellation).ConfigureAwait(false)
+        ?? (
+            context.Step.Gate is null
+                ? context.Advance()
+                : await new GateStep(context).RunAsync(cancellation).ConfigureAwait(false)
+        );
 
-    public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
+    /// <summary>Waits until members have reached their stages. Returns the next revision if some do not in time.</summary>
+    public async Task<RolloutRecord?> WaitAsync(
+        IEnumerable<MemberLink> members,
+        Func<MemberLink, MemberStage> stageOf,
+        CancellationToken cancellation
+    )
     {
         int timeout = context.Plan.Times.StartTimeout;
         long started = context.Clock.GetTimestamp();
         Task supplying = Task.CompletedTask;
-        while (!await context.Session.Changed.UntilAsync(() => !Behind.Any(), SupplyInterval, cancellation).ConfigureAwait(false))
+        while (
+            !await context.Session.Changed.UntilAsync(() => !Behind().Any(), SupplyInterval, cancellation).ConfigureAwait(false)
+        )
         {
-            if (Behind.ToArray() is not [var first, ..] behind)
+            if (Behind().ToArray() is not [var first, ..] behind)
                 break;
             if (context.Clock.GetElapsedTime(started).TotalSeconds >= timeout)
                 return context.Record.Charge(
@@ -27,9 +39,10 @@ internal sealed class StageStep(StepContext context)
             if (context.Actions.HasRelease && supplying.IsCompleted)
                 supplying = SupplyAsync(behind, cancellation);
         }
-        return context.Step.Gate is null
-            ? context.Advance()
-            : await new GateStep(context).RunAsync(cancellation).ConfigureAwait(false);
+        return null;
+
+        IEnumerable<MemberLink> Behind() =>
+            members.Where(link => context.IsHealthy(link) && !(link.IsInSync && link.Status?.Reached >= stageOf(link)));
     }
 
     // For members that reach no peer with the release. If this fails too, they run into the timeout.

@@ -5,11 +5,15 @@ namespace VersionManager.Fleet.Rollouts;
 /// <summary>Moves the clients of the step's members by cutover.</summary>
 internal sealed class SwitchStep(StepContext context)
 {
-    public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
+    public async Task<RolloutRecord> RunAsync(CancellationToken cancellation) =>
+        await MoveAsync(context.Targets, cancellation).ConfigureAwait(false) ?? context.Advance();
+
+    /// <summary>Switches those members that need a cutover. Returns the next revision if one fails.</summary>
+    public async Task<RolloutRecord?> MoveAsync(IEnumerable<MemberLink> members, CancellationToken cancellation)
     {
         MemberLink[] moving =
         [
-            .. context.Targets.Where(link => context.IsHealthy(link) && context.Plan.Baselines.ContainsKey(link.Name)),
+            .. members.Where(link => context.IsHealthy(link) && context.Plan.Baselines.ContainsKey(link.Name)),
         ];
         List<Task<(string Node, string? Failure)>> running =
         [
@@ -23,7 +27,7 @@ internal sealed class SwitchStep(StepContext context)
             if (await finished.ConfigureAwait(false) is (string node, { } failure))
                 return context.Record.Charge([(node, failure)]);
         }
-        return context.Advance();
+        return null;
     }
 
     private async Task<(string, string?)> SwitchAsync(MemberLink[] group, CancellationToken cancellation)

@@ -1,0 +1,74 @@
+using VersionManager.Contracts.Rollouts;
+
+namespace VersionManager.Fleet.Rollouts;
+
+/// <summary>Moves the clients of all members off a suspected version, and back to it when the rollout continues.</summary>
+internal sealed class SuspicionStep(StepContext context)
+{
+    private readonly Dictionary<string, MemberStage> _stages = context.Record.Members.ToDictionary(
+        member => member.Name,
+        member => member.Stage
+    );
+
+    private IEnumerable<MemberLink> Exposed => context.Session.Links.Where(link => _stages[link.Name] >= MemberStage.Canary);
+
+    /// <summary>Does what the record alone does not. Returns a rollback if only that moves the clients, and else null.</summary>
+    public async Task<RolloutRecord?> ReturnClientsAsync(CancellationToken cancellation)
+    {
+        (RolloutRecord record, RolloutPlan plan) = (context.Record, context.Plan);
+        if (plan.Baselines.Count > 0)
+        {
+            await SwitchBackAsync(cancellation).ConfigureAwait(false);
+            return null;
+        }
+        await context.Session.SynchronizeAsync(cancellation).ConfigureAwait(false);
+
+        // A daemon that knows of suspicions says why it keeps the clients.
+        string[] outdated =
+        [
+            .. Exposed
+                .Where(link => link is { IsInSync: true, Status: { Waiting: null, Failure: null } } && HasClients(link))
+                .Select(link => link.Name)
+                .Intersect(plan.Steps.SelectMany(step => step.Nodes))
+                .Except(plan.Newcomers),
+        ];
+        if (outdated.Length > 0 && !plan.HasSeparateData)
+            return record.Abort(
+                $"The daemon on {NodeNames.Of(outdated)} is too old to return clients during a pause; Install-VmNode updates it. "
+                    + record.Message
+            );
+        string[] returned = [.. Exposed.Where(link => link.IsInSync && !HasClients(link)).Select(link => link.Name)];
+        await context.Actions.DisconnectAsync(returned, cancellation).ConfigureAwait(false);
+        return null;
+    }
+
+    public async Task<RolloutRecord> RestoreClientsAsync(CancellationToken cancellation)
+    {
+        await context.Session.SynchronizeAsync(cancellation).ConfigureAwait(false);
+        RolloutRecord? failed =
+            await new SwitchStep(context).MoveAsync(Exposed, cancellation).ConfigureAwait(false)
+            ?? await new StageStep(context).WaitAsync(Exposed, link => _stages[link.Name], cancellation).ConfigureAwait(false);
+        if (failed is null && context.Plan.Approved == context.Record.Step && context.Plan.Suspected is [_, ..] accepted)
+            context.Reporter.Judged(context.Record, accepted);
+        return failed ?? context.Record.Restored();
+    }
+
+    private bool HasClients(MemberLink link) => link.Status?.Active == context.Record.Version;
+
+    private async Task SwitchBackAsync(CancellationToken cancellation)
+    {
+        RolloutRecord record = context.Record;
+        string?[] failures = await new RollbackStep(context.Session, context.Actions)
+            .SwitchBackAsync(record, context.Plan, cancellation)
+            .ConfigureAwait(false);
+        if (failures.OfType<string>().FirstOrDefault() is { } failure)
+            throw context.Session.Fleet.Interrupted(
+                $"The rollout of {record.Application} {record.Version} is paused, but that version still has clients. {failure} "
+                    + $"Fix the cause and run Stop-AppRollout or Resume-AppRollout. The reason for the pause: {record.Message}"
+            );
+        // The result says where the clients are, so the statuses must be newer than the cutovers.
+        await context
+            .Session.Changed.UntilAsync(() => !Exposed.Any(HasClients), TimeSpan.FromSeconds(3), cancellation)
+            .ConfigureAwait(false);
+    }
+}
