@@ -31,7 +31,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
     private readonly RequestCounters _background = new();
     private readonly Lock _gate = new();
     private readonly LinkedList<long> _waiting = [];
-    private readonly Dictionary<Counter, long> _routes = [];
+    private readonly Dictionary<Counter, ResponseCounters> _routes = [];
     private int _streams;
 
     public KnownUrls Urls { get; } = new();
@@ -69,12 +69,18 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         List<RouteCount> rows = [];
         lock (_gate)
         {
-            foreach ((Counter counter, long count) in _routes)
+            foreach ((Counter counter, ResponseCounters responses) in _routes)
             {
                 if (counter.Route.IsRemoved)
                     _routes.Remove(counter);
                 else
-                    rows.Add(new(counter.Route.Name, counter.Status, counter.Kind, count) { HasQuery = counter.HasQuery });
+                    rows.Add(
+                        new(counter.Route.Name, counter.Status, counter.Kind, responses.Count)
+                        {
+                            HasQuery = counter.HasQuery,
+                            Bodies = responses.ReadBodies(),
+                        }
+                    );
             }
         }
         return rows;
@@ -101,9 +107,10 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         return new(catalog.Find(request.Method, request.Path, status), status, kind, request.HasQuery && status >= 500);
     }
 
-    private void Stop(LinkedListNode<long> start, Counter? response)
+    private ResponseCounters? Stop(LinkedListNode<long> start, Counter? response)
     {
         bool isFirst;
+        ResponseCounters? responses = null;
         lock (_gate)
         {
             isFirst = start.List is not null;
@@ -113,13 +120,15 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
             {
                 if (_routes.Count >= ExactCounters && !_routes.ContainsKey(counter) && counter.Status != 304)
                     counter = counter with { Status = counter.Status / 100 * 100 };
-                CollectionsMarshal.GetValueRefOrAddDefault(_routes, counter, out _)++;
+                responses = CollectionsMarshal.GetValueRefOrAddDefault(_routes, counter, out _) ??= new();
+                responses.Count++;
             }
         }
         bool isBackground =
             response is { Kind: UrlKind.HealthCheck, Status: < 500 } or { Kind: not UrlKind.Known, Status: >= 400 and < 500 };
         if (isFirst)
             (isBackground ? _background : _counters).Record(time.GetElapsedTime(start.Value), isError: false);
+        return responses;
     }
 
     private readonly record struct Counter(NamedRoute Route, int Status, UrlKind Kind, bool HasQuery);
@@ -131,7 +140,7 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
         private bool _hasFailed;
         private bool _isStream;
 
-        /// <summary>Records the arrival of the response headers.</summary>
+        /// <summary>Records the arrival of the response headers. Call it before the response's content is used.</summary>
         public void Responded(HttpResponseMessage response)
         {
             if (!_isStream && EndlessResponse.Matches(request.Method, response))
@@ -139,7 +148,13 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
                 _isStream = true;
                 Interlocked.Increment(ref meter._streams);
             }
-            Record(Grpc.IsServerError(response) ? RouteCount.Broken : (int)response.StatusCode);
+            int status = Grpc.IsServerError(response) ? RouteCount.Broken : (int)response.StatusCode;
+            ResponseCounters? responses = Record(status);
+            if (
+                status is >= 200 and <= 203
+                && request is { IsHealthCheck: false, Method: not ("HEAD" or "OPTIONS" or "CONNECT") }
+            )
+                responses?.MeasureBody(response);
         }
 
         /// <summary>Records a failure for which the version is responsible.</summary>
@@ -154,14 +169,15 @@ internal sealed class RequestMeter(TimeProvider time, RouteCatalog catalog)
                 meter.Stop(start, null);
         }
 
-        private void Record(int status)
+        private ResponseCounters? Record(int status)
         {
             if (_hasFailed)
-                return;
-            meter.Stop(start, meter.CounterOf(request, status, _kind));
+                return null;
+            ResponseCounters? responses = meter.Stop(start, meter.CounterOf(request, status, _kind));
             _hasFailed = status >= StatusCodes.Status500InternalServerError;
             if (_hasFailed)
                 meter._counters.RecordLateError();
+            return responses;
         }
     }
 }

@@ -11,7 +11,7 @@ internal sealed record Reading(TimeSpan At, RequestStatistics Requests, RequestS
     /// <summary>Health checks and requests for bad URLs. They would distort the gates, so <c>Requests</c> omits them.</summary>
     public RequestStatistics Background { get; init; } = RequestStatistics.Empty;
 
-    public RequestStatistics AllRequests => Requests.Plus(Background);
+    public RequestStatistics AllRequests => Requests.Plus(Background) with { PollTimes = null };
 
     /// <summary>The counters by route. Only the readings of a rollout's window have them.</summary>
     public IReadOnlyList<RouteCount> Routes { get; init; } = [];

@@ -35,8 +35,9 @@ internal sealed class RequestCollector(IGateways gateways, HealthTable table, Ti
         {
             // A reading that overtook another would look like a restart of the gateway.
             using IDisposable held = await _locks.EnterAsync(application, deadline.Token);
+            long started = clock.GetTimestamp();
             if (await gateways.UsageAsync(application, deadline.Token) is { } usage)
-                Record(application, usage.Versions);
+                Record(application, usage.Versions, clock.GetElapsedTime(started));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -44,7 +45,7 @@ internal sealed class RequestCollector(IGateways gateways, HealthTable table, Ti
         }
     }
 
-    private void Record(string application, IReadOnlyList<GatewayVersionUsage> current)
+    private void Record(string application, IReadOnlyList<GatewayVersionUsage> current, TimeSpan pollTime)
     {
         IReadOnlyList<GatewayVersionUsage> previous = _previous.GetValueOrDefault(application, []) ?? current;
         _previous[application] = current;
@@ -55,7 +56,7 @@ internal sealed class RequestCollector(IGateways gateways, HealthTable table, Ti
             GatewayVersionUsage? before = previous.FirstOrDefault(other => other.Version == usage.Version);
             RequestStatistics added = usage.Requests.Since(before?.Requests ?? RequestStatistics.Empty);
             if (known.State != HealthState.Stopped || added.Count > 0)
-                table.Update(known.Key, (health, now) => health.AfterRequests(now, usage, before));
+                table.Update(known.Key, (health, now) => health.AfterRequests(now, usage, before, pollTime));
         }
     }
 }

@@ -59,6 +59,9 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     /// <summary>When <see cref="State"/> last changed.</summary>
     public DateTimeOffset Since { get; init; }
 
+    /// <summary>How long the last reading of the gateway's counters took; null before the first.</summary>
+    private TimeSpan? PollTime { get; init; }
+
     public bool IsRunning => Checked is not (HealthState.Down or HealthState.Stopped);
 
     public HealthState State =>
@@ -96,10 +99,15 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
         };
     }
 
-    /// <summary>After a reading of the gateway's counters.</summary>
-    public VersionHealth AfterRequests(Reading now, GatewayVersionUsage usage, GatewayVersionUsage? previous)
+    /// <summary>After a reading of the gateway's counters, which took <paramref name="pollTime"/>.</summary>
+    public VersionHealth AfterRequests(Reading now, GatewayVersionUsage usage, GatewayVersionUsage? previous, TimeSpan pollTime)
     {
         RequestStatistics added = Foreground(usage).Since(Foreground(previous));
+
+        // The poll before the requests counts, because a rollout's first poll already feels that rollout's load.
+        double poll = (PollTime ?? pollTime).TotalMilliseconds;
+        if (added.Count > 0)
+            added = added with { PollTimes = new(LatencyHistogram.BucketOf(poll), [added.Count], added.Count * poll) };
         RequestStatistics background = Background(usage).Since(Background(previous));
         HealthHistory history = History.Add(
             now with
@@ -124,6 +132,7 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
         return this with
         {
             History = history,
+            PollTime = pollTime,
             Waiting = usage.Waiting ?? LatencyHistogram.Empty,
             Routes = usage.Routes is { } routes ? (Routes ?? RouteHistory.Empty).Add(routes, now.At) : Routes,
             WriteShare = (double)usage.Writes / Math.Max(1, usage.Reads + usage.Writes),

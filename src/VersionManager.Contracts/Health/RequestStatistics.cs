@@ -10,6 +10,10 @@ public sealed record RequestStatistics(long Errors, LatencyHistogram Latency)
     /// <summary>No requests.</summary>
     public static RequestStatistics Empty { get; } = new(0, LatencyHistogram.Empty);
 
+    /// <summary>For each request, how long the gateway then took to respond to the daemon's poll. No release has a part in
+    /// that work, so it shows how busy the host was. Null outside the samples of rollouts, and from older daemons.</summary>
+    public LatencyHistogram? PollTimes { get; init; }
+
     /// <summary>The number of requests, including the failed ones.</summary>
     [JsonIgnore]
     public long Count => Latency.Count;
@@ -24,12 +28,19 @@ public sealed record RequestStatistics(long Errors, LatencyHistogram Latency)
 
     /// <summary>The requests of both.</summary>
     public RequestStatistics Plus(RequestStatistics other) =>
-        other == Empty ? this : new(Errors + other.Errors, Latency.Plus(other.Latency));
+        other == Empty
+            ? this
+            : new(Errors + other.Errors, Latency.Plus(other.Latency))
+            {
+                PollTimes = PollTimes?.Plus(other.PollTimes ?? LatencyHistogram.Empty) ?? other.PollTimes,
+            };
 
     /// <summary>What cumulative counters have gained since an earlier reading; everything if they were reset meanwhile.</summary>
     public RequestStatistics Since(RequestStatistics earlier)
     {
         LatencyHistogram added = Latency.Minus(earlier.Latency);
-        return Errors < earlier.Errors || added.Counts.Any(count => count < 0) ? this : new(Errors - earlier.Errors, added);
+        return Errors < earlier.Errors || added.Counts.Any(count => count < 0)
+            ? this
+            : new(Errors - earlier.Errors, added) { PollTimes = PollTimes?.Minus(earlier.PollTimes ?? LatencyHistogram.Empty) };
     }
 }

@@ -19,6 +19,9 @@ public sealed record RouteCount(string Route, int Status, UrlKind Kind, long Cou
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasQuery { get; init; }
 
+    /// <summary>The sizes of the bodies that clients got with a status from 200 to 203; null if none was measured.</summary>
+    public BodySizes? Bodies { get; init; }
+
     /// <summary>The first digit of the status. 101 and 304 are successes, so they have 2.</summary>
     [JsonIgnore]
     public int Class => Status is < 200 or 304 ? 2 : Math.Min(5, Status / 100);
@@ -30,19 +33,22 @@ public sealed record RouteCount(string Route, int Status, UrlKind Kind, long Cou
     /// <summary>What cumulative counters have gained since an earlier reading. One that was reset counts from zero.</summary>
     public static IReadOnlyList<RouteCount> Since(IReadOnlyList<RouteCount> now, IReadOnlyList<RouteCount> earlier)
     {
-        ILookup<RouteCount, RouteCount> before = earlier.ToLookup(row => row with { Count = 0 });
+        ILookup<RouteCount, RouteCount> before = earlier.ToLookup(KeyOf);
         return
         [
             .. now.Select(row =>
-                    before[row with { Count = 0 }].FirstOrDefault() is { } old && old.Count <= row.Count
+                    before[KeyOf(row)].FirstOrDefault() is { } old && old.Count <= row.Count
                         ? row with
                         {
                             Count = row.Count - old.Count,
+                            Bodies = row.Bodies?.Since(old.Bodies),
                         }
                         : row
                 )
                 .Where(row => row.Count > 0),
         ];
+
+        static RouteCount KeyOf(RouteCount row) => row with { Count = 0, Bodies = null };
     }
 }
 

@@ -12,7 +12,7 @@ public static class GateRules
     /// <summary>The gate that compares error rates.</summary>
     public const string Errors = "Errors";
 
-    /// <summary>The gate that compares the statuses of each route.</summary>
+    /// <summary>The gate that compares the statuses and body sizes of each route.</summary>
     public const string Routes = "Routes";
 
     /// <summary>The gate that waits for clients' requests.</summary>

@@ -40,7 +40,7 @@ internal static class LatencyGate
             whole.Outcome != GateOutcome.Passed
             && data.New.Recent.Count >= Math.Max(MinimumRequests, data.Policy.MinimumSample)
             && data.New.Recent.Latency.Quantile(0.9) < whole.Value
-            && Judge(data, data.New.Recent, data.Baseline) is { Outcome: GateOutcome.Passed } recent
+            && Judge(data, Latest(data.New), data.Baseline) is { Outcome: GateOutcome.Passed } recent
             ? recent.Note("Earlier requests were slower, as after a cold start.")
             : whole;
     }
@@ -50,14 +50,15 @@ internal static class LatencyGate
     {
         if (node is not { New.Requests: var now, Old.Requests.Earlier: var earlier })
             return null;
-        RequestStatistics[] baselines = [earlier, data.New.Current.Since(now.Current)];
+        RequestStatistics[] baselines = [AsMeasured(earlier), data.New.Current.Since(now.Current)];
         if (
             !baselines.All(old =>
-                GateComparison.IsUsable(old) && Quartile.Evidence(now.Recent, old, data) >= data.EvidenceToFail / 2
+                GateComparison.IsUsable(old) && Quartile.Evidence(Latest(now), old, data) >= data.EvidenceToFail / 2
             )
         )
             return null;
-        return Describe(Quartile, data, now.Recent, earlier).Inconclusive("The other nodes are faster. It may be a busy host.");
+        return Describe(Quartile, data, now.Recent, AsMeasured(earlier))
+            .Inconclusive("The other nodes are faster. It may be a busy host.");
     }
 
     private static string? WhyNotCompared(GateComparison data) =>
@@ -82,14 +83,25 @@ internal static class LatencyGate
 
         // A load spike adds the same delay to both versions, which hides their ratio.
         GateResult result = Describe(Median, data, now, old);
-        return data.IsUnderScrutiny && GateComparison.IsUsable(data.History) && Exceeds(Quartile, data.History)
-            ? result.Inconclusive("Both versions are slower than before.")
+        if (data.IsUnderScrutiny && GateComparison.IsUsable(data.History) && Exceeds(Quartile, AsMeasured(data.History)))
+            return result.Inconclusive("Both versions are slower than before.");
+
+        // The allowance for load is an estimate, and the load of the version's own start soon ends.
+        return data.MayWait && Checks.Any(check => Exceeds(check, AsMeasured(old)) && !IsUsualHere(check))
+            ? result.Inconclusive("The gate waits for the host's load to fall.")
             : result.Explain(Exceeds(Median, old) ? SlowNodeNote(data) : ToleranceNote(now, result.Limit ?? 0));
 
         bool Exceeds(Check check, RequestStatistics baseline) => check.Evidence(now, baseline, data) > 0;
 
-        bool IsUsualHere(Check check) => !data.IsUnderScrutiny && MayBeSlowerNode(data) && !Exceeds(check, data.History);
+        bool IsUsualHere(Check check) =>
+            !data.IsUnderScrutiny && MayBeSlowerNode(data) && !Exceeds(check, AsMeasured(data.History));
     }
+
+    // The latest requests have too few polls: sooner or later, slow ones would excuse a slow release.
+    private static RequestStatistics Latest(Observations now) => now.Recent with { PollTimes = now.Current.PollTimes };
+
+    // A baseline without an allowance for load. An estimate must not overrule a comparison over the same interval.
+    private static RequestStatistics AsMeasured(RequestStatistics old) => old with { PollTimes = null };
 
     private static string SlowNodeNote(GateComparison data) =>
         Invariant($"That baseline is from other nodes; here the old version took {data.History.Latency.Quantile(0.5):0.##} ms.");
@@ -102,7 +114,9 @@ internal static class LatencyGate
     private static bool Fails(Check check, GateComparison data)
     {
         // A runtime that compiles on first use slows some requests for a long time on a busy host, but not the fastest by much.
-        bool isSevere = data.New.Recent.Latency.Quantile(Quartile.Quantile) > SevereExcess * Quartile.Limit(data.Baseline, data);
+        bool isSevere =
+            data.New.Recent.Latency.Quantile(Quartile.Quantile)
+            > SevereExcess * Quartile.Limit(data.New.Recent, data.Baseline, data);
         double warmUp = (isSevere ? WarmUpSeconds : LongWarmUpSeconds) * (data.IsLocal ? 2 : 1);
 
         // Requests that take seconds would need minutes to fill the sample.
@@ -111,7 +125,7 @@ internal static class LatencyGate
             && data.New.Seconds >= warmUp
             && check.Evidence(data.New.Current, data.Baseline, data) >= data.EvidenceToFail
             && Persists(check, data)
-            && (!MayBeSlowerNode(data) || check.Evidence(data.New.Current, data.History, data) > 0)
+            && (!MayBeSlowerNode(data) || check.Evidence(data.New.Current, AsMeasured(data.History), data) > 0)
             && (data.IsSideBySide || !data.Replaced.Any(HealthGate.IsInDoubt));
     }
 
@@ -122,7 +136,7 @@ internal static class LatencyGate
         if (before.Count >= MinimumRequests)
             return check.Evidence(before, data.Baseline, data) > 0
                 && check.Evidence(data.New.Recent, data.RecentBaseline, data) >= RecentEvidence;
-        return data.New.Recent.Latency.Quantile(0.1) > check.Limit(data.RecentBaseline, data);
+        return data.New.Recent.Latency.Quantile(0.1) > check.Limit(data.New.Recent, data.RecentBaseline, data);
     }
 
     private static bool MayBeSlowerNode(GateComparison data) =>
@@ -131,12 +145,14 @@ internal static class LatencyGate
     private static GateResult Describe(Check check, GateComparison data, RequestStatistics now, RequestStatistics old)
     {
         (double? value, double? baseline) = (now.Latency.Quantile(check.Quantile), old.Latency.Quantile(check.Quantile));
-        double limit = check.Limit(old, data);
+        double limit = check.Limit(now, old, data);
+        double load = check.Load(now, old).Factor;
+        string allowance = load > 1 ? Invariant($", which allows for a host that is {load:0.#} times slower") : "";
         return new(
             GateRules.Latency,
             GateOutcome.Passed,
             Invariant($"The {check.Name} latency of {now.Count} requests is {value:0.##} ms, ")
-                + Invariant($"against {baseline:0.##} ms for {data.BaselineName}; limit {limit:0.##} ms."),
+                + Invariant($"against {baseline:0.##} ms for {data.BaselineName}; limit {limit:0.##} ms{allowance}."),
             value,
             baseline,
             limit,
@@ -151,12 +167,18 @@ internal static class LatencyGate
     /// between two kinds of request would jump from one to the other.</param>
     private sealed record Check(string Name, double Quantile, double SlackMilliseconds, double Tolerance)
     {
+        public HostLoad Load(RequestStatistics now, RequestStatistics old) => HostLoad.Between(now, old, Quantile + Tolerance);
+
         // With n times the share of writes, an equal version has at most n times the share of slow requests.
-        public double Limit(RequestStatistics old, GateComparison data) =>
-            data.Policy.LatencyLimit(old.Latency.Quantile(1 - ((1 - Quantile) / data.WriteExcess)) ?? 0, SlackMilliseconds);
+        public double Limit(RequestStatistics now, RequestStatistics old, GateComparison data)
+        {
+            double baseline = old.Latency.Quantile(1 - ((1 - Quantile) / data.WriteExcess)) ?? 0;
+            HostLoad load = Load(now, old);
+            return data.Policy.LatencyLimit(baseline * load.Factor, SlackMilliseconds + load.Milliseconds);
+        }
 
         public double Evidence(RequestStatistics now, RequestStatistics old, GateComparison data) =>
-            new Proportion(now.Latency.CountAbove(Limit(old, data)), now.Count).EvidenceAbove(
+            new Proportion(now.Latency.CountAbove(Limit(now, old, data)), now.Count).EvidenceAbove(
                 new Proportion((1 - Quantile) * old.Count, old.Count),
                 Tolerance
             );

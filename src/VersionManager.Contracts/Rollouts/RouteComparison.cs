@@ -8,21 +8,21 @@ namespace VersionManager.Contracts.Rollouts;
 /// of those two signs, except as <see cref="RouteBaseline.ShouldWork"/> allows.</remarks>
 internal sealed class RouteComparison(GateComparison data, IReadOnlyCollection<RolloutSample> nodes)
 {
-    private const double WeakEvidence = 3;
-    private const double StrongEvidence = 7;
+    public const double WeakEvidence = 3;
+    public const double StrongEvidence = 7;
 
     // Pays for testing many routes on many nodes.
-    private const double EvidenceForManyTests = 3;
+    public const double EvidenceForManyTests = 3;
 
     // Redirects and client errors vary with the clients.
-    private const double ClientMargin = 0.05;
+    public const double ClientMargin = 0.05;
 
     // How much less often clients may use a route than before, relative to the others.
     private const double MixDrift = 0.2;
 
     // A rare route that has never failed is assumed to be as reliable as the others, for this many requests.
     private const double BorrowedRequests = 50;
-    private const double SilentSeconds = 3;
+    public const double SilentSeconds = 3;
 
     private readonly RouteTable _now = RouteTable.Of(nodes.Select(node => node.New), routes => routes.Current);
     private readonly RouteBaseline _fleet = data.OldRoutes;

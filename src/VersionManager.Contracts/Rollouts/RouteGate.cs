@@ -2,7 +2,7 @@ using VersionManager.Contracts.Health;
 
 namespace VersionManager.Contracts.Rollouts;
 
-/// <summary>Compares the statuses of each route, on all nodes together and on each one.</summary>
+/// <summary>Compares the statuses and body sizes of each route, on all nodes together and on each one.</summary>
 internal static class RouteGate
 {
     // A route is awaited until the requests so far would have had this many for it.
@@ -15,9 +15,9 @@ internal static class RouteGate
         if (data.Serving.All(sample => sample.New?.Routes is null) || data.Replaced.Count == 0)
             return [];
 
-        List<GateResult> changes = [.. new RouteComparison(data, data.Serving).Changes()];
+        List<GateResult> changes = [.. ChangesOn(data.Serving)];
         foreach ((string node, RolloutSample sample) in nodes.Where(_ => data.Serving.Count > 1))
-            changes.AddRange(new RouteComparison(data, [sample]).Changes().Select(change => change with { Node = node }));
+            changes.AddRange(ChangesOn([sample]).Select(change => change with { Node = node }));
 
         // A change that only one node shows is reported for that node.
         GateResult[] worst =
@@ -31,6 +31,9 @@ internal static class RouteGate
                 .Take(Shown),
         ];
         return worst is [{ Outcome: not GateOutcome.Passed }, ..] ? worst : [Summarize(data), .. worst];
+
+        IEnumerable<GateResult> ChangesOn(IReadOnlyCollection<RolloutSample> some) =>
+            new RouteComparison(data, some).Changes().Concat(new BodyComparison(data, some).Changes());
     }
 
     private static GateResult Summarize(GateComparison data)

@@ -15,11 +15,13 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
         Trial[] trials = [.. Seeds.Select(seed => Run(seed, isBroken: false))];
         Trial[] plain = [.. trials.Where(trial => trial.Site is { IdleNode: null, Slowdown: 1, BadUrlStatus: not 500 })];
         Report("good", trials, GateOutcome.Failed);
-        Report("good, on a busy machine", [.. trials.Where(trial => trial.Site.Slowdown > 1)], null);
+        Trial[] busy = [.. trials.Where(trial => trial.Site.Slowdown > 1)];
+        Report("good, on a busy machine", busy, GateOutcome.Inconclusive);
         Report("good, without a reason to pause", plain, GateOutcome.Inconclusive);
 
         Assert.DoesNotContain(GateOutcome.Failed, trials.Select(trial => trial.Outcome));
         Assert.InRange(plain.Count(trial => trial.Outcome == GateOutcome.Passed), 0.9 * plain.Length, plain.Length);
+        Assert.InRange(busy.Count(trial => trial.Outcome != GateOutcome.Passed), 0, 0.05 * busy.Length);
     }
 
     [Fact]
@@ -34,10 +36,48 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
         Assert.InRange(felt.Count(trial => trial.Outcome == GateOutcome.Passed), 0, 0.05 * felt.Length);
     }
 
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, 0)]
+    public void RollOut_GoodReleasesUnderOtherLoad_AtLeast95PercentComplete(bool queues, int? node)
+    {
+        Trial[] trials = Vary(site => site with { Fault = null, Slowdown = 10, Queues = queues, BusyNode = node });
+        Report(queues ? "good, waiting for processors" : "good, on a busy canary", trials, GateOutcome.Inconclusive);
+
+        Assert.DoesNotContain(GateOutcome.Failed, trials.Select(trial => trial.Outcome));
+        Assert.InRange(trials.Count(trial => trial.Outcome != GateOutcome.Passed), 0, 0.05 * trials.Length);
+    }
+
+    [Theory]
+    [InlineData(Fault.Empty, 1, false)]
+    [InlineData(Fault.NearlyEmpty, 1, false)]
+    [InlineData(Fault.Slow, 10, false)]
+    [InlineData(Fault.Slow, 3, true)]
+    public void RollOut_OneKindOfFault_AtLeast95PercentAreStopped(int kind, double slowdown, bool queues)
+    {
+        Trial[] trials = Vary(site =>
+            site with
+            {
+                Fault = new(kind, kind == Fault.Slow ? null : site.Fault!.Route, site.Fault!.Node),
+                Slowdown = slowdown,
+                Queues = queues,
+            }
+        );
+        Trial[] felt = [.. trials.Where(trial => trial.Affected >= 20)];
+        Report($"with fault {kind} at load {slowdown}, 20 or more requests affected", felt, GateOutcome.Passed);
+
+        Assert.NotEmpty(felt);
+        Assert.InRange(felt.Count(trial => trial.Outcome == GateOutcome.Passed), 0, 0.05 * felt.Length);
+    }
+
+    // A fifth of the broken releases, whose sites have no other reason to pause.
+    private static Trial[] Vary(Func<Site, Site> change) =>
+        [.. Seeds.Where(seed => seed % 5 == 0).Select(seed => Run(seed, isBroken: true, change))];
+
     private static int Setting(string name, int usual) =>
         int.TryParse(Environment.GetEnvironmentVariable(name), out int value) ? value : usual;
 
-    private static Trial Run(int seed, bool isBroken)
+    private static Trial Run(int seed, bool isBroken, Func<Site, Site>? change = null)
     {
         var random = new Random(seed * 7919);
         int nodes = Pick(1, 2, 3, 3);
@@ -55,6 +95,7 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
                 page with
                 {
                     Urls = 1_000_000,
+                    Body = new([0, 2, 90, 700, 5000, 5000, 80_000, 80_000]),
                 },
                 page with
                 {
@@ -101,6 +142,7 @@ public sealed class GeneratedReleaseTests(ITestOutputHelper output)
                 };
             site = site with { Fault = fault };
         }
+        site = change?.Invoke(site) ?? site;
         var fleet = new ModelFleet(site, seed, nodes, Pick(10, 30, 80));
         GateOutcome outcome = fleet.RollOut(splitsClients: Pick(false, true));
         return new(seed, site, outcome, fleet.Affected, $"{nodes} nodes, {fleet}", fleet.Results);

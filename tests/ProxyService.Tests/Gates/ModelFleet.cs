@@ -41,7 +41,7 @@ internal sealed class ModelFleet
     public ModelFleet(Site site, int seed, int nodes, int requestsPerSecond)
     {
         (_random, Old, New, _rate, Policy) = (new Random(seed), new(0), new(0), requestsPerSecond, new() { MaxMemoryRatio = 3 });
-        _nodes = [.. Enumerable.Range(0, nodes).Select(i => new Node($"n{i + 1}") { Site = new(site, i, _random) })];
+        _nodes = [.. Enumerable.Range(0, nodes).Select(i => new Node($"n{i + 1}") { Site = new(site, i, _random, seed) })];
         Advance(seconds: 20);
     }
 
@@ -146,7 +146,7 @@ internal sealed class ModelFleet
 
     private static Reading Latest(VersionHealth version) => version.History.Latest with { Routes = version.Routes?.Latest ?? [] };
 
-    private VersionHealth Collect(VersionHealth version, GatewayVersionUsage usage) =>
+    private VersionHealth Collect(VersionHealth version, GatewayVersionUsage usage, TimeSpan pollTime) =>
         version.AfterRequests(
             version.History.Latest with
             {
@@ -157,7 +157,8 @@ internal sealed class ModelFleet
             {
                 Requests = version.History.Latest.AllRequests,
                 Background = version.History.Latest.Background,
-            }
+            },
+            pollTime
         );
 
     private void Advance(double seconds)
@@ -175,7 +176,10 @@ internal sealed class ModelFleet
             if (node.Site is { } site)
             {
                 site.Run(seconds, requests, share, inRollout: _step > 0);
-                (node.Old, node.New) = (Collect(node.Old, site.Usage(isNew: false)), Collect(node.New, site.Usage(isNew: true)));
+                (node.Old, node.New) = (
+                    Collect(node.Old, site.Usage(isNew: false), site.PollTime),
+                    Collect(node.New, site.Usage(isNew: true), site.PollTime)
+                );
                 continue;
             }
             int selected = Enumerable.Range(0, requests).Count(_ => _random.NextDouble() < share);

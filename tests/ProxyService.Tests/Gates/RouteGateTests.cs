@@ -59,9 +59,34 @@ public sealed class RouteGateTests
         Assert.Equal(1, fleet.Results.Single(result => result.Gate == GateRules.Errors).Limit);
     }
 
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(3, 0)]
+    [InlineData(3, 2)]
+    public void RollOut_HostBecomesBusy_Completes(int nodes, int? busy) =>
+        AssertEnds(
+            Shop with
+            {
+                Slowdown = 10,
+                BusyNode = busy,
+            },
+            GateOutcome.Passed,
+            nodes == 1 ? "allows for a host" : "latency",
+            nodes
+        );
+
     [Fact]
-    public void RollOut_BusyHostAndNoConcurrentBaseline_Pauses() =>
-        AssertEnds(Shop with { Slowdown = 20 }, GateOutcome.Inconclusive, "whether the release or the host is slow", nodes: 1);
+    public void RollOut_UnexplainedSlowdownAndNoConcurrentBaseline_Pauses() =>
+        AssertEnds(
+            Shop with
+            {
+                Slowdown = 20,
+                PollsShowLoad = false,
+            },
+            GateOutcome.Inconclusive,
+            "whether the release or the host is slow",
+            nodes: 1
+        );
 
     private static void AssertEnds(Site site, GateOutcome expected, string verdict, int nodes = 3)
     {
