@@ -12,8 +12,8 @@
 #>
 [CmdletBinding()]
 param(
-    # Any of good, bad, gate, operator and ansible.
-    [ValidatePattern('^((good|bad|gate|operator|ansible)(,|$))+$')]
+    # Any of good, busy, bad, gate, operator and ansible.
+    [ValidatePattern('^((good|busy|bad|gate|operator|ansible)(,|$))+$')]
     [string[]] $Part = 'good,bad,gate,operator,ansible',
 
     [ValidateRange(2, 64)]

@@ -5,6 +5,7 @@ function Invoke-RolloutPart {
     foreach ($round in 1..($Part -eq 'operator' ? 1 : $Rounds)) {
         switch ($Part) {
             good { Test-GoodRelease -Demo $Demo }
+            busy { Test-GoodRelease -Demo $Demo -Case 'good release, busy machine' -Busy }
             bad { foreach ($fault in 'crash', 'errors', 'slow') { Test-BadRelease -Demo $Demo -Fault $fault } }
             gate { Test-FailedGate -Demo $Demo }
             operator { Test-KilledOperator -Demo $Demo }

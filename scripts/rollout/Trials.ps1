@@ -7,14 +7,20 @@ function New-Sample {
 }
 
 # A good release completes with no failed request. The time excludes the retirement of the old version.
+# With -Busy, two processes for each core compute while the rollout runs.
 function Test-GoodRelease {
-    param([pscustomobject] $Demo, [string] $Case = 'good release', [hashtable] $With = @{})
+    param([pscustomobject] $Demo, [string] $Case = 'good release', [hashtable] $With = @{}, [switch] $Busy)
     $release = New-ShopRelease -Demo $Demo
     $plan = @{ Node = $Demo.VmNodes; Wave = '25%', '100%' } + $With
+    $processes = $Busy ? 2 * [Environment]::ProcessorCount : 0
     $clock = [Diagnostics.Stopwatch]::new()
     $responses = Invoke-UnderLoad $Demo {
+        # The gates' baseline must come from an idle machine.
+        if ($processes) { Wait-Workload -Demo $Demo -Requests 500 }
+        $spinners = @(for ($i = 0; $i -lt $processes; $i++) { Start-Process sha256sum /dev/zero -PassThru })
         $clock.Start()
-        $release | Invoke-AppUpgrade @plan 6>$null
+        try { $release | Invoke-AppUpgrade @plan 6>$null }
+        finally { $spinners | Stop-Process }
         $clock.Stop()
         $release | Invoke-AppUpgrade @plan -Retire 6>$null
         $Demo.Driver.Stable = "$($release.Version)"
