@@ -80,7 +80,9 @@ internal sealed class BodyComparison(GateComparison data, IReadOnlyCollection<Ro
             Status = status,
         };
         bool isClear = now.Hits >= data.ErrorsToFail && evidence >= data.EvidenceToFail + RouteComparison.EvidenceForManyTests;
-        return isTotal && isClear && HasLostContent(route) && data.FindSharedOutage(isSettled: true) is null
+        // A write may well stop returning content, so an operator decides.
+        bool isRead = route.StartsWith("GET ", StringComparison.Ordinal);
+        return isRead && isTotal && isClear && HasLostContent(route) && data.FindSharedOutage(isSettled: true) is null
             ? result.Failed()
             : result;
     }

@@ -41,6 +41,14 @@ public sealed class BodyGateTests
         );
     }
 
+    [Fact]
+    public void RollOut_AWriteLosesItsBody_OnlyPauses()
+    {
+        var page = new Page("POST", "/cart", 5) { Body = new([5000], null), NewBody = new([0], null) };
+
+        Assert.Equal(GateOutcome.Inconclusive, new ModelFleet(new Site([.. Shop.Pages, page]), 1, 1, 50).RollOut());
+    }
+
     [Theory]
     [InlineData(null, null, "/other 200", GateOutcome.Failed)]
     [InlineData(null, 2, "/other 200", GateOutcome.Failed)]
