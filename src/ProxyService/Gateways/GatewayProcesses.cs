@@ -101,8 +101,13 @@ internal sealed class GatewayProcesses(
             : GatewayFault.Starting(key.Application);
     }
 
-    /// <summary>Whether the process in use is about to give way to another.</summary>
-    public bool IsBeingReplaced(string application) => _gateways.GetValueOrDefault(application) is { IsBeingReplaced: true };
+    /// <summary>Whether the process in use is about to give way to another, or that one does not serve yet.</summary>
+    public bool IsBeingReplaced(string application) =>
+        _gateways.GetValueOrDefault(application) is { IsBeingReplaced: true }
+        || (
+            versions.View.TrafficOf(application).Active is { } active
+            && FaultOf(new(application, active)) is { Kind: GatewayFaultKind.Starting }
+        );
 
     /// <summary>Whether the application's gateway is a program of one of its releases.</summary>
     public bool IsProgram(string application) =>

@@ -54,6 +54,16 @@ public sealed class GatewayHttpsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Set_OfAnHttpsPort_ReturnsOnceTheNewGatewayServes()
+    {
+        await RunEchoAsync();
+
+        await SetAsync(new SetGatewayRequest(_pem, HttpsPort: FreePort.Reserve()));
+
+        Assert.Null(_node.Daemon.GatewayProcesses.FaultOf(new("store", new(1, 0))));
+    }
+
+    [Fact]
     public async Task Gateway_WithoutAnyCertificate_WaitsForOne()
     {
         await SetAsync(new SetGatewayRequest(_pem, HttpsPort: _node.Port));
