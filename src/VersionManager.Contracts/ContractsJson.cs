@@ -37,6 +37,8 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<FolderInfo>))]
 [JsonSerializable(typeof(IReadOnlyList<SettingInfo>))]
 [JsonSerializable(typeof(SetSettingRequest))]
+[JsonSerializable(typeof(DeploymentInfo))]
+[JsonSerializable(typeof(SetDeploymentRequest))]
 [JsonSerializable(typeof(IReadOnlyList<GatewaySettingsInfo>))]
 [JsonSerializable(typeof(SetGatewayRequest))]
 [JsonSerializable(typeof(IReadOnlyList<AppVersionInfo>))]

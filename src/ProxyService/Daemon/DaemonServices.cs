@@ -144,6 +144,7 @@ internal static class DaemonServices
         services.AddHostedService<EventWriter>().AddHostedService<NodeEvents>();
         services.AddHostedService<DissentEvents>().AddHostedService<RolloutEvents>();
         services.AddHostedService(provider => provider.GetRequiredService<SettingGuard>());
+        services.AddHostedService(provider => provider.GetRequiredService<DeploymentKeeper>());
         services.AddHostedService<Carrying>();
         services.AddHostedService(provider =>
             ActivatorUtilities.CreateInstance<NetworkReconciler>(provider, parts.NextNetworkRemoval)

@@ -87,6 +87,7 @@ internal static class RequestEvents
 
             // If these succeed, another event says more.
             "PUT /v1/traces/{application}/{id}" => isRefused ? $"Trace {target}" : null,
+            "PUT /v1/deployments/{application}" => isRefused ? $"Record the deployment of {target}" : null,
             "POST /v1/releases" => isRefused ? "Upload a release" : null,
             "PUT /v1/rollouts/{application}" => isRefused ? $"Change the rollout of {target}" : null,
             "PUT /v1/rollouts/{application}/lock" => isRefused ? $"Take the rollout lock of {target}" : null,
@@ -119,6 +120,7 @@ internal static class RequestEvents
             "PUT /v1/settings/{application}/{name}" => $"Set {setting} of {target}",
             "DELETE /v1/settings/{application}/{name}" => $"Remove {setting} of {target}",
             "POST /v1/settings/{application}/{name}/reapply" => $"Reapply the change to {setting} of {target}",
+            "POST /v1/deployments/{application}/restore" => $"Undo the failed deployment of {target}",
             "POST /v1/gateway-settings/{application}" => $"Change the gateway settings of {target}",
             "POST /v1/gateways/{application}/compensations" => $"Run the compensate hook of {target}",
             "POST /v1/writes/{application}/{version}/repairs" => $"Repair the writes of {target}",

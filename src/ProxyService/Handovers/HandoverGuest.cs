@@ -29,8 +29,8 @@ internal sealed class HandoverGuest(
     /// <summary>How long requests in flight may take where nothing tells when they end.</summary>
     public static readonly TimeSpan ConnectionGrace = TimeSpan.FromSeconds(1);
 
-    // A gateway knows when they end, so a longer limit delays no pause.
-    private static readonly TimeSpan RequestGrace = TimeSpan.FromSeconds(10);
+    /// <summary>A gateway knows when they end, so a longer limit delays no pause.</summary>
+    public static readonly TimeSpan RequestGrace = TimeSpan.FromSeconds(10);
 
     /// <summary>How long a process may take to accept clients. By default a revert fits into a TCP connect's 127 s.</summary>
     public static TimeSpan TimeoutOf(HandoverRecord record, Release release) =>
@@ -47,6 +47,8 @@ internal sealed class HandoverGuest(
                 ? entered with
                 {
                     Stage = stage,
+                    // Only streams are left by then.
+                    Grace = (entered.Stage, stage) is (HandoverStage.Finishing, HandoverStage.Held) ? ConnectionGrace : grace,
                 }
                 : new(info.Id, info.Version, grace, InvolvesHost: info.Kind != HandoverKind.Restart, stage);
         return versions.Apply(info.Application, new TrafficEvent.HandoverChanged(handover)).Handover == handover;

@@ -121,7 +121,13 @@ internal sealed class HandoverPlanner(
 
     private HandoverRequest WithVersion(string application, HandoverRequest request)
     {
-        if (!Enum.IsDefined(request.Kind) || request is { TimeoutSeconds: < 1 or > 3600 } or { ObserveSeconds: < 0 or > 3600 })
+        if (
+            !Enum.IsDefined(request.Kind)
+            || request
+                is { TimeoutSeconds: < 1 or > 3600 }
+                    or { ObserveSeconds: < 0 or > 3600 }
+                    or { DrainSeconds: < 0 or > 3600 }
+        )
             throw Invalid("'kind' must be Import, Restart or Export, and times must be at most 3600 seconds.");
         VersionView view = versions.View;
         if (request.Kind == HandoverKind.Import)

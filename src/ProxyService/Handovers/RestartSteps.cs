@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
@@ -14,17 +15,29 @@ internal sealed class RestartSteps(
     IGuestHost guests,
     VersionTable versions,
     WorkingSettings settings,
-    TimeProvider clock
+    RestartDrain drain,
+    RestartWatch watch
 ) : IHandoverSteps
 {
+    private RestartSample? _sample;
+
     /// <inheritdoc/>
-    public Task PrepareAsync(HandoverRecord record, CancellationToken cancellation) =>
-        guest.EnterAsync(record, HandoverStage.Watched, cancellation);
+    public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await guest.EnterAsync(record, HandoverStage.Watched, cancellation);
+        if (versions.View.TrafficOf(record.Key.Application).Active == record.Key.Version)
+            await drain.RunAsync(
+                record,
+                TimeSpan.FromSeconds(record.Request.DrainSeconds ?? StopVersionRequest.RequestSeconds),
+                cancellation
+            );
+    }
 
     /// <inheritdoc/>
     public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
     {
         await guest.EnterAsync(record, HandoverStage.Held, cancellation);
+        _sample = await watch.BeginAsync(record, cancellation);
         await guest.ReplaceAsync(record, cancellation);
     }
 
@@ -35,19 +48,9 @@ internal sealed class RestartSteps(
     /// <summary>Watches the new guest's health.</summary>
     public async Task FinishAsync(HandoverRecord record, CancellationToken cancellation)
     {
-        ReleaseKey key = record.Key;
-        var observation = TimeSpan.FromSeconds(record.Request.ObserveSeconds);
-        if (await Deadline.TryWaitAsync(token => versions.WaitAsync(HasFailed, token), observation, clock, cancellation))
-            throw new RefusalException(
-                ProblemCode.GuestFailed,
-                $"{key} {(versions.View.Running.Contains(key) ? "became unhealthy" : "exited")} after its restart.",
-                "See Get-AppHealth and Get-VmLog."
-            );
-        if (guests.All.Of(key) is { } proven)
+        await watch.RunAsync(record, _sample, cancellation);
+        if (guests.All.Of(record.Key) is { } proven)
             settings.Confirm(proven);
-
-        bool HasFailed(VersionView view) =>
-            !view.Running.Contains(key) || view.TrafficOf(key.Application).Unhealthy.Contains(key.Version);
     }
 
     /// <inheritdoc/>
@@ -58,6 +61,12 @@ internal sealed class RestartSteps(
             return;
         if (settings.Restore(key.Application) is [_, ..] names)
             table.Warn(key.Application, SettingText.Restored(key.Application, names));
+        // The requests of a failing process may never end, so they get less time.
+        if (
+            versions.View.TrafficOf(key.Application) is { Handover.Stage: HandoverStage.Open } traffic
+            && traffic.Active == key.Version
+        )
+            await drain.RunAsync(record, HandoverGuest.RequestGrace, cancellation);
         await guest.EnterAsync(record, HandoverStage.Held, cancellation);
         await guest.RestoreAsync(record, cancellation);
         await ReleaseAsync(record, cancellation);

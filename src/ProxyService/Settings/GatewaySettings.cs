@@ -11,9 +11,7 @@ namespace VersionManager.ProxyService.Settings;
 /// </summary>
 internal sealed record GatewaySettings(string Application, IReadOnlyList<string> TrustedProxies, HttpsSettings? Https = null)
 {
-    private const int DefaultHttpsPort = 443;
     private const int MaxTrustedProxies = 1000;
-    private const long DefaultJournalBytes = 64 << 20;
 
     /// <summary>The size limit of the write journal; null while it is off.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
@@ -59,7 +57,7 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
         if (change.JournalBytes is < SetGatewayRequest.MinJournalBytes or > SetGatewayRequest.MaxJournalBytes)
             throw Invalid("The journal's size must be from 1 MB to 1 GB.");
         if (change.Journal ?? JournalBytes is not null)
-            return change.JournalBytes ?? JournalBytes ?? DefaultJournalBytes;
+            return change.JournalBytes ?? JournalBytes ?? GatewayChanges.DefaultJournalBytes;
         return change.JournalBytes is null ? null : throw Invalid("A journal that is off has no size. Add -Journal.");
     }
 
@@ -74,7 +72,7 @@ internal sealed record GatewaySettings(string Application, IReadOnlyList<string>
             ?? Https?.CertificatePath
             ?? throw Invalid($"'{Application}' has no certificate on this node. Add -CertificatePath.");
         string key = change.KeyPath ?? change.CertificatePath ?? Https!.KeyPath;
-        int port = change.HttpsPort ?? Https?.Port ?? DefaultHttpsPort;
+        int port = change.HttpsPort ?? Https?.Port ?? GatewayChanges.DefaultHttpsPort;
         return ReleaseRules.Port(new ManagedPort(TransportProtocol.Tcp, port)) is { } fault
             ? throw Invalid(fault)
             : new HttpsSettings(port, Absolute(certificate), Absolute(key));

@@ -17,12 +17,21 @@ internal sealed record SettingHistory(
     string? Rollout = null
 )
 {
+    /// <summary>What a deployment file has added; null if none was applied.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DeploymentRecord? Deployment { get; init; }
+
+    /// <summary>Null unless a deployment is unfinished.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Checkpoint? Checkpoint { get; init; }
+
     /// <summary>Every value that it keeps.</summary>
     [JsonIgnore]
     public IEnumerable<Setting> Kept =>
         Guests
             .SelectMany(guest => guest.Actual.Concat(guest.Working))
             .Concat(Working ?? [])
+            .Concat(Checkpoint?.Settings ?? [])
             .Concat(Undone.Select(change => change.Setting).OfType<Setting>());
 
     /// <summary>The names that only one list has, or whose values differ, in order.</summary>
@@ -48,6 +57,7 @@ internal sealed record SettingHistory(
             Guests = [.. Guests.Select(guest => guest with { Working = Changed(guest.Working) })],
             Undone = [.. Undone.Where(change => change.Name != name)],
             Working = Working is null ? null : Changed(Working),
+            Checkpoint = Checkpoint is null ? null : Checkpoint with { Settings = Changed(Checkpoint.Settings) },
         };
 
         // A rollback must not reveal a value that has since been declared secret.
@@ -76,6 +86,27 @@ internal sealed record GuestSettings(
 )
 {
     public bool IsOf(GuestInfo guest) => guest.Version == Version && guest.Started == Started;
+}
+
+/// <summary>What a failed deployment restores.</summary>
+/// <param name="Settings">The settings before it.</param>
+/// <param name="Gateway">The gateway's settings before it.</param>
+/// <param name="Rollout">The latest rollout before it; null for none.</param>
+/// <param name="Deployment">The record before it; null for none.</param>
+internal sealed record Checkpoint(
+    IReadOnlyList<Setting> Settings,
+    SetGatewayRequest Gateway,
+    string? Rollout = null,
+    DeploymentRecord? Deployment = null
+)
+{
+    /// <summary>Drops what a failed run took over from the operator, so that reverting the file keeps it.</summary>
+    public DeploymentRecord Disown(DeploymentRecord record) =>
+        record with
+        {
+            Settings = [.. record.Settings.Except(Settings.Select(setting => setting.Name).Except(Deployment?.Settings ?? []))],
+            Gateway = [.. record.Gateway.Intersect(Deployment?.Gateway ?? [])],
+        };
 }
 
 /// <summary>A change that was rolled back.</summary>

@@ -42,7 +42,7 @@ internal static class AdmissionRules
             IsExclusive = record.IsExclusive,
             SharesPorts = record is { IsHandingOver: true, Handover.InvolvesHost: true },
             HeldPorts = record.Handover?.HeldPorts ?? [],
-            IsPaused = record is { IsExclusive: true, Open: null } or { IsHandingOver: true },
+            IsPaused = record is { IsExclusive: true, Open: null } or { IsHandingOver: true } || IsFinishing(record),
             FencesPeers = FencesPeers(record, placed),
             FinishesRequests = record.FinishesRequests,
             Grace = GraceOf(record),
@@ -97,8 +97,12 @@ internal static class AdmissionRules
             _ => null,
         };
 
+    private static bool IsFinishing(TrafficRecord record) =>
+        record.Handover is { Stage: HandoverStage.Finishing } handover && handover.Version == record.Active;
+
     private static bool IsWithheld(TrafficRecord record, Version version, VersionFacts versions) =>
         record.IsHandingOver
+        || IsFinishing(record)
         || (record.IsExclusive ? version != record.Open : record.Stale.Contains(version))
         || RolloutRules.Closes(record, version, versions);
 

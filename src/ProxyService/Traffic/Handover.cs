@@ -26,6 +26,9 @@ internal enum HandoverStage
     /// <summary>Their connections are watched, so that the drain can start at once.</summary>
     Watched,
 
+    /// <summary>The gateway also holds new requests, and cuts off none that is in flight.</summary>
+    Finishing,
+
     /// <summary>New ones wait, and open connections are closed between requests.</summary>
     Held,
 }

@@ -28,6 +28,9 @@ public static class Capability
     /// <summary>Reports what hooks have compared, and serves <c>/v1/traffic/{application}/compare</c>.</summary>
     public const string DataComparison = "data-comparison";
 
+    /// <summary>Serves <c>/v1/deployments</c>, and applies gates and a drain limit to restarts.</summary>
+    public const string Deployments = "deployments";
+
     /// <summary>Keeps an event journal, and serves <c>/v1/events</c>.</summary>
     public const string Events = "events";
 
@@ -150,6 +153,7 @@ public static class Capability
         CopyOnly,
         Cutover,
         DataComparison,
+        Deployments,
         Events,
         FileUpload,
         FleetKey,

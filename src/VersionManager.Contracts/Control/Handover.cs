@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Rollouts;
+
 namespace VersionManager.Contracts.Control;
 
 /// <summary>Between which processes a handover moves a version's data and clients.</summary>
@@ -45,7 +47,17 @@ public sealed record HandoverRequest(
     int? Port = null,
     int? TimeoutSeconds = null,
     int ObserveSeconds = 0
-);
+)
+{
+    /// <summary>How long a restart waits for the gateway's requests in flight; null for 300.</summary>
+    public int? DrainSeconds { get; init; }
+
+    /// <summary>The limits for a restarted version's requests, against those before the restart; null for none.</summary>
+    public GatePolicy? Gates { get; init; }
+
+    /// <summary>How long those gates may wait for their sample after the observation; null for 0.</summary>
+    public int? SampleTimeoutSeconds { get; init; }
+}
 
 /// <summary>The last handover of an application on a node.</summary>
 /// <param name="Id">Tells it from earlier and later ones.</param>
@@ -71,4 +83,8 @@ public sealed record HandoverInfo(
     string? Reason = null,
     string? Obstacle = null,
     IReadOnlyList<string>? Warnings = null
-);
+)
+{
+    /// <summary>The gateway requests that were still in flight at a restart's drain limit; null without a gateway.</summary>
+    public int? CutRequests { get; init; }
+}

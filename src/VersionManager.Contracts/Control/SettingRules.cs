@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text;
 using VersionManager.Contracts.Releases;
 
@@ -10,6 +11,10 @@ public static class SettingRules
     public const int MaxValueBytes = 32 << 10;
 
     private const int MaxNameLength = 128;
+
+    /// <summary>Lets two sides compare a secret without sending it.</summary>
+    public static string Digest(string salt, string value) =>
+        Convert.ToHexString(HMACSHA256.HashData(Encoding.UTF8.GetBytes(salt), Encoding.UTF8.GetBytes(value)));
 
     /// <summary>What is wrong with a name; null if it is valid.</summary>
     public static string? CheckName(string name) =>

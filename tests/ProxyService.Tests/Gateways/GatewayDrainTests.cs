@@ -5,6 +5,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Wire;
 using VersionManager.GatewayFakes;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Stopping;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Versions;
@@ -63,6 +64,21 @@ public sealed class GatewayDrainTests : IAsyncLifetime
         await SkipAsync(limit);
 
         Assert.Equal((requests, streams), await CutAsync());
+    }
+
+    [Theory]
+    [InlineData("text/plain", 1, "requests: 1;")]
+    [InlineData("text/event-stream", 0, "streams: 1.")]
+    public async Task Restart_AtItsLimit_CountsWhatIsCut(string type, int requests, string warning)
+    {
+        using HttpResponseMessage response = await OpenAsync(type);
+        HandoverTable table = _node.Daemon.Get<HandoverTable>();
+
+        await _node.Daemon.SendAsync("POST", "/v1/handovers/store", """{"kind":"Restart","drainSeconds":1}""");
+        await Wait.UntilAsync(() => table.Find("store")!.Info is { CutRequests: not null, Step: not "Prepare" });
+
+        Assert.Equal(requests, table.Find("store")!.Info.CutRequests);
+        Assert.Contains(table.Find("store")!.Info.Warnings!, text => text.Contains(warning, StringComparison.Ordinal));
     }
 
     private async Task BeginAsync(string cause)

@@ -146,6 +146,71 @@ public sealed class WorkingSettingsTests
         Assert.All(node.Get<SettingStore>().All, setting => Assert.Null(setting.Value));
     }
 
+    [Fact]
+    public async Task Checkpoint_OfAnInterruptedDeployment_RestoresOnlyWhatTheFileOwns()
+    {
+        await using NodeHarness first = await ServingAsync();
+        await BeginDeploymentAsync(first);
+        Set(first, "EXTRA", "added");
+        Set(first, "ZONE", "by hand");
+        first.Get<SettingStore>().Set("web", "KEY", new SetSettingRequest("rotated") { NoRollback = true });
+        await CrashAsync(first);
+        await using NodeHarness node = await first.KilledAndStartedAgainAsync();
+        await BeginDeploymentAsync(node);
+
+        await node.SendAsync("POST", "/v1/deployments/web/restore");
+
+        Assert.Equal("DB=good KEY=rotated ZONE=by hand", Current(node));
+        Assert.Equal(["DB", "EXTRA"], node.Version(One.Key)!.PendingSettings);
+        Assert.Empty(node.Get<SettingStore>().Gateways);
+        DeploymentInfo info = await node.GetAsync("/v1/deployments/web?salt=s", ContractsJson.Default.DeploymentInfo);
+        Assert.Equal((false, SettingRules.Digest("s", "good")), (info.HasCheckpoint, info.Digests["DB"]));
+        Assert.Equal(["EXTRA"], info.Record!.Settings.Concat(info.Record.Gateway));
+    }
+
+    [Theory]
+    [InlineData(RolloutState.RolledBack, 0)]
+    [InlineData(RolloutState.Completed, 1)]
+    public async Task Checkpoint_EndsWithTheNextRollout_AndARollbackRestoresTheGateway(RolloutState end, int proxies)
+    {
+        await using NodeHarness node = await ServingAsync();
+        SettingStore store = node.Get<SettingStore>();
+        await BeginDeploymentAsync(node);
+        await RollOutAsync(node, MemberStage.Promoted);
+
+        await PutAsync(node, MemberStage.Promoted, end);
+        await node.UntilAsync(() => store.HistoryOf("web")!.Checkpoint is null);
+
+        Assert.Equal(proxies, store.GatewayOf("web").TrustedProxies.Count);
+        await BeginDeploymentAsync(node);
+        await node.SendAsync("PUT", "/v1/deployments/web", Deployment(checkpoint: "false"));
+        Assert.Single(store.GatewayOf("web").TrustedProxies);
+    }
+
+    [Fact]
+    public async Task DeploymentRecord_WithANull_IsRefused()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+
+        Assert.Equal(
+            ProblemCode.InvalidRequest,
+            (await node.RefusalAsync("PUT", "/v1/deployments/web", Deployment(hosts: "null"))).Code
+        );
+    }
+
+    private static string Deployment(string checkpoint = "true", string hosts = "") =>
+        $$"""
+            {"record":{"id":"1","file":"f","settings":["DB","EXTRA","KEY"],"gateway":["TrustedProxy"],"hosts":[{{hosts}}]},
+             "checkpoint":{{checkpoint}}}
+            """;
+
+    private static async Task BeginDeploymentAsync(NodeHarness node)
+    {
+        await node.SendAsync("PUT", "/v1/deployments/web", Deployment());
+        Set(node, "DB", "new");
+        node.Get<SettingStore>().SetGateway(new("web", ["10.0.0.5"]));
+    }
+
     private static TestRelease Release(string version) =>
         WebRelease.Of(version, manifest => manifest with { Strategy = ReleaseStrategy.Single });
 

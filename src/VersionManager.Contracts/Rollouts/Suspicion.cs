@@ -1,13 +1,12 @@
-using VersionManager.Contracts.Rollouts;
-
-namespace VersionManager.Fleet.Rollouts;
+namespace VersionManager.Contracts.Rollouts;
 
 /// <summary>Tells the inconclusive results that speak against a version from those that only lack data.</summary>
-internal static class Suspicion
+public static class Suspicion
 {
     private const double ApprovedMemoryGrowth = 1.5;
     private const int HarmedRequests = 20;
 
+    /// <summary>The results that speak against the version.</summary>
     public static GateResult[] Among(IEnumerable<GateResult> results) =>
         [
             .. results.Where(result =>
