@@ -140,7 +140,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                     # Asset    = @{ '/assets' = 'public/assets' }
                 }
 
-                # Environment variables. Secrets are names only: values come from $env:{{NodePreparation.SecretPrefix}}NAME.
+                # Environment variables. Secrets are names only: values come from $env:{{DesiredState.SecretPrefix}}NAME.
                 Settings    = @{}
                 Secrets     = @()
 

@@ -23,7 +23,7 @@ internal sealed class Deployment(DeploymentFile file, PSCmdlet caller)
         new(file, caller, "Gateway", typeof(SetAppGatewayCommand), ["Node", "Tag", "Application"]);
 
     public ParameterSection Rollout { get; } =
-        new(file, caller, "Rollout", typeof(InvokeAppUpgradeCommand), ["Node", "Path", "Version", "Release"]);
+        new(file, caller, "Rollout", typeof(InvokeAppUpgradeCommand), ["Node", "Path", "Version", "Release", "RemoveNode"]);
 
     /// <summary>The folder with the release's files.</summary>
     public string Folder => (string?)Release["Path"] ?? file.Folder;
@@ -46,11 +46,8 @@ internal sealed class Deployment(DeploymentFile file, PSCmdlet caller)
         foreach (object item in names as object[] ?? [names])
         {
             if (item is not string name)
-                throw file.Error(
-                    secrets,
-                    $"Secrets lists only names. Put each value in $env:{NodePreparation.SecretPrefix}NAME."
-                );
-            string? value = Environment.GetEnvironmentVariable(NodePreparation.SecretPrefix + name);
+                throw file.Error(secrets, $"Secrets lists only names. Put each value in $env:{DesiredState.SecretPrefix}NAME.");
+            string? value = Environment.GetEnvironmentVariable(DesiredState.SecretPrefix + name);
             Add(name, value is null ? null : new SetSettingRequest(value, true), secrets);
         }
         return settings;

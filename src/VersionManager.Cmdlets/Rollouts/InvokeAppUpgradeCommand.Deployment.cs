@@ -2,12 +2,13 @@ using System.Collections;
 using System.Management.Automation;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Deployments;
+using VersionManager.Fleet.Inventories;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Cmdlets;
 
-// What a deployment file adds before the rollout: connecting, making the release, installing and configuring nodes.
+// Binds a deployment file to the planner, and prints its plan.
 public sealed partial class InvokeAppUpgradeCommand
 {
     private Deployment? _deployment;
@@ -32,6 +33,13 @@ public sealed partial class InvokeAppUpgradeCommand
     [Parameter]
     [ValidateNotNullOrEmpty]
     public string[]? UpdateSecret { get; set; }
+
+    /// <summary>Hosts that were deleted from the deployment file, on which the application may stop without a prompt. Wildcards
+    /// are allowed.</summary>
+    [Parameter]
+    [SupportsWildcards]
+    [ValidateNotNullOrEmpty]
+    public string[]? RemoveNode { get; set; }
 
     // Other nodes of the session may belong to another application or environment.
     private protected override IEnumerable<NodeReference> TargetNodes =>
@@ -108,100 +116,116 @@ public sealed partial class InvokeAppUpgradeCommand
         return matches;
     }
 
-    private void Deploy(Deployment deployment, NodeReference[] nodes, RolloutAuthor author)
+    private void Deploy(Deployment file, NodeReference[] nodes, RolloutAuthor author)
     {
-        var settings = deployment.ReadSettings();
+        var settings = file.ReadSettings();
         if (UpdateSecret?.FirstOrDefault(name => settings.GetValueOrDefault(name) is not { IsSecret: true }) is { } unset)
-            throw Refusal(
-                $"-UpdateSecret needs {unset} in Secrets, and its value in $env:{NodePreparation.SecretPrefix}{unset}."
-            );
-        NodePreparation needs = Execute(
-            (_, work) => NodePreparation.ReadAsync(deployment.Application, settings, UpdateSecret ?? [], nodes, work)
-        );
+            throw Refusal($"-UpdateSecret needs {unset} in Secrets, and its value in $env:{DesiredState.SecretPrefix}{unset}.");
         using ScratchFolder? scratch = IsWhatIf ? new ScratchFolder() : null;
-        var source = new DeploymentRelease(deployment, this, KeyFiles());
+        var source = new DeploymentRelease(file, this, KeyFiles());
         ReleaseFolder release = Version is null ? source.Load() : source.Make(Version, scratch, Cancellation);
-        RolloutOptions options = OptionsFor(release.Manifest);
-        Dictionary<string, object> gateway = deployment.Gateway.ToArguments();
-        List<string> plan = [.. needs.Plan];
-        if (gateway.Count > 0)
-            plan.Add($"Set the gateway's {string.Join(", ", gateway.Keys)}.");
-        WarnOfMissingKeys(deployment.Install, nodes);
-        string rollout = $"Roll out {deployment.Application} {release.Manifest.Version}. Its plan needs the daemon.";
-        if (needs.Bare.Count > 0 && !Install(deployment.Install, [.. nodes.Intersect(needs.Bare)], [.. plan, rollout]))
-            return;
-
-        PreparedUpgrade upgrade = Preflight(release, options, nodes, author);
-        if (!upgrade.IsNew || upgrade.Fleet.Pending(release.Manifest.Version).Length == 0)
+        string[] hosts = HostsOf(file);
+        var desired = new DesiredState(
+            release.Manifest,
+            OptionsFor(release.Manifest),
+            System.IO.Path.GetFileName(file.File.FullName),
+            $"{Guid.NewGuid():N}"
+        )
         {
-            if (needs.Names.Any())
-                WriteWarning($"Only a new rollout sets {string.Join(", ", needs.Names)}. To do so now, use Set-AppSetting.");
-            RollOut(upgrade, []);
-            return;
+            Settings = settings,
+            ReplacedSecrets = UpdateSecret ?? [],
+            Gateway = SetAppGatewayCommand.RequestOf(name => file.Gateway[name]),
+            Hosts = hosts,
+            Untagged = [.. hosts.Where(name => !NodeSelector.HasTag(name, (string[]?)file.Rollout[nameof(Tag)]))],
+            MayInstall = file.Install.IsPresent,
+        };
+        using var deployment = new FleetDeployment(desired, release, author, nodes);
+        PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(work));
+        VmNode[] connected = [.. nodes.Select(node => NodeRegistry.Shared.Find(node.Name)).OfType<VmNode>()];
+        foreach (string warning in InstallDrift.Warnings(file.Install.ToArguments(), connected).Concat(prepared.Warnings))
+            WriteWarning(warning);
+        foreach (string note in DeploymentText.Unmanaged(desired, prepared.Observed))
+            WriteHost(note);
+        if (prepared.Plan.Steps is [])
+            WriteUnchanged(prepared.Upgrade!);
+        else if (ConfirmPlan(prepared.Heading(desired), prepared.Lines(desired)))
+            Apply(deployment, prepared);
+    }
+
+    private void Apply(FleetDeployment deployment, PreparedDeployment prepared)
+    {
+        ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
+        if (deployment.ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
+        {
+            NestedCommand.Run<InstallVmNodeCommand>(this, new(_deployment!.Install.ToArguments()) { ["Node"] = bare });
+            WriteHost($"Installed the daemon on {NodeNames.Of(bare)}.");
+            // The new daemons supply the addresses and ids that the plan lacked.
+            prepared = Execute((_, work) => deployment.PrepareAsync(work));
+            ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
         }
-        if (needs.Unreachable.Count > 0 && settings.Count + gateway.Count > 0)
-            CheckUnconfigured(needs.Unreachable, upgrade.Fleet);
-        RollOut(upgrade, plan, Configure);
+        var driver = new DriverSettings(Force, ApprovalTimeoutSec);
+        WriteSuccess(
+            Drive(
+                "The deployment holds its position. Run it again to finish. Stop-AppRollout rolls back an open rollout.",
+                (output, work) =>
+                    new DeploymentActions(deployment, prepared, driver with { Gates = output.Gates(Gate) }, work).RunAsync()
+            )
+        );
+    }
 
-        void Configure()
+    // Not -Force or -Confirm:$false: an existing script with an incomplete inventory would then stop hosts.
+    private void ConfirmDrain(NodeState[] deleted)
+    {
+        string[] asked =
+        [
+            .. deleted.Select(node => node.Name).Where(name => RemoveNode is null || !new NameFilter(RemoveNode).Matches(name)),
+        ];
+        string names = string.Join(", ", asked);
+        if (asked.Length == 0)
+            return;
+        if (!Agrees($"The file no longer lists {names}. Stop the application there? Its data stays."))
+            throw Refusal($"the file no longer lists {names}. To stop the application there, add -RemoveNode {names}.");
+        RemoveNode = [.. RemoveNode ?? [], .. asked.Select(WildcardPattern.Escape)];
+    }
+
+    private bool Agrees(string question)
+    {
+        (bool yesToAll, bool noToAll) = (false, false);
+        try
         {
-            if (gateway.Count > 0)
-                NestedCommand.Run<SetAppGatewayCommand>(
-                    this,
-                    new(gateway)
-                    {
-                        ["Application"] = deployment.Application,
-                        ["Node"] = nodes.Except(needs.Unreachable).ToArray(),
-                    }
-                );
-            RunWorkflow(needs.ApplyAsync);
+            return ShouldContinue(
+                Contracts.TerminalText.Escape(question),
+                "Remove hosts",
+                hasSecurityImpact: true,
+                ref yesToAll,
+                ref noToAll
+            );
+        }
+        catch (Exception error) when (error is PSInvalidOperationException or System.Management.Automation.Host.HostException)
+        {
+            // The shell cannot prompt.
+            return false;
         }
     }
 
-    private void CheckUnconfigured(List<NodeReference> nodes, FleetSnapshot fleet)
+    // A host that is missing from piped nodes is still in the file.
+    private string[] HostsOf(Deployment file)
     {
-        if (fleet.Reachable.FirstOrDefault(member => nodes.Exists(node => node.Name == member.Name)) is { } returned)
-            throw Refusal($"the settings of {returned} could not be read. Check them with Get-AppSetting, and try again.");
-        WriteWarning(
-            $"The file's settings cannot be sent to {NodeNames.Of(nodes)}. "
-                + "A node that returns starts the version with the settings that it has."
-        );
+        return [.. _listed?.Select(node => node.Name) ?? ReadHosts().Select(host => host.Name)];
+
+        IEnumerable<InventoryHost> ReadHosts() =>
+            ((string[]?)file.Nodes[nameof(ConnectVmNodeCommand.HostName)] ?? [])
+                .Select(text => HostList.ParseLine(text, "Nodes"))
+                .OfType<InventoryHost>()
+                .Concat(
+                    ((string[]?)file.Nodes[nameof(ConnectVmNodeCommand.Inventory)] ?? []).SelectMany(path =>
+                        Execute((_, work) => new InventoryReader(file.File.Folder, _ => { }).ReadAsync(path, work.Cancellation))
+                    )
+                );
     }
 
     private IEnumerable<string> KeyFiles() =>
         NodeRegistry
             .Shared.Names.SelectMany(name => NodeRegistry.Shared.FindListing(name)?.Options.KeyFiles ?? [])
             .Concat(SigningKey is null ? [] : [SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)]);
-
-    private bool Install(ParameterSection section, NodeReference[] bare, string[] later)
-    {
-        string names = NodeNames.Of(bare);
-        if (!section.IsPresent)
-            throw Refusal($"the daemon is not installed on {names}. Add an Install section to the file, or run Install-VmNode.");
-        if (!ConfirmPlan($"Install the daemon on {names}, and then", later))
-            return false;
-        NestedCommand.Run<InstallVmNodeCommand>(this, new(section.ToArguments()) { ["Node"] = bare });
-        WriteHost($"Installed the daemon on {names}.");
-        return true;
-    }
-
-    // Other applications may share an installed node, so one application's file does not replace its keys.
-    private void WarnOfMissingKeys(ParameterSection install, NodeReference[] nodes)
-    {
-        Warn(nameof(InstallVmNodeCommand.FleetKey), node => node.FleetKeys.Count == 0);
-        Warn(nameof(InstallVmNodeCommand.AllowedSigner), node => node.RequiresSignature != true);
-        Warn(nameof(InstallVmNodeCommand.RequireSignedRecords), node => node.RequiresSignedRecords != true);
-
-        void Warn(string key, Func<VmNode, bool> lacks)
-        {
-            string[] names =
-            [
-                .. nodes
-                    .Select(node => node.Name)
-                    .Where(name => NodeRegistry.Shared.Find(name) is { Id: not null } node && lacks(node)),
-            ];
-            if (LanguagePrimitives.IsTrue(install[key]) && names.Length > 0)
-                WriteWarning($"Install.{key} is not in effect on {NodeNames.Of(names)}. Apply it with Install-VmNode -{key}.");
-        }
-    }
 }

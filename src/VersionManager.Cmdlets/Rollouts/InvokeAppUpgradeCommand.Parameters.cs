@@ -88,7 +88,7 @@ public sealed partial class InvokeAppUpgradeCommand
     public double? MaxMemoryRatio { get; set; }
 
     /// <summary>Intended changes of status, as '[METHOD] /PATH [STATUS]': '/legacy/* 410', or 'POST /orders/{id} 4xx'. Without a
-    /// status, the route is not judged and does not count towards the sample.</summary>
+    /// status, the route is not judged and does not count towards the sample. '/ping 200' accepts empty bodies.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
     [ValidateStatusRules]
@@ -154,7 +154,7 @@ public sealed partial class InvokeAppUpgradeCommand
     public SwitchParameter RequireApproval { get; set; }
 
     /// <summary>How long this command waits while the rollout is paused or suspended, in seconds. It then fails, and the
-    /// rollout stays open. The default is 600, or 0 if the gates had too little data.</summary>
+    /// rollout stays open. The default is 600, or 0 after an inconclusive gate.</summary>
     [Parameter]
     [ValidateRange(0, Week)]
     [NumberTransformation]

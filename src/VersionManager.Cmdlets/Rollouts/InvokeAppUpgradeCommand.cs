@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
@@ -10,7 +9,8 @@ namespace VersionManager.Cmdlets;
 /// <remarks>-WhatIf runs the preflight checks and prints the plan. Running the command again is safe: it changes nothing after a
 /// completed rollout, resumes an open one, and starts a new one after a rollback. Unless the rollout completes, the command ends
 /// the calling script with an error; use try and catch to handle that. After Ctrl-C the rollout holds its position.
-/// With a deployment file, it first connects, makes the release, installs missing daemons and sets the application's settings.
+/// With a deployment file, it makes the nodes match the file, also if the version is unchanged: it adds and drains hosts, and
+/// applies settings by a rolling restart.
 /// Parameters override the file: see docs/reference/deployment-file.md.</remarks>
 /// <example>
 /// <code>Invoke-AppUpgrade ./shop -Version 2.0</code>
@@ -55,38 +55,14 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
             return;
         }
         var release = ReleaseFolder.Load(subject);
-        RollOut(Preflight(release, OptionsFor(release.Manifest), nodes, author), []);
-    }
-
-    private PreparedUpgrade Preflight(ReleaseFolder release, RolloutOptions options, NodeReference[] nodes, RolloutAuthor author)
-    {
+        RolloutOptions options = OptionsFor(release.Manifest);
         PreparedUpgrade upgrade = Execute((_, work) => new UpgradePreflight(release, options, author, work).RunAsync(nodes));
         foreach (string warning in upgrade.Warnings)
             WriteWarning(warning);
-        return upgrade;
-    }
-
-    private void RollOut(PreparedUpgrade upgrade, IEnumerable<string> preparations, Action? prepare = null)
-    {
-        RolloutTarget target = upgrade.Target;
-        if (target.Record.IsFinished())
-        {
+        if (upgrade.Target.Record.IsFinished())
             WriteUnchanged(upgrade);
-            return;
-        }
-
-        string heading = $"{(upgrade.IsNew ? "Roll out" : "Resume the rollout of")} {target.Name} on {target.MemberNames}";
-        if (!ConfirmPlan(heading, [.. preparations, .. PlanText.Lines(target.Record), .. upgrade.Warnings]))
-            return;
-        prepare?.Invoke();
-        WriteSuccess(
-            Drive(
-                target,
-                new DriverSettings(Force, ApprovalTimeoutSec),
-                (driver, cancellation) => upgrade.IsNew ? driver.StartAsync(cancellation) : driver.TakeOverAsync(cancellation),
-                Gate
-            )
-        );
+        else if (ConfirmPlan(upgrade.Heading, [.. PlanText.Lines(upgrade.Target.Record), .. upgrade.Warnings]))
+            WriteSuccess(Drive(upgrade.Target, new DriverSettings(Force, ApprovalTimeoutSec), upgrade.DriveAsync, Gate));
     }
 
     // Connect-VmNode and Get-VmNode output connected nodes only, so their output can be an incomplete fleet.
@@ -110,14 +86,7 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
     {
         RolloutTarget target = upgrade.Target;
         WriteHost($"{target.Name} is already rolled out on {target.MemberNames}. Nothing was changed.");
-        if (IsWhatIf)
-            return;
-        RolloutRecord? completed =
-            upgrade.Fleet.Latest is { IsAborted: false } last && last.Version == target.Record.Version ? last : null;
-        AppRollout rollout = RolloutView.Of(
-            completed ?? target.Record,
-            member => upgrade.Fleet.Nodes.FirstOrDefault(node => node.Address == member.Address)?.Status
-        );
-        WriteObject(rollout with { Id = completed?.Id });
+        if (!IsWhatIf)
+            WriteObject(RolloutView.Unchanged(target.Release!.Manifest, upgrade.Fleet));
     }
 }

@@ -79,19 +79,28 @@ public abstract class RolloutCmdlet : NodeQueryCmdlet
     )
     {
         string application = target.Record.Application;
-        _advice =
+        return Drive(
             "The rollout holds its position. "
-            + $"Continue with Resume-AppRollout {application}, or roll back with Stop-AppRollout {application}.";
-        AppRollout result = Execute(
+                + $"Continue with Resume-AppRollout {application}, or roll back with Stop-AppRollout {application}.",
             (output, work) => target.DriveAsync(work, settings with { Gates = output.Gates(gates) }, operation)
         );
+    }
+
+    /// <summary>Runs work that may include a rollout. The advice is shown after Ctrl-C.</summary>
+    private protected AppRollout Drive(string advice, Func<PipelineOutput, FleetWork, Task<AppRollout>> workflow)
+    {
+        _advice = advice;
+        AppRollout result = Execute(workflow);
         _advice = null;
         foreach (
             AppRolloutNode node in result.Nodes.Where(node =>
                 result.State == RolloutState.RolledBack && node.Active == result.Version
             )
         )
-            WriteWarning($"{target.Name} is still active on {node.Node}, where no other version can take its clients.");
+            WriteWarning(
+                $"{result.Application} {result.Version} is still active on {node.Node}, "
+                    + "where no other version can take its clients."
+            );
         return result;
     }
 

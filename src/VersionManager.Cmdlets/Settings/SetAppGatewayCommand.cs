@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Deployments;
 
 namespace VersionManager.Cmdlets;
 
@@ -77,7 +78,7 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
     {
         string application = Application;
         SetGatewayRequest request = ValidatedRequest();
-        if (Confirmed(node.Name, $"Change the gateway of {application}: {string.Join("; ", Changes())}"))
+        if (Confirmed(node.Name, $"Change the gateway of {application}: {GatewaySection.Describe(request)}"))
             Enqueue(node, (target, output, cancellation) => SetAsync(target, application, request, output, cancellation));
     }
 
@@ -98,39 +99,34 @@ public sealed class SetAppGatewayCommand : ApplicationActionCmdlet
 
     private SetGatewayRequest ValidatedRequest()
     {
-        string? fault = Changes().Any()
-            ? TrustedProxy?.Select(ProxyNetwork.Check).FirstOrDefault(message => message is not null)
-            : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal, -Voting or -DisableHttps.";
+        SetGatewayRequest request = RequestOf(name => MyInvocation.BoundParameters.GetValueOrDefault(name));
+        string? fault =
+            request != new SetGatewayRequest()
+                ? TrustedProxy?.Select(ProxyNetwork.Check).FirstOrDefault(message => message is not null)
+                : "There is nothing to change. Add -CertificatePath, -HttpsPort, -TrustedProxy, -Journal, "
+                    + "-Voting or -DisableHttps.";
         if (fault is not null)
             RefuseArgument(fault, nameof(ProblemCode.InvalidRequest), ErrorCategory.InvalidArgument, Application);
-        return new SetGatewayRequest(CertificatePath, KeyPath, HttpsPort, TrustedProxy, DisableHttps)
-        {
-            Journal = Given(nameof(Journal), Journal),
-            JournalBytes = JournalSize,
-            Voting = Given(nameof(Voting), Voting),
-            VotingIgnore = VotingIgnore,
-        };
+        return request;
     }
 
-    private IEnumerable<string> Changes()
+    /// <summary>The request for bound parameters, or for a deployment file's section.</summary>
+    internal static SetGatewayRequest RequestOf(Func<string, object?> argument)
     {
-        if (CertificatePath is not null)
-            yield return $"use the certificate {CertificatePath}";
-        if (KeyPath is not null)
-            yield return $"use the key {KeyPath}";
-        if (HttpsPort is not null)
-            yield return $"serve HTTPS on port {HttpsPort}";
-        if (DisableHttps)
-            yield return "disable HTTPS";
-        if (TrustedProxy is not null)
-            yield return $"trust {string.Join(", ", TrustedProxy.DefaultIfEmpty("no proxy"))}";
-        if (Given(nameof(Journal), Journal) is { } journal)
-            yield return journal ? "journal writes" : "stop journalling writes";
-        if (Given(nameof(Voting), Voting) is { } voting)
-            yield return voting ? "serve reads by majority" : "stop voting";
-        if (VotingIgnore is not null)
-            yield return $"ignore {string.Join(", ", VotingIgnore.DefaultIfEmpty("nothing"))} in votes";
-        if (JournalSize is not null)
-            yield return $"limit the journal to {JournalSize >> 20} MB";
+        return new(
+            Get<string>(nameof(CertificatePath)),
+            Get<string>(nameof(KeyPath)),
+            Get<int?>(nameof(HttpsPort)),
+            Get<string[]>(nameof(TrustedProxy)),
+            Get<bool>(nameof(DisableHttps))
+        )
+        {
+            Journal = Get<bool?>(nameof(Journal)),
+            JournalBytes = Get<long?>(nameof(JournalSize)),
+            Voting = Get<bool?>(nameof(Voting)),
+            VotingIgnore = Get<string[]>(nameof(VotingIgnore)),
+        };
+
+        T? Get<T>(string name) => argument(name) is { } value ? LanguagePrimitives.ConvertTo<T>(value) : default;
     }
 }

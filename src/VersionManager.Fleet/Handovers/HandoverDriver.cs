@@ -44,7 +44,8 @@ internal sealed class HandoverDriver(FleetWork work)
         );
     }
 
-    private async Task<AppHandover> RunAsync(PlannedHandover planned)
+    /// <exception cref="NodeException">It failed.</exception>
+    public async Task<AppHandover> RunAsync(PlannedHandover planned)
     {
         (VmNode node, string application, HandoverRequest request) = planned;
         ReleaseFolder? release = planned.Release?.Invoke(work);
@@ -58,7 +59,10 @@ internal sealed class HandoverDriver(FleetWork work)
         if (info.State != HandoverStatus.Succeeded)
             throw Failure(planned, info);
         TimeSpan? pause = info.PauseMilliseconds is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null;
-        return new AppHandover(node.Name, application, info.Version, info.Kind, pause, planned.Plan.Unit, release?.Path);
+        return new AppHandover(node.Name, application, info.Version, info.Kind, pause, planned.Plan.Unit, release?.Path)
+        {
+            CutRequests = info.CutRequests,
+        };
     }
 
     private Task<HandoverInfo> FollowAsync(VmNode node, HandoverInfo started)

@@ -18,4 +18,8 @@ public sealed record AppHandover(
     TimeSpan? Pause,
     string? Unit,
     string? Path
-);
+)
+{
+    /// <summary>The gateway requests that a restart cut off at its drain limit; null without a gateway.</summary>
+    public int? CutRequests { get; init; }
+}

@@ -100,6 +100,8 @@ public sealed class VmNode
 
     internal IReadOnlyList<string> CoordinatorFiles => _info?.Coordinator?.Files ?? [];
 
+    internal string? MetricsListen => _info?.MetricsListen;
+
     internal NodeConnection Connection { get; }
 
     internal NodeConnectOptions Options { get; }

@@ -22,6 +22,7 @@ internal sealed record Member(string Name, TypeSyntax Type, ExpressionSyntax? In
         Initializer?.Value()
         ?? Type.ToString() switch
         {
+            _ when Declaration.DescendantNodes().OfType<ArrowExpressionClauseSyntax>().Any() => "",
             "bool" => "false",
             "int" or "double" => "0",
             _ => "",

@@ -98,7 +98,7 @@ Describe 'A deployment file' -Tag Unit {
 
         $result = Invoke-InSession { Connect-VmNode $args[0] | Invoke-AppUpgrade $args[0] 2.10 -WhatIf } -ArgumentList $folder
 
-        "$($result.Errors)$($result.Lines)" | Should -BeLike 'What if: Roll out web 2.10 on df1, df2:*for 60 s*'
+        "$($result.Errors)$($result.Lines)" | Should -BeLike '*too old*What if: Roll out web 2.10 on df1, df2:*for 60 s*'
     }
 
     It 'does not leave out a node that it cannot connect to' {
@@ -109,11 +109,11 @@ Describe 'A deployment file' -Tag Unit {
         "$((Invoke-Deployment).Errors)" | Should -BeLike 'Nothing was changed*df2*'
     }
 
-    It 'sends settings and secrets before the release' {
+    It 'sends settings and secrets before the release, and notices that the fakes do not store them' {
         $env:VM_SECRET_TOKEN = 'hunter2'
         Set-File -More "Settings = @{ RATE = 1.50 }; Secrets = 'TOKEN'"
 
-        (Invoke-Deployment).Errors | Should -BeNullOrEmpty
+        "$((Invoke-Deployment).Errors)" | Should -BeLike 'The nodes do not match the file*Set RATE on df1, df2.*'
 
         (Get-FakeRequest $nodes[1] -Changing)[0, 1].body |
             Should -Be '{"value":"1.50","isSecret":false}', '{"value":"hunter2","isSecret":true}'
@@ -127,6 +127,13 @@ Describe 'A deployment file' -Tag Unit {
 
         "$((Invoke-Deployment $plan).Lines)" | Should -Not -BeLike '*Set the secret*'
         "$((Invoke-Deployment ($plan + @{ UpdateSecret = 'TOKEN' })).Lines)" | Should -BeLike '*Set the secret TOKEN*'
+    }
+
+    It 'names a key of Install that an installed daemon lacks' {
+        Set-File -More "Install = @{ MetricsListen = '127.0.0.1:9477'; IPv6 = `$false }"
+
+        (Invoke-Deployment @{ Version = '2.0'; WhatIf = $true }).Warnings -like 'Install.*' |
+            Should -BeLike 'Install.MetricsListen is not in effect on df1, df2*'
     }
 
     It 'reports <Message>' -ForEach @(

@@ -77,7 +77,7 @@ Describe 'A release folder' -Tag Unit {
             @{ Change = 'sed -i "s/$/\r/" run'; Check = 'Scripts'; Text = 'CRLF*start'; Usable = $false }
             @{ Change = 'rm release.json; sed -i "s/$/\r/" run'; Check = 'Scripts'; Text = 'CRLF'; Usable = $false }
             @{ Change = 'sed -i s/web/shop/ release.json'; Check = 'Signature'; Text = 'does not match'; Usable = $false }
-            @{ Change = 'truncate -s 3G release.json'; Check = 'Manifest'; Text = 'at most'; Usable = $false }
+            @{ Change = 'truncate -s 3G release.json'; Check = 'Manifest'; Text = '32 MiB'; Usable = $false }
         ) {
             Edit-Folder $Change
 

@@ -137,6 +137,15 @@ public sealed class SuspicionTests
         Assert.Equal(Fleets.Old, fleet.Nodes[0].Active);
     }
 
+    [Fact]
+    public void View_OfVersionsWithSeparateData_SaysWhereTheWritesAre()
+    {
+        RolloutRecord first = Fleets.Of(1).Plan(Fleets.Web with { State = ["/data"] }, new());
+        RolloutRecord paused = first.Enter(RolloutPlan.Require(first), 1).Pause("401") with { IsSuspected = true };
+
+        Assert.Matches("stays there.*only through a migrate hook", RolloutView.Of(paused, _ => null).Message);
+    }
+
     private static RolloutDriver Driver(ModelFleet fleet) => new ModelShell(fleet).Driver();
 
     private static AppRollout FinishWithClients(ModelFleet fleet, Task<AppRollout> run)

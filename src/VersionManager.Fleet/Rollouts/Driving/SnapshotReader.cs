@@ -30,7 +30,11 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         SurveyResult<NodeSnapshot> result = await work.AskAsync(nodes, ReadAsync).ConfigureAwait(false);
         Dictionary<NodeReference, NodeSnapshot> snapshots = result.Responses.ToDictionary();
         foreach ((NodeReference node, Exception error) in result.Failures)
-            snapshots[node] = new NodeSnapshot(node.Name, node.KnownAddress) { Error = error.Message };
+            snapshots[node] = new NodeSnapshot(node.Name, node.KnownAddress)
+            {
+                Error = error.Message,
+                LacksDaemon = error is NodeException { Kind: NodeErrorKind.DaemonNotInstalled or NodeErrorKind.DaemonNotRunning },
+            };
         return new FleetSnapshot([
             .. nodes.Select(node => snapshots[node] with { Tags = NodeRegistry.Shared.TagsOf(node.Name) }),
         ]);

@@ -11,34 +11,59 @@ namespace VersionManager.Fleet.Rollouts;
 /// <param name="Fleet">The nodes.</param>
 /// <param name="IsNew">False if it is already open.</param>
 /// <param name="Warnings">What the operator should know.</param>
-internal sealed record PreparedUpgrade(RolloutTarget Target, FleetSnapshot Fleet, bool IsNew, IReadOnlyList<string> Warnings);
+internal sealed record PreparedUpgrade(RolloutTarget Target, FleetSnapshot Fleet, bool IsNew, IReadOnlyList<string> Warnings)
+{
+    public string Heading => $"{(IsNew ? "Roll out" : "Resume the rollout of")} {Target.Name} on {Target.MemberNames}";
+
+    public Task<AppRollout> DriveAsync(RolloutDriver driver, CancellationToken cancellation) =>
+        IsNew ? driver.StartAsync(cancellation) : driver.TakeOverAsync(cancellation);
+}
 
 /// <summary>Checks a release, the nodes and the options, and plans the rollout. It changes nothing.</summary>
 internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions options, RolloutAuthor author, FleetWork work)
 {
     private readonly string _digest = Convert.ToHexString(SHA256.HashData(release.ManifestBytes));
+    private readonly SnapshotReader _reader = new(release, author.Signer) { ReadsShadows = options.Shadow is not null };
+    private RolloutEnvelope? _latest;
+
+    /// <summary>The problems so far, to which a caller may add its own.</summary>
+    public List<string> Problems { get; } = [];
 
     /// <exception cref="NodeException">The rollout cannot start. The message lists every problem.</exception>
-    public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes)
+    public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes) =>
+        await CheckAsync(await InspectAsync(nodes).ConfigureAwait(false), nodes).ConfigureAwait(false);
+
+    /// <summary>Reads the nodes, and checks the release meanwhile.</summary>
+    public async Task<FleetSnapshot> InspectAsync(IReadOnlyList<NodeReference> nodes)
     {
-        var reader = new SnapshotReader(release, author.Signer) { ReadsShadows = options.Shadow is not null };
-        Task<FleetSnapshot> reading = reader.ReadAsync(work, nodes);
-        List<string> problems = [.. InspectRelease()];
+        Task<FleetSnapshot> reading = ReadAsync(nodes);
+        Problems.AddRange(InspectRelease());
         FleetSnapshot fleet = await reading.ConfigureAwait(false);
-        RolloutEnvelope? latest = await new RolloutSurvey(author, work)
+        Problems.AddRange(_reader.Problems);
+        return fleet;
+    }
+
+    public async Task<FleetSnapshot> ReadAsync(IReadOnlyList<NodeReference> nodes)
+    {
+        FleetSnapshot fleet = await _reader.ReadAsync(work, nodes).ConfigureAwait(false);
+        _latest = await new RolloutSurvey(author, work)
             .LatestAsync(fleet.Nodes.Select(node => node.Status))
             .ConfigureAwait(false);
-        fleet = fleet with { Latest = latest?.Open() };
-        problems.AddRange(reader.Problems);
+        return fleet with { Latest = _latest?.Open() };
+    }
 
+    /// <summary>Plans the rollout for the inspected fleet, or a part of it.</summary>
+    /// <exception cref="NodeException">The rollout cannot start.</exception>
+    public async Task<PreparedUpgrade> CheckAsync(FleetSnapshot fleet, IReadOnlyList<NodeReference> nodes)
+    {
         if (fleet.Latest is { } open && open.Version == release.Manifest.Version && (open.IsOpen || IsRetiring(fleet, open)))
         {
             if (!open.IsAborted && RolloutPlan.Require(open).Release != _digest)
-                problems.Add(
+                Problems.Add(
                     "The open rollout is of a different release with this version. Use Resume-AppRollout or Stop-AppRollout."
                 );
-            Require(problems);
-            RolloutTarget target = TargetOf(latest!);
+            Require([]);
+            RolloutTarget target = TargetOf(_latest!);
             target.RequireAllMembers();
             return new PreparedUpgrade(
                 target,
@@ -50,18 +75,13 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
 
         // Checked here, because the step itself may run in a shell without the release.
         if (options.Shadow is not null && ShadowRecipe.IsOutdated(release))
-            problems.Add(
+            Problems.Add(
                 "The release's recipe does not support shadows, and would disturb the active version. "
                     + "Make the release again with New-AppRelease -Recipe -Force."
             );
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
-        Require([
-            .. problems,
-            .. checks.Problems(),
-            .. shadows.Problems(),
-            .. new OptionChecks(release.Manifest, fleet, options).Problems(),
-        ]);
+        Require([.. checks.Problems(), .. shadows.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
         await new DataLossWarning(work)
             .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
             .ConfigureAwait(false);
@@ -75,12 +95,15 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         // Nothing shows whether a server also runs background jobs.
         if (new RolloutPlanner(release.Manifest, fleet, options) is { Pending: [_, ..], Old.Working: [_, ..] working })
             work.Output.WriteHost($"Without -Keep, {NodeNames.Of(working)} will keep running, with any background jobs.");
-        if (reader.UnsignedNodes > Publication.MostUnsigned)
-            work.Output.WriteWarning($"{reader.UnsignedNodes} nodes run unsigned releases. See Install-VmNode -AllowedSigner.");
+        if (_reader.UnsignedNodes > Publication.MostUnsigned)
+            work.Output.WriteWarning($"{_reader.UnsignedNodes} nodes run unsigned releases. See Install-VmNode -AllowedSigner.");
         return new PreparedUpgrade(TargetOf(Plan(fleet)), fleet, IsNew: true, [.. checks.Warnings(), .. shadows.Warnings()]);
 
         RolloutTarget TargetOf(RolloutEnvelope record) =>
-            new(record, nodes, author, fleet.Reachable.All(node => node.Status!.HasCoordinator)) { Release = release };
+            new(record, nodes, author, fleet.Reachable.All(node => node.Status is { HasCoordinator: true }))
+            {
+                Release = release,
+            };
     }
 
     private bool IsRetiring(FleetSnapshot fleet, RolloutRecord record) =>
@@ -114,15 +137,16 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         return Finding.Summarize(findings.Where(check => check.Required).Select(check => Finding.Error(check.Detail)));
     }
 
-    private void Require(List<string> problems)
+    /// <summary>Fails if there is a problem so far, or among the further ones.</summary>
+    public void Require(List<string> further)
     {
-        if (problems.Count == 0)
+        if (Problems.Count + further.Count == 0)
             return;
         string heading = $"Nothing was changed: {release.Manifest.Application} {release.Manifest.Version} cannot be rolled out.";
         throw new NodeException(
             NodeErrorKind.PreflightFailed,
             release.Manifest.Application,
-            string.Join("\n- ", problems.Prepend(heading))
+            string.Join("\n- ", Problems.Concat(further).Prepend(heading))
         );
     }
 }

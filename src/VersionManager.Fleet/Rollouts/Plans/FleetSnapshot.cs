@@ -9,6 +9,9 @@ internal sealed record FleetSnapshot(IReadOnlyList<NodeSnapshot> Nodes)
     /// <summary>The application's latest trusted record; null if it has none.</summary>
     public RolloutRecord? Latest { get; init; }
 
+    /// <summary>The nodes of a deployment that are outside its rollout. Options may still name them.</summary>
+    public IReadOnlyList<NodeSnapshot> Others { get; init; } = [];
+
     public IEnumerable<NodeSnapshot> Reachable => Nodes.Where(node => node.Error is null);
 
     /// <summary>The nodes that can be members. A record identifies them by address.</summary>
@@ -38,6 +41,9 @@ internal sealed record NodeSnapshot(string Name, string? Address)
 
     /// <summary>Why it could not be queried; null if it responded.</summary>
     public string? Error { get; init; }
+
+    /// <summary>Whether that is because its daemon is not installed or does not run.</summary>
+    public bool LacksDaemon { get; init; }
 
     public IReadOnlyList<AppVersionInfo> Versions { get; init; } = [];
     public TrafficInfo? Traffic { get; init; }

@@ -50,5 +50,5 @@ internal sealed class OptionChecks(ReleaseManifest release, FleetSnapshot fleet,
             yield return "Canary clients need a canary node, and -Canary selects none that lacks the version.";
     }
 
-    private bool IsUnknown(string nameOrTag) => !fleet.Nodes.Any(node => node.Matches(nameOrTag));
+    private bool IsUnknown(string nameOrTag) => !fleet.Nodes.Concat(fleet.Others).Any(node => node.Matches(nameOrTag));
 }

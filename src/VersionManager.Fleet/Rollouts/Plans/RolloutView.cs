@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Fleet.Rollouts;
@@ -8,6 +9,35 @@ namespace VersionManager.Fleet.Rollouts;
 internal static class RolloutView
 {
     private const int MessageLength = 1000;
+
+    /// <summary>The result for nodes that have the version without a further rollout.</summary>
+    public static AppRollout Unchanged(ReleaseManifest release, FleetSnapshot fleet)
+    {
+        RolloutRecord? completed = fleet.Latest is { IsAborted: false } last && last.Version == release.Version ? last : null;
+        RolloutRecord record =
+            completed
+            ?? new(release.Application, "", 0, release.Version, 0, RolloutState.Completed, [], new())
+            {
+                Updated = DateTimeOffset.UtcNow,
+            };
+        RolloutMember[] members =
+        [
+            .. fleet.Addressed.Select(node => new RolloutMember(node.Name, node.Address!, MemberStage.Promoted)),
+        ];
+        return Of(record with { Members = members }, StatusOf) with { Id = completed?.Id };
+
+        // A node that was added later has no record of the rollout.
+        RolloutStatus? StatusOf(RolloutMember member) =>
+            fleet.Nodes.First(node => node.Address == member.Address).Status switch
+            {
+                { } added when added.Active == release.Version && added.Record?.Open().Version != release.Version => added with
+                {
+                    Reached = MemberStage.Promoted,
+                    Waiting = null,
+                },
+                var status => status,
+            };
+    }
 
     /// <summary><see cref="Of"/>, with what has happened since completion, which the record does not say.</summary>
     public static AppRollout Current(RolloutRecord record, Func<RolloutMember, RolloutStatus?> statusOf)
@@ -121,7 +151,10 @@ internal static class RolloutView
                     : $"The clients of {NodeNames.Of(same)} are back on {same.Key}."
             );
         if (record.IsSuspected && kept.Length < exposed.Length && plan is { HasSeparateData: true })
-            sentences.Add($"What they wrote to {record.Version} stays there, out of their reach until the rollout continues.");
+            sentences.Add(
+                $"What they wrote to {record.Version} stays there, out of their reach until the rollout continues. "
+                    + "What they write now reaches it only through a migrate hook."
+            );
         return sentences.Count == 0 ? null : string.Join(" ", sentences);
     }
 }

@@ -1,0 +1,18 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet;
+
+internal sealed partial class NodeClient
+{
+    public Task<DeploymentInfo> GetDeploymentAsync(string application, string salt, CancellationToken cancellation) =>
+        GetAsync(DeploymentPath(application) + Query(("salt", salt)), ContractsJson.Default.DeploymentInfo, cancellation);
+
+    public Task SetDeploymentAsync(string application, SetDeploymentRequest request, CancellationToken cancellation) =>
+        PutAsync(DeploymentPath(application), request, cancellation);
+
+    public Task RestoreDeploymentAsync(string application, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, DeploymentPath(application) + "/restore", null, TimeSpan.Zero, cancellation);
+
+    private static string DeploymentPath(string application) => $"/v1/deployments/{Escape(application)}";
+}

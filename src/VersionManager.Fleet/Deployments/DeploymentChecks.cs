@@ -1,0 +1,88 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using static VersionManager.Fleet.Deployments.DeploymentAction;
+
+namespace VersionManager.Fleet.Deployments;
+
+/// <summary>Finds what prevents a deployment's steps, or deserves a warning. It is pure.</summary>
+internal sealed class DeploymentChecks(DesiredState file, ObservedState observed, DeploymentPlan plan, SettingChanges settings)
+{
+    public IEnumerable<string> Problems()
+    {
+        if (!file.MayInstall && Names(plan.NodesOf(InstallDaemon)) is { } bare)
+            yield return $"The daemon is not installed on {bare}. Add an Install section to the file, or run Install-VmNode.";
+        IEnumerable<string?> gateway = plan
+            .Steps.SelectMany(step => step.Nodes)
+            .Select(node => GatewaySection.FindFault(node.Gateway));
+        foreach (string problem in settings.Problems().Concat(gateway.OfType<string>().Distinct()))
+            yield return problem;
+        if (file.Release.State.Count > 0 && Names(plan.NodesOf(Start).Where(HasOnlyOlderData)) is { } stopped)
+            yield return $"The data on {stopped} is in an older version that does not run. Start that with New-VmGuest, so that "
+                + "it is migrated.";
+        IEnumerable<NodeState> behind = observed.Nodes.Where(node =>
+            node.Snapshot.Active is { } active && active < file.Release.Version
+        );
+        if (Names(behind.Except(plan.NodesOf(RollOut))) is { } left)
+            yield return $"An older version is active on {left}, outside the rollout of {file.Name}. Finish that if it is open, "
+                + "and deploy to these nodes with -Node.";
+        if (file.Release.Clustered && Names(plan.NodesOf(Drain).Where(node => node.Snapshot.LiveVersions.Any())) is { } members)
+            yield return $"Stopping {members} could cost the cluster its primary or its quorum. Remove the member with the "
+                + "program's own tools, and stop it with Stop-AppVersion -NotObsolete -Force.";
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        foreach (string warning in settings.Warnings().Concat(OfNewHosts()))
+            yield return warning;
+        if (Names(observed.Nodes.Where(node => node.Snapshot.Error is not null)) is { } down)
+            yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run.";
+        if (Names(observed.Nodes.Where(node => node is { Snapshot.Error: null, Deployment: null })) is { } outdated)
+            yield return $"The daemons of {outdated} are too old to remove what is deleted from the file, and to gate or undo a "
+                + "rolling restart. Upgrade them with Install-VmNode.";
+        foreach (NodeState node in plan.NodesOf(Drain).Where(node => node.Snapshot.Error is not null))
+            yield return $"{node} is no longer in the file, but cannot be stopped. {node.Snapshot.Error} "
+                + "If it still serves, connect to it and run Stop-AppVersion -NotObsolete -Force.";
+        IEnumerable<string> recorded = observed.Nodes.SelectMany(node => node.Record?.Hosts ?? []).Select(host => host.Name);
+        if (NodeNames.Of(file.Untagged.Intersect(recorded)) is [_, ..] untagged)
+            yield return $"Rollout.Tag no longer selects {untagged}. The application stays there as it is.";
+        if (plan.NodesOf(Restart).Length == 0)
+            yield break;
+        if (observed.Latest is { IsOpen: true })
+            yield return "The open rollout continues with its own settings. To replace them now, run Stop-AppRollout first.";
+        if (file.Release.Ports.Count > 0)
+            yield return $"A restart closes the open connections to {string.Join(", ", file.Release.Ports)}.";
+        if (file.Options is { RequireApproval: true } or { SplitsClients: true } or { Shadow: not null })
+            yield return "A restart has no approval, client split or shadow. To get them, deploy the change with a new version.";
+    }
+
+    private static string? Names(IEnumerable<NodeState> nodes) => NodeNames.Of(nodes) is [_, ..] names ? names : null;
+
+    private bool HasOnlyOlderData(NodeState node) =>
+        node.Snapshot.Find(file.Release.Version)?.StatePath is null
+        && node.Snapshot.Versions.Any(known =>
+            known is { StatePath: not null, State: AppVersionState.Available or AppVersionState.Failed }
+        );
+
+    private IEnumerable<string> OfNewHosts()
+    {
+        NodeState[] added = [.. plan.NodesOf(Start).Where(node => node.Snapshot.Active is null)];
+        if (file.Release.OwnsData() && Names(added) is { } empty)
+            yield return $"No data is copied to {empty} from the other nodes.";
+        foreach (NodeState node in added)
+        {
+            if (observed.Nodes.SelectMany(NotInFile).Except(NotInFile(node)).ToArray() is [_, ..] lacking)
+                yield return $"{node} lacks what other nodes have outside the file: {string.Join(", ", lacking)}. "
+                    + "See Set-AppSetting, Set-AppFolder and Set-AppGateway.";
+        }
+    }
+
+    private IEnumerable<string> NotInFile(NodeState node) =>
+        settings
+            .Foreign(node)
+            .Concat(node.Folders)
+            .Concat(IsForeign(node, "CertificatePath") && node.Gateway.CertificatePath is not null ? ["HTTPS"] : [])
+            .Concat(IsForeign(node, "TrustedProxy") && node.Gateway.TrustedProxies is [_, ..] ? ["trusted proxies"] : []);
+
+    private bool IsForeign(NodeState node, string key) =>
+        !GatewaySection.Keys(file.Gateway).Concat(node.Record?.Gateway ?? []).Contains(key);
+}

@@ -1,0 +1,155 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Rollouts;
+using static VersionManager.Fleet.Deployments.DeploymentAction;
+
+namespace VersionManager.Fleet.Deployments;
+
+/// <summary>Turns a deployment file and what the nodes report into steps. It is pure.</summary>
+internal sealed class DeploymentPlanner
+{
+    private readonly DesiredState _file;
+    private readonly ObservedState _observed;
+    private readonly NodeState[] _reachable;
+    private readonly HostChanges _hosts;
+    private readonly SettingChanges _settings;
+    private readonly VersionChanges _versions;
+    private readonly List<DeploymentStep> _steps = [];
+
+    private DeploymentPlanner(DesiredState file, ObservedState observed)
+    {
+        (_file, _observed) = (file, observed);
+        _reachable = [.. observed.Nodes.Where(node => node.Snapshot.Error is null)];
+        (_hosts, _settings, _versions) = (new(file, observed.Nodes), new(file, _reachable), new(file, observed));
+    }
+
+    public static DeploymentPlan Plan(DesiredState file, ObservedState observed) => new DeploymentPlanner(file, observed).Plan();
+
+    private DeploymentPlan Plan()
+    {
+        var record = new DeploymentRecord(
+            _hosts.Id,
+            _file.File,
+            [.. _file.Settings.Keys],
+            GatewaySection.Keys(_file.Gateway),
+            _hosts.All
+        );
+        NodeChanges[] all =
+        [
+            .. _reachable.Select(node => new NodeChanges(
+                node,
+                _settings.ToSet(node),
+                _settings.ToRemove(node),
+                GatewaySection.ChangeOf(_file.Gateway, node),
+                record
+            )),
+        ];
+        NodeChanges[] starting = [.. all.Where(change => _versions.Starting.Contains(change.Node.Name))];
+        NodeChanges[] running = [.. all.Where(change => _versions.Runs(change.Node.Snapshot))];
+        NodeChanges[] restarting = [.. running.Where(change => _settings.NeedsRestart(change.Node))];
+        NodeChanges[] upgrading = [.. all.Except(starting).Except(running)];
+        bool rollsOut = _versions.RollsOut;
+
+        Add(InstallDaemon, all.Where(change => change.Node.IsBare));
+        Change(
+            upgrading,
+            () =>
+            {
+                Add(Configure, upgrading.Where(change => change.Configures));
+                Add(RollOut, all.Where(change => _versions.TakesPart(change.Node.Snapshot) && rollsOut));
+            }
+        );
+        // A node gets new values just before its restart, so that a crash elsewhere does not apply them without gates.
+        Change(running, () => OneByOne(running, Restart, restarting));
+        // By now the settings have passed the gates.
+        Change(starting, () => OneByOne(starting, Start, starting));
+        Add(CleanUp, _versions.CleansUp ? all : []);
+        Add(
+            Drain,
+            _observed
+                .Deleted.Where(_hosts.NeedsDrain)
+                .Select(node => new NodeChanges(node, [], [], null, (node.Record ?? record) with { Hosts = [] }))
+        );
+        DeploymentRecord last = record with { Hosts = [.. _hosts.All.Except(_hosts.Deleted)] };
+        Add(
+            Forget,
+            all.Where(change => _hosts.Deleted.Length > 0 && change.Node.Deployment is not null)
+                .Select(change => change with { Record = last })
+        );
+
+        FleetSnapshot fleet = _observed.FleetOf(
+            _observed
+                .Nodes.Where(node => _versions.TakesPart(node.Snapshot))
+                .Select(node => restarting.Any(change => change.Node == node) ? Recovered(node.Snapshot) : node.Snapshot)
+        ) with
+        {
+            Others = [.. _observed.Nodes.Select(node => node.Snapshot).Where(node => !_versions.TakesPart(node))],
+        };
+        var plan = new DeploymentPlan(_steps, fleet, [], []);
+        var checks = new DeploymentChecks(_file, _observed, plan, _settings);
+        return plan with { Problems = [.. checks.Problems()], Warnings = [.. checks.Warnings()] };
+    }
+
+    // The new settings may be the fix for an unhealthy version.
+    private static NodeSnapshot Recovered(NodeSnapshot node) =>
+        node with
+        {
+            Versions = [.. node.Versions.Select(known => known with { Health = null })],
+        };
+
+    // Operators may log in as different users.
+    private static bool AreSame(DeploymentRecord? stored, DeploymentRecord wanted) =>
+        stored is not null
+        && stored.Id == wanted.Id
+        && stored.Settings.ToHashSet().SetEquals(wanted.Settings)
+        && stored.Gateway.SequenceEqual(wanted.Gateway)
+        && stored
+            .Hosts.Select(host => host with { User = null })
+            .SequenceEqual(wanted.Hosts.Select(host => host with { User = null }));
+
+    private void Add(DeploymentAction action, IEnumerable<NodeChanges> nodes)
+    {
+        if (nodes.ToArray() is [_, ..] some)
+            _steps.Add(new DeploymentStep(action, some));
+    }
+
+    private void OneByOne(NodeChanges[] nodes, DeploymentAction action, NodeChanges[] affected)
+    {
+        foreach (NodeChanges node in nodes)
+        {
+            Add(Configure, node.Configures ? [node] : []);
+            Add(action, affected.Contains(node) ? [node] : []);
+        }
+    }
+
+    // Until the commit, the record has both the old and the new names, so an interrupted run leaves nothing unaccounted for.
+    private void Change(NodeChanges[] nodes, Action addSteps)
+    {
+        NodeChanges[] recorded =
+        [
+            .. nodes.Where(change =>
+                change.Node.Deployment is { } stored
+                && (
+                    change.Configures
+                    || stored.HasCheckpoint
+                    || !AreSame(stored.Record, change.Record)
+                    || _reachable.Any(node => node.IsBare)
+                )
+            ),
+        ];
+        Add(
+            Checkpoint,
+            recorded.Select(change =>
+                change with
+                {
+                    Record = change.Record with
+                    {
+                        Settings = [.. change.Record.Settings.Union(change.Node.Record?.Settings ?? [])],
+                        Gateway = [.. change.Record.Gateway.Union(change.Node.Record?.Gateway ?? [])],
+                    },
+                }
+            )
+        );
+        addSteps();
+        Add(Commit, recorded);
+    }
+}

@@ -1,0 +1,34 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Rollouts;
+
+namespace VersionManager.Fleet.Deployments;
+
+/// <summary>What a deployment file and the command line ask for.</summary>
+/// <param name="Release">The release.</param>
+/// <param name="Options">How to roll it out.</param>
+/// <param name="File">The file's name, without its folder.</param>
+/// <param name="Nonce">Random text: the salt of the secrets' digests, and the id of a new deployment.</param>
+internal sealed record DesiredState(ReleaseManifest Release, RolloutOptions Options, string File, string Nonce)
+{
+    /// <summary>Starts the name of a secret's environment variable. Without it, a developer's own DATABASE_URL would replace the
+    /// one in production.</summary>
+    public const string SecretPrefix = "VM_SECRET_";
+
+    /// <summary>The settings and secrets. Null is a secret that the nodes must have already.</summary>
+    public Dictionary<string, SetSettingRequest?> Settings { get; init; } = [];
+
+    public IReadOnlyList<string> ReplacedSecrets { get; init; } = [];
+
+    public SetGatewayRequest Gateway { get; init; } = new();
+
+    /// <summary>The names of the file's hosts, including those that the command does not select.</summary>
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>Those that the file's own Rollout.Tag leaves out.</summary>
+    public IReadOnlyList<string> Untagged { get; init; } = [];
+
+    public bool MayInstall { get; init; }
+
+    public string Name => $"{Release.Application} {Release.Version}";
+}

@@ -1,0 +1,54 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Rollouts;
+using VersionManager.Fleet.Rollouts;
+
+namespace VersionManager.Fleet.Deployments;
+
+/// <summary>What the nodes of a deployment report.</summary>
+/// <param name="Nodes">The selected nodes, in the file's order.</param>
+/// <param name="Latest">The application's latest rollout; null for none.</param>
+internal sealed record ObservedState(IReadOnlyList<NodeState> Nodes, RolloutRecord? Latest)
+{
+    /// <summary>The hosts of <see cref="HostChanges.Deleted"/>.</summary>
+    public IReadOnlyList<NodeState> Deleted { get; init; } = [];
+
+    public FleetSnapshot FleetOf(IEnumerable<NodeSnapshot> nodes) => new([.. nodes]) { Latest = Latest };
+}
+
+/// <summary>One node's versions and configuration of the application.</summary>
+internal sealed record NodeState(NodeSnapshot Snapshot)
+{
+    public string Name => Snapshot.Name;
+
+    /// <summary>Whether it has never run a daemon.</summary>
+    public bool IsBare { get; init; }
+
+    /// <summary>Null unless its daemon has responded.</summary>
+    public DeployedHost? Host { get; init; }
+
+    /// <summary>Null if its daemon is too old to store one.</summary>
+    public DeploymentInfo? Deployment { get; init; }
+
+    public IReadOnlyList<SettingInfo> Settings { get; init; } = [];
+
+    public SetGatewayRequest Gateway { get; init; } = GatewayChanges.Of(null);
+
+    /// <summary>The granted host paths. They are read only if a node is being added.</summary>
+    public IReadOnlyList<string> Folders { get; init; } = [];
+
+    public DeploymentRecord? Record => Deployment?.Record;
+
+    /// <summary>A host without a daemon, as it will be after the installation. Its position stands in for its address.</summary>
+    public static NodeState Bare(NodeSnapshot snapshot, int position) =>
+        new(snapshot with { Address = $"0.0.{position / 256}.{position % 256}", Error = null, SupportsPruning = true })
+        {
+            IsBare = true,
+            Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()),
+        };
+
+    /// <summary>Without a record that another file wrote, so that nothing of that file is removed.</summary>
+    public NodeState SeenBy(DesiredState file) =>
+        Record is null || Record.File == file.File ? this : this with { Deployment = Deployment! with { Record = null } };
+
+    public override string ToString() => Name;
+}

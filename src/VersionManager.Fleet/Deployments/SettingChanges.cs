@@ -1,0 +1,95 @@
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet.Deployments;
+
+/// <summary>Compares the file's settings and secrets with those of the nodes. It is pure, and its texts have no values.</summary>
+internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState> nodes)
+{
+    private IEnumerable<string> Secrets =>
+        file.Settings.Where(entry => entry.Value?.IsSecret != false).Select(entry => entry.Key);
+
+    public Dictionary<string, SetSettingRequest> ToSet(NodeState node) =>
+        file
+            .Settings.Keys.Select(name => (Name: name, Request: Change(node, name)))
+            .Where(change => change.Request is not null)
+            .ToDictionary(change => change.Name, change => change.Request!);
+
+    public string[] ToRemove(NodeState node) => [.. NotInFile(node).Intersect(node.Record?.Settings ?? [])];
+
+    /// <summary>The settings that an operator has added with Set-AppSetting.</summary>
+    public IEnumerable<string> Foreign(NodeState node) => NotInFile(node).Except(node.Record?.Settings ?? []);
+
+    /// <summary>Whether the running version lacks a value of the file, now or after the changes.</summary>
+    public bool NeedsRestart(NodeState node) =>
+        ToRemove(node).Length > 0
+        || ToSet(node).Any(change => Has(node, change.Key, change.Value.Value) != true)
+        || (node.Snapshot.Find(file.Release.Version)?.PendingSettings ?? [])
+            .Intersect(file.Settings.Keys.Concat(node.Record?.Settings ?? []))
+            .Any();
+
+    public IEnumerable<string> Problems()
+    {
+        foreach (string name in Secrets)
+        {
+            NodeState[] lacking = [.. nodes.Where(node => Find(node, name) is null)];
+            NodeState[] others = [.. nodes.Except(lacking)];
+            string variable = $"$env:{DesiredState.SecretPrefix}{name}";
+            if (lacking.Length > 0 && file.Settings[name] is null)
+                yield return $"A secret is missing: {name} on {NodeNames.Of(lacking)}. Set {variable}.";
+            else if (lacking.Length > 0 && others.Length > 0 && others.All(node => Matches(node, name) == false))
+                yield return $"{variable} differs from the value on {NodeNames.Of(others)}, so {NodeNames.Of(lacking)} would not "
+                    + $"match. Correct it, or replace it everywhere with -UpdateSecret {name}.";
+        }
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        foreach (string name in Secrets.Except(file.ReplacedSecrets))
+        {
+            NodeState[] holders = [.. nodes.Where(node => Find(node, name) is not null)];
+            // A variable may be left over from another application or environment.
+            if (holders.Where(node => Matches(node, name) != true).ToArray() is [_, ..] kept)
+                yield return $"The secret {name} keeps its value on {NodeNames.Of(kept)}. -UpdateSecret {name} replaces it.";
+            else if (holders.Select(node => DigestOf(node, name)).OfType<string>().Distinct().Count() > 1)
+                yield return $"The nodes have different values of the secret {name}. -UpdateSecret {name} gives them the same.";
+        }
+    }
+
+    private static string? DigestOf(NodeState node, string name) => node.Deployment?.Digests.GetValueOrDefault(name);
+
+    private SettingInfo? Find(NodeState node, string name) =>
+        HasMissedRotation(node, name) ? null : node.Settings.FirstOrDefault(setting => setting.Name == name);
+
+    // A drained host keeps its secrets, and must not return with one that the others have replaced since.
+    private bool HasMissedRotation(NodeState node, string name) =>
+        node.Record is { Hosts: [] }
+        && DigestOf(node, name) is { } own
+        && nodes.Where(other => other.Record is { Hosts.Count: > 0 }).Select(other => DigestOf(other, name)).ToArray()
+            is [_, ..] current
+        && !current.Contains(own)
+        && !node.Snapshot.LiveVersions.Any();
+
+    private IEnumerable<string> NotInFile(NodeState node) =>
+        node.Settings.Select(setting => setting.Name).Except(file.Settings.Keys);
+
+    private SetSettingRequest? Change(NodeState node, string name)
+    {
+        SetSettingRequest? wanted = file.Settings[name];
+        if (Find(node, name) is not { } present)
+            return wanted;
+        if (wanted is not null && (!wanted.IsSecret || file.ReplacedSecrets.Contains(name)))
+            return present.IsSecret == wanted.IsSecret && Has(node, name, wanted.Value) == true ? null : wanted;
+        // A name that has moved from Settings to Secrets keeps its value, which is hidden from now on.
+        return present.Value is { } plain ? new SetSettingRequest(plain, IsSecret: true) : null;
+    }
+
+    // Whether the node will have the shell's value of a secret, if the shell has one.
+    private bool? Matches(NodeState node, string name) =>
+        file.Settings[name] is { } given && !file.ReplacedSecrets.Contains(name) ? Has(node, name, given.Value) : true;
+
+    // Null for a secret on a daemon that gives no digests.
+    private bool? Has(NodeState node, string name, string value) =>
+        Find(node, name) is not { IsSecret: true } ? Find(node, name)?.Value == value
+        : DigestOf(node, name) is { } digest ? digest == SettingRules.Digest(file.Nonce, value)
+        : null;
+}

@@ -1,0 +1,206 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Health;
+using VersionManager.Fleet.Deployments;
+using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Tests.Rollouts;
+
+namespace VersionManager.Fleet.Tests.Deployments;
+
+public sealed class DeploymentPlannerTests
+{
+    private static readonly Dictionary<string, Action<ModelDeployment>> Edits = new()
+    {
+        ["add n3"] = m => m.File = m.File with { Hosts = [.. m.File.Hosts, "n3"] },
+        ["delete n2"] = m => m.File = m.File with { Hosts = [.. m.File.Hosts.Except(["n2"])] },
+        ["rename n2"] = m => m.File = m.File with { Hosts = ["n1", m["n2"].Name = "web2"] },
+        ["n2 down"] = m => m["n2"].IsDown = true,
+        ["n2 untagged"] = m => (m.File, m.Selected) = (m.File with { Untagged = ["n2"] }, ["n1"]),
+        ["select n1"] = m => m.Selected = ["n1"],
+        ["other file"] = m => m.File = m.File with { File = "deploy.one.psd1" },
+        ["n2 taken over"] = m => m["n2"].Record = m["n2"].Record! with { Id = "staging" },
+        ["n2 stopped"] = m => m["n2"].Running.Clear(),
+        ["no records"] = m => m["n1"].Record = m["n2"].Record = null,
+        ["version"] = m => m.File = m.File with { Release = m.File.Release with { Version = new(3, 0) } },
+        ["cluster"] = m => m.File = m.File with { Release = m.File.Release with { Clustered = true } },
+        ["state"] = m => m.File = m.File with { Release = m.File.Release with { State = ["/data"] } },
+        ["no install"] = m => m.File = m.File with { MayInstall = false },
+        ["approval"] = m => m.File = m.File with { Options = new() { RequireApproval = true } },
+        ["setting"] = m => m.File.Settings["MODE"] = new("b"),
+        ["delete setting"] = m => m.File.Settings.Remove("MODE"),
+        ["hide setting"] = m => m.File.Settings["MODE"] = null,
+        ["other secret"] = m => m.File.Settings["TOKEN"] = new("hunter3", IsSecret: true),
+        ["no secret"] = m => m.File.Settings["TOKEN"] = null,
+        ["update"] = m => m.File = m.File with { ReplacedSecrets = ["TOKEN"] },
+        ["n2 secret"] = m => m["n2"].Set("TOKEN", new("hunter4", IsSecret: true)),
+        ["by hand"] = m => m["n1"].Set("ZONE", new("west")),
+        ["https by hand"] = m => m["n1"].Set(new("/a.pem", "/a.pem", 443)),
+        ["delete gateway"] = m => m.File = m.File with { Gateway = new() },
+        ["port only"] = m => m.File = m.File with { Gateway = new(HttpsPort: 8443) },
+    };
+
+    [Theory]
+    [InlineData("add n3", @"^Install the daemon on n3\. .*gateway on n3.* MODE on n3\. Set the secret TOKEN on n3\. Start web")]
+    [InlineData("add n3, version", @"Roll out\. .* Start web 3\.0 on n3\.$")]
+    [InlineData("n2 stopped", @"^Start web 2\.0 on n2\.$")]
+    [InlineData("setting", @"^Set MODE on n1, n2\. Restart web 2\.0 on n1, n2, one")]
+    [InlineData("setting, version", @"^Set MODE on n1, n2\. Roll out\.$")]
+    [InlineData("delete setting", @"^Remove MODE from n1, n2\. Restart")]
+    [InlineData("delete setting, no records", "^Record the")]
+    [InlineData("hide setting", @"^Set the secret MODE on n1, n2\.$")]
+    [InlineData("other secret, update", @"^Set the secret TOKEN on n1, n2\. Restart")]
+    [InlineData("delete gateway, https by hand", @"^Change the gateway on n1, n2: trust no proxy\.$")]
+    [InlineData("delete n2", "^Drain and stop web on n2,")]
+    [InlineData("delete n2, n2 down", "^Forget n2,")]
+    [InlineData("delete n2, delete setting, other file", "^Record the")]
+    [InlineData("delete n2, n2 taken over", "^Record the")]
+    [InlineData("rename n2", "^Record the")]
+    public async Task Plan_AfterAnEdit_HasItsStepsAndNoSecret(string edits, string pattern)
+    {
+        string text = (await EditedAsync(edits)).Text();
+
+        Assert.Matches(pattern, text);
+        Assert.DoesNotContain("hunter", text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("update")]
+    [InlineData("no secret")]
+    [InlineData("by hand, https by hand")]
+    [InlineData("select n1")]
+    [InlineData("select n1, add n3, delete n2")]
+    public async Task Plan_WithoutADifferenceThatTheFileOwns_IsEmptyAndQuiet(string edits)
+    {
+        DeploymentPlan plan = (await EditedAsync(edits)).Plan();
+
+        Assert.Empty(plan.Steps);
+        Assert.Empty(plan.Warnings.Concat(plan.Problems));
+    }
+
+    [Theory]
+    [InlineData("add n3, no secret", "TOKEN on n3. Set $env:VM_SECRET_TOKEN")]
+    [InlineData("add n3, other secret", "differs from the value on n1, n2")]
+    [InlineData("add n3, no install", "not installed on n3")]
+    [InlineData("delete n2, cluster", "quorum")]
+    [InlineData("port only", "need Gateway.CertificatePath")]
+    public async Task Plan_ThatCannotWork_HasAProblem(string edits, string text) =>
+        Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Problems), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("other secret", "keeps its value on n1, n2")]
+    [InlineData("no secret, n2 secret", "different values of the secret TOKEN")]
+    [InlineData("add n3, by hand, https by hand", "outside the file: ZONE, HTTPS.")]
+    [InlineData("add n3, state", "No data is copied to n3")]
+    [InlineData("n2 untagged", "no longer selects n2")]
+    [InlineData("n2 down", "cannot be applied to n2")]
+    [InlineData("delete n2, n2 down", "cannot be stopped")]
+    [InlineData("setting, approval", "no approval")]
+    public async Task Plan_ThatLeavesADifference_Warns(string edits, string text) =>
+        Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Warnings), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("setting", 0)]
+    [InlineData("update", 1)]
+    public async Task Plan_ForAnUnhealthyVersion_PassesThePreflightOnlyWithARestart(string edits, int problems)
+    {
+        ModelDeployment model = await EditedAsync(edits);
+        NodeState node = model.Observe().Nodes[0];
+        NodeSnapshot unhealthy = node.Snapshot with
+        {
+            Versions = [node.Snapshot.Versions[0] with { Health = HealthState.Unhealthy }],
+        };
+
+        DeploymentPlan plan = DeploymentPlanner.Plan(model.File, new([node with { Snapshot = unhealthy }], null));
+
+        Assert.Equal(problems, new FleetChecks(model.File.Release, plan.Fleet, model.File.Options).Problems().Count());
+    }
+
+    [Fact]
+    public async Task Run_ForAHostThatReturnsAfterARotation_ReplacesItsSecret()
+    {
+        ModelDeployment model = await EditedAsync("delete n2, other secret, update");
+        await model.RunAsync();
+        model.File = model.File with { Hosts = ["n1", "n2"], ReplacedSecrets = [] };
+
+        await model.RunAsync();
+
+        Assert.Equal("hunter3", model["n2"].Stored.Settings["TOKEN"].Value);
+    }
+
+    [Fact]
+    public async Task Plan_AfterARolloutToOneNode_GatesOnlyTheOthers()
+    {
+        ModelDeployment model = await EditedAsync("version, select n1");
+        await model.RunAsync();
+        model.Selected = null;
+
+        DeploymentPlan plan = model.Plan();
+
+        Assert.Equal("n2", NodeNames.Of(plan.NodesOf(DeploymentAction.RollOut)));
+        Assert.Empty(new FleetChecks(model.File.Release, plan.Fleet, model.File.Options).Problems());
+        Assert.Empty(new OptionChecks(model.File.Release, plan.Fleet, new() { Canary = ["n1"] }).Problems());
+    }
+
+    [Theory]
+    [InlineData(AppVersionState.Available, "New-VmGuest")]
+    [InlineData(AppVersionState.Running, "An older version is active on n2")]
+    public async Task Plan_ForAPeerWithOlderData_HasAProblem(AppVersionState state, string text)
+    {
+        ModelDeployment model = await EditedAsync("state");
+        ObservedState observed = model.Observe();
+        NodeSnapshot older = observed.Nodes[1].Snapshot with
+        {
+            Versions = [Fleets.Known(Fleets.Old, state) with { StatePath = ["/state"] }],
+            Active = state == AppVersionState.Running ? Fleets.Old : null,
+            Peers = [model["n1"].Address],
+        };
+
+        DeploymentPlan plan = DeploymentPlanner.Plan(
+            model.File,
+            observed with
+            {
+                Nodes = [observed.Nodes[0], observed.Nodes[1] with { Snapshot = older }],
+            }
+        );
+
+        Assert.Contains(text, Assert.Single(plan.Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Run_WhoseSecondRestartFails_RestoresBothNodesAndStartsNoOther()
+    {
+        ModelDeployment model = await EditedAsync("delete setting, other secret, update, delete gateway, add n3");
+        Configuration[] before = [.. model.Hosts.Select(host => host.Stored)];
+        model.Failing = "n2";
+
+        await Assert.ThrowsAsync<NodeException>(model.RunAsync);
+
+        Assert.Equal(before, model.Hosts.Select(host => host.Stored));
+        Assert.Empty(model["n1"].Pending(model.File.Release.Version));
+        Assert.Null(model["n3"].Active);
+    }
+
+    [Fact]
+    public async Task Run_WhileSomeoneElseChangesANode_Fails()
+    {
+        ModelDeployment model = await EditedAsync("setting");
+        model.BeforeChange = () => model["n1"].Set("MODE", new("other"));
+
+        NodeException error = await Assert.ThrowsAsync<NodeException>(model.RunAsync);
+
+        Assert.Contains("Another run would do this: Set MODE on n1.", error.Message, StringComparison.Ordinal);
+    }
+
+    private static async Task<ModelDeployment> EditedAsync(string edits)
+    {
+        var model = new ModelDeployment();
+        model.File = model.File with
+        {
+            Settings = new() { ["MODE"] = new("a"), ["TOKEN"] = new("hunter2", IsSecret: true) },
+            Gateway = new(TrustedProxies: ["10.0.0.5"]),
+        };
+        await model.RunAsync();
+        foreach (string edit in edits.Split(", "))
+            Edits[edit](model);
+        return model;
+    }
+}

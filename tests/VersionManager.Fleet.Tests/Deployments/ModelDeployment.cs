@@ -1,0 +1,170 @@
+using VersionManager.Contracts.Rollouts;
+using VersionManager.Fleet.Deployments;
+using VersionManager.Fleet.Rollouts;
+using VersionManager.Fleet.Tests.Rollouts;
+using static VersionManager.Fleet.Deployments.DeploymentAction;
+
+namespace VersionManager.Fleet.Tests.Deployments;
+
+/// <summary>Five hosts in memory, and a file for the first two.</summary>
+internal sealed class ModelDeployment : IDeploymentActions
+{
+    private int _runs;
+
+    public ModelHost[] Hosts { get; } = [.. Enumerable.Range(1, 5).Select(number => new ModelHost(number))];
+
+    public DesiredState File { get; set; } =
+        new(Fleets.Web, new() { Keep = 1 }, "deploy.psd1", "") { Hosts = ["n1", "n2"], MayInstall = true };
+
+    /// <summary>The nodes of the command; null for the file's.</summary>
+    public string[]? Selected { get; set; }
+
+    public RolloutRecord? Latest { get; private set; }
+
+    /// <summary>Runs before each request that changes a node, and may interrupt the run.</summary>
+    public Action BeforeChange { get; set; } = () => { };
+
+    /// <summary>The node on which gates fail; null for none.</summary>
+    public string? Failing { get; set; }
+
+    public ModelHost this[string name] => Hosts.Single(host => host.Name == name);
+
+    private Version Version => File.Release.Version;
+
+    public DeploymentPlan Plan() => DeploymentPlanner.Plan(File, Observe());
+
+    public string Text() => string.Join(" ", DeploymentText.Lines(File, Plan().Steps, ["Roll out."]));
+
+    public async Task<AppRollout?> RunAsync()
+    {
+        File = File with { Nonce = $"run {++_runs}" };
+        DeploymentPlan shown = Plan();
+        Assert.Empty(shown.Problems);
+        if (Latest is not { IsOpen: true })
+            Assert.Empty(new FleetChecks(File.Release, shown.Fleet, File.Options).Problems());
+        foreach (NodeState bare in shown.NodesOf(InstallDaemon))
+            Change(() => this[bare.Name].IsInstalled = true);
+        Assert.Equal(Summary(shown.Steps.Where(step => step.Action != InstallDaemon)), Summary(Plan().Steps));
+        return await new DeploymentRunner(File, this, new RecordedOutput()).RunAsync(Plan().Steps);
+
+        static string Summary(IEnumerable<DeploymentStep> steps) =>
+            string.Join("; ", steps.Select(step => $"{step.Action} {NodeNames.Of(step.Nodes)}"));
+    }
+
+    public Task<ObservedState> ObserveAsync() => Task.FromResult(Observe());
+
+    public Task<AppRollout?> ApplyAsync(DeploymentStep step)
+    {
+        if (step.Action == RollOut)
+            return Task.FromResult<AppRollout?>(RunRollout([.. step.Nodes.Select(node => this[node.Node.Name])]));
+        foreach (NodeChanges node in step.Nodes.Where(node => node.Node.Snapshot.Error is null))
+            Change(() => Apply(step.Action, node, this[node.Node.Name]));
+        return Task.FromResult<AppRollout?>(null);
+    }
+
+    public Task RestoreAsync(NodeChanges node, bool restarts)
+    {
+        ModelHost host = this[node.Node.Name];
+        Change(host.Restore);
+        if (restarts && host.Active == Version)
+            Change(() => host.Running[Version] = host.Stored.Settings);
+        return Task.CompletedTask;
+    }
+
+    public ObservedState Observe()
+    {
+        NodeState[] nodes = [.. (Selected ?? File.Hosts).Select(name => this[name].Observe(File.Nonce).SeenBy(File))];
+        return new(nodes, Latest)
+        {
+            Deleted = [.. new HostChanges(File, nodes).Deleted.Select(host => this[host.Name].Observe(File.Nonce).SeenBy(File))],
+        };
+    }
+
+    private void Change(Action change)
+    {
+        BeforeChange();
+        change();
+    }
+
+    private void Apply(DeploymentAction action, NodeChanges node, ModelHost host)
+    {
+        switch (action)
+        {
+            case Configure:
+                if (node.Gateway is { } gateway)
+                    host.Set(gateway);
+                foreach (string name in node.Removed.Concat(node.Set.Keys))
+                    Change(() => host.Set(name, node.Set.GetValueOrDefault(name)));
+                break;
+            case Restart when host.Name == Failing:
+                throw NodeErrorKind.HandoverFailed.At(host.Name, "a gate failed.");
+            case Restart or Start:
+                Serve(host);
+                break;
+            case CleanUp:
+                StopOlder(host);
+                break;
+            case Drain:
+                Assert.DoesNotContain(host.Name, File.Hosts);
+                Assert.All(File.Hosts, name => Assert.Equal(Version, this[name].Active));
+                host.Running.Clear();
+                Change(() => (host.Record, host.Checkpoint) = (node.Record, null));
+                break;
+            default:
+                (host.Record, host.Checkpoint) = (node.Record, action == Checkpoint ? host.Checkpoint ?? host.Stored : null);
+                break;
+        }
+    }
+
+    // A process that lacks one of the file's settings would fail its requests.
+    private void Serve(ModelHost host)
+    {
+        Assert.Empty(File.Settings.Keys.Except(host.Stored.Settings.Keys));
+        host.Running[Version] = host.Stored.Settings;
+    }
+
+    private void StopOlder(ModelHost host)
+    {
+        Assert.Equal(Version, host.Active);
+        foreach (
+            Version older in host.Running.Keys.Where(version => version < Version && File.Options.Keep is not null).ToArray()
+        )
+            host.Running.Remove(older);
+    }
+
+    private AppRollout RunRollout(ModelHost[] hosts)
+    {
+        bool isNew = Latest is not { IsOpen: true };
+        RolloutMember[] members = [.. hosts.Select(host => new RolloutMember(host.Name, host.Address, MemberStage.Promoted))];
+        if (isNew)
+            Change(() => Latest = new("web", "", 1, Version, 0, RolloutState.Running, members, new()));
+        foreach (ModelHost host in hosts.Where(host => host.Active != Version))
+            Change(isNew ? () => Serve(host) : () => host.Running[Version] = host.Stored.Settings);
+        bool fails = hosts.Any(host => host.Name == Failing);
+        Change(() => Latest = Latest! with { State = fails ? RolloutState.RolledBack : RolloutState.Completed });
+        foreach (ModelHost host in hosts)
+        {
+            if (fails && host.Running.Remove(Version))
+                host.Restore();
+            host.Checkpoint = null;
+        }
+        foreach (ModelHost host in fails ? [] : hosts)
+            Change(() => StopOlder(host));
+        return RolloutView.Of(
+            Latest!,
+            member =>
+                new(
+                    "web",
+                    0,
+                    null,
+                    member.Stage,
+                    this[member.Name].Active,
+                    null,
+                    null,
+                    null,
+                    new Dictionary<string, int>(),
+                    false
+                )
+        );
+    }
+}
