@@ -42,6 +42,9 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
         foreach (NodeState node in plan.NodesOf(Drain).Where(node => node.Snapshot.Error is not null))
             yield return $"{node} is no longer in the file, but cannot be stopped. {node.Snapshot.Error} "
                 + "If it still serves, connect to it and run Stop-AppVersion -NotObsolete -Force.";
+        if (NodeNames.Of(UnrecordedHosts()) is [_, ..] former)
+            yield return $"The last rollout included {former}, but there is no record that the file did. "
+                + "If the application should stop there, run Stop-AppVersion -NotObsolete -Force.";
         IEnumerable<string> recorded = observed.Nodes.SelectMany(node => node.Record?.Hosts ?? []).Select(host => host.Name);
         if (NodeNames.Of(file.Untagged.Intersect(recorded)) is [_, ..] untagged)
             yield return $"Rollout.Tag no longer selects {untagged}. The application stays there as it is.";
@@ -56,6 +59,13 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
     }
 
     private static string? Names(IEnumerable<NodeState> nodes) => NodeNames.Of(nodes) is [_, ..] names ? names : null;
+
+    // 0.3.0 kept no deployment record.
+    private IEnumerable<string> UnrecordedHosts() =>
+        from member in observed.Latest?.Members ?? []
+        where file.Hosts.Count > 0 && !file.Hosts.Contains(member.Name)
+        where observed.Nodes.All(node => node.Record is null && node.Snapshot.Address != member.Address)
+        select member.Name;
 
     private bool HasOnlyOlderData(NodeState node) =>
         node.Snapshot.Find(file.Release.Version)?.StatePath is null

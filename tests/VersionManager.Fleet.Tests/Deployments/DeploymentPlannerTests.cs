@@ -91,6 +91,7 @@ public sealed class DeploymentPlannerTests
     [InlineData("add n3, by hand, https by hand", "outside the file: ZONE, HTTPS.")]
     [InlineData("add n3, state", "No data is copied to n3")]
     [InlineData("n2 untagged", "no longer selects n2")]
+    [InlineData("delete n2, no records", "The last rollout included n2")]
     [InlineData("n2 down", "cannot be applied to n2")]
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]
