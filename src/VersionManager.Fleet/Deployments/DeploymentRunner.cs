@@ -84,16 +84,20 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
         [
             .. DeploymentPlanner
                 .Plan(wanted, observed)
-                .Steps.Where(step => step.Action is Configure or Restart or Start)
-                .Select(step => step with { Nodes = [.. step.Nodes.Where(node => !excused.Contains(node.Node.Name))] })
+                .Steps.Where(step => step.Action is Configure or Restart or Start or RollOut)
+                .Select(step => step with { Nodes = [.. step.Nodes.Where(node => Differs(step, node.Node))] })
                 .Where(step => step.Nodes.Count > 0),
         ];
+        string again = $"Roll out {file.Name}.";
         if (left.Length > 0)
             throw new NodeException(
                 NodeErrorKind.RolloutInterrupted,
                 file.Release.Application,
                 "The nodes do not match the file after the deployment. Get-AppEvent shows what else has changed them. "
-                    + $"Another run would do this: {string.Join(" ", DeploymentText.Lines(file, left, []))}"
+                    + $"Another run would do this: {string.Join(" ", DeploymentText.Lines(file, left, [again]))}"
             );
+
+        bool Differs(DeploymentStep step, NodeState node) =>
+            !excused.Contains(node.Name) && (step.Action != RollOut || node.Snapshot.Active != file.Release.Version);
     }
 }

@@ -191,6 +191,21 @@ public sealed class DeploymentPlannerTests
         Assert.Contains("Another run would do this: Set MODE on n1.", error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Run_WhileANodeFallsBackToAnOlderVersion_Fails()
+    {
+        ModelDeployment model = await EditedAsync("delete gateway");
+        model.BeforeChange = () =>
+        {
+            model["n1"].Running.Clear();
+            model["n1"].Running[Fleets.Old] = model["n1"].Stored.Settings;
+        };
+
+        NodeException error = await Assert.ThrowsAsync<NodeException>(model.RunAsync);
+
+        Assert.EndsWith("Roll out web 2.0.", error.Message, StringComparison.Ordinal);
+    }
+
     private static async Task<ModelDeployment> EditedAsync(string edits)
     {
         var model = new ModelDeployment();
