@@ -21,7 +21,7 @@ public sealed record ClientFlows(string Application, Version Version, IPAddress 
     /// <summary>Reads the clients' flows from connection tracking and the flow cache.</summary>
     internal static IReadOnlyList<ClientFlows> Read(RouteTable table, OffloadPlane? offload, Ip6Flows? ip6) =>
         [
-            .. Of(TrackedFlows.Read(), offload?.PlainStreams(table) ?? [], table),
+            .. Of(TrackedFlows.Read(), offload?.CachedClients(table) ?? [], table),
             .. from client in ip6?.Clients(table) ?? []
             select new ClientFlows(client.Guest.Application, client.Guest.Version, client.Client, client.Streams, client.Idle),
         ];
@@ -31,16 +31,15 @@ public sealed record ClientFlows(string Application, Version Version, IPAddress 
     /// version port, the gateway to the guest's own address, and a guest to its predecessor's.
     /// </summary>
     /// <param name="flows">What connection tracking knows: the kernel carries clients' flows without the daemon.</param>
-    /// <param name="streams">The open streams of clients that it does not know.</param>
+    /// <param name="streams">The connections of clients that it does not know.</param>
     /// <param name="table">The guests.</param>
     internal static IReadOnlyList<ClientFlows> Of(
         IEnumerable<TrackedFlow> flows,
-        IEnumerable<(RouteGuest Guest, uint Client, int Streams)> streams,
+        IEnumerable<(RouteGuest Guest, uint Client, int Streams, TimeSpan Idle)> streams,
         RouteTable table
     ) =>
         [
-            .. from flow in Tracked(flows, table)
-                .Concat(streams.Select(open => (open.Guest, open.Client, open.Streams, Idle: TimeSpan.Zero)))
+            .. from flow in Tracked(flows, table).Concat(streams)
             group flow by (flow.Guest, flow.Client) into client
             select new ClientFlows(
                 client.Key.Guest.Application,

@@ -42,6 +42,9 @@ public static class WellKnown
     /// sees <see cref="DaemonAddress"/>.</summary>
     public const string CounterpartSource = "169.254.77.4";
 
+    /// <summary>The network of the four addresses above, which never leave a node.</summary>
+    public const string OwnNode = "169.254.77.0/29";
+
     /// <summary>The range from which slots take their private addresses (shared address space, RFC 6598).</summary>
     public const string PrivateRange = "100.64.0.0/10";
 

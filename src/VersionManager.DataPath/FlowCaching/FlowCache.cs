@@ -13,7 +13,8 @@ namespace VersionManager.DataPath.FlowCaching;
 /// <summary>
 /// Carries offloaded packets past routing, connection tracking and rules. The rules decide: what they did with a packet is done
 /// with the next ones for two seconds. For datagrams these are the next of the flow. For streams they are the first segments of
-/// others between the same guest, host and port, and each such stream then bypasses the rules to its end.
+/// others between the same guest, host and port, and each such stream then bypasses the rules to its end. A SYN with
+/// <see cref="PacketMarks.Client"/> decides only for its own connection.
 /// </summary>
 /// <remarks>
 /// Two BPF programs at the uplink and at each guest's link. They are like the kernel's flowtables, which not every kernel has,
@@ -51,6 +52,7 @@ internal sealed class FlowCache : IDisposable
         _streams = new CarriedStreams(_programs.Map("streams"));
         Labelled = new LabelledFlows(_programs.Map("labelled_hosts"), _programs.Map("labelled_ports"));
         _programs.Set("carried_mark", PacketMarks.Carried);
+        _programs.Set("client_mark", PacketMarks.Client);
         _programs.Set("lifetime", (int)BpfCalls.Ticks(Lifetime));
     }
 
@@ -192,6 +194,27 @@ internal sealed class FlowCache : IDisposable
                     where _attached.ContainsKey(open.Key.GuestLink)
                     select new OpenStreams(_attached[open.Key.GuestLink].Link, open.Key.Peer, open.Key.IsPlain, open.Value),
                 ];
+    }
+
+    /// <summary>When the clients with <see cref="PacketMarks.Client"/> last connected to the guest behind each link.</summary>
+    public IReadOnlyList<(string Link, uint Client, TimeSpan Idle)> RecentClients()
+    {
+        List<(string, uint, TimeSpan)> clients = [];
+        long now = BpfCalls.TicksNow(),
+            second = BpfCalls.Ticks(TimeSpan.FromSeconds(1));
+        lock (_gate)
+        {
+            if (!_disposed)
+                _programs.Map("recent_clients").ForEach(Add);
+        }
+        return clients;
+
+        void Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+        {
+            var idle = TimeSpan.FromSeconds(Math.Max(0, now - BinaryPrimitives.ReadInt64LittleEndian(value)) / second);
+            if (_attached.TryGetValue(BinaryPrimitives.ReadInt32LittleEndian(key), out (string Link, BpfAttachment[]) guest))
+                clients.Add((guest.Link, BinaryPrimitives.ReadUInt32BigEndian(key[4..]), idle));
+        }
     }
 
     /// <summary>The packets that bypassed the rules since the start, by guest's link, peer, protocol and direction.</summary>

@@ -1,9 +1,13 @@
 // The programs of the flow cache (see FlowCache.cs). "arrive" gets every packet of an interface before routing and the node's
 // rules, "leave" every packet that goes out. Built for the kernel's virtual machine by the project file.
 
+#include "clients.bpf.h"
 #include "labels.bpf.h"
 
 #define MAXIMAL_FLOWS 32768
+
+// The /24 with the addresses that guests see for the programs of their own node (WellKnown.cs).
+#define OWN_NODE __constant_htonl(0xa9fe4d00)
 
 // Set by the daemon: flows of another generation are no longer valid.
 volatile __u32 generation;
@@ -144,7 +148,7 @@ INLINE int arrive(struct __sk_buff *skb, enum way back)
     struct flow_key key;
     if (skb->protocol == __constant_htons(ETH_P_IPV6))
         return arrive_labelled(skb, back);
-    if (!read_key(skb, &key))
+    if (!read_key(skb, &key) || (key.destination & __constant_htonl(0xffffff00)) == OWN_NODE)
         return pass(skb);
     switch (key.protocol) {
     case IPPROTO_TCP:
@@ -208,7 +212,8 @@ INLINE int leave(struct __sk_buff *skb, enum way way)
         return PASS;
     if (pending->is_carried)
         return renew(skb, &came, link);
-    if (skb->mark != carried_mark || came.interface != skb->ingress_ifindex)
+    bool is_client = skb->mark == client_mark && pending->generation == generation;
+    if ((!is_client && skb->mark != carried_mark) || came.interface != skb->ingress_ifindex)
         return PASS;
 
     bool to_guest = way != TO_NETWORK;
@@ -229,6 +234,8 @@ INLINE int leave(struct __sk_buff *skb, enum way way)
             },
     };
     __builtin_memcpy(flow.path.link_addresses, link, sizeof(flow.path.link_addresses));
+    if (is_client && !admit_client(skb, &came, &flow.path))
+        return PASS;
     if (came.protocol == IPPROTO_TCP) {
         struct tcphdr *tcp = (void *)(long)skb->data + PORTS;
         if ((void *)(tcp + 1) > (void *)(long)skb->data_end)
@@ -239,7 +246,8 @@ INLINE int leave(struct __sk_buff *skb, enum way way)
         came.ports &= DESTINATION_PORT;
         flow.path.ports &= DESTINATION_PORT;
     }
-    map_update(&flows, &came, &flow, BPF_ANY);
+    if (!is_client)
+        map_update(&flows, &came, &flow, BPF_ANY);
     return PASS;
 }
 

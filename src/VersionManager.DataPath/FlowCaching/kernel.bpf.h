@@ -26,6 +26,8 @@ static long (*replace_checksum)(struct __sk_buff *skb, __u32 offset, __u64 from,
 static long (*redirect)(__u32 interface, __u64 flags) = (void *)BPF_FUNC_redirect;
 static long (*redirect_peer)(__u32 interface, __u64 flags) = (void *)BPF_FUNC_redirect_peer;
 static long (*redirect_neighbour)(__u32 interface, void *hop, int length, __u64 flags) = (void *)BPF_FUNC_redirect_neigh;
+static long (*find_route)(struct __sk_buff *skb, struct bpf_fib_lookup *route, int length, __u32 flags) =
+    (void *)BPF_FUNC_fib_lookup;
 static __u32 (*random_number)(void) = (void *)BPF_FUNC_get_prandom_u32;
 static __u64 (*ticks)(void) = (void *)BPF_FUNC_jiffies64;
 static __u64 (*nanoseconds)(void) = (void *)BPF_FUNC_ktime_get_ns;

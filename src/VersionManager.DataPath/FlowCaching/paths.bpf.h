@@ -13,6 +13,9 @@
 // Set in a usage key for packets that go to the guest.
 #define TOWARDS_GUEST 0x100
 
+// Set in a usage key for packets that nothing counts.
+#define UNCOUNTED 0x200
+
 // The parts of "ports", which are as on the wire.
 #define SOURCE_PORT __constant_htonl(0xffff0000)
 #define DESTINATION_PORT __constant_htonl(0x0000ffff)
@@ -120,6 +123,8 @@ INLINE struct usage *usage_of(const struct path *path)
 // Counts the packet, without its Ethernet header as nft does. False where there is no counter.
 INLINE bool count(struct __sk_buff *skb, const struct path *path)
 {
+    if (path->usage.protocol_and_direction & UNCOUNTED)
+        return true;
     struct usage *usage = usage_of(path);
     if (!usage)
         return false;

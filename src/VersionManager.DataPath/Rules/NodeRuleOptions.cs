@@ -18,7 +18,7 @@ public sealed record NodeRuleOptions(IPAddress NodeAddress, string GuestLinkPref
     /// <summary>Whether the node offloads flows, so that version ports are reserved.</summary>
     public bool Offload { get; init; } = true;
 
-    /// <summary>The node's subnet, for <see cref="LocalClients"/>; null without the flow cache.</summary>
+    /// <summary>The node's subnet, for <see cref="CachedClients"/>; null without the flow cache.</summary>
     public IPNetwork? CachedSubnet { get; init; }
 
     /// <summary>The file that remembers the kernel's settings of before; null where nobody asks for them back.</summary>

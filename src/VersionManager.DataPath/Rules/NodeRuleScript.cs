@@ -110,11 +110,14 @@ internal static class NodeRuleScript
               }
               {{OffloadRuleScript.Sets(elements.Offload)}}
               {{UnversionedPackets.Declarations}}
+              {{CachedClients.Declarations}}
 
               # The node's routing takes one off the time to live, as if a guest were behind a router. But neighbours send 1, or
               # heed only 255 (RFC 5082).
               chain divert {
                 type filter hook prerouting priority raw
+                # Responses to local clients, which the flow cache cannot carry.
+                ip daddr {{WellKnown.LoopbackSource}} iifname "{{options.GuestLinkPrefix}}*" ip ttl > 1 accept
                 ip saddr { {{TrustedSources}} } drop
                 ip ttl 1 iifname "{{options.GuestLinkPrefix}}*" ip ttl set 2
                 ip ttl 1 fib daddr type local ip ttl set 2
@@ -309,7 +312,7 @@ internal static class NodeRuleScript
                 ip ttl 254 ip ttl set 255
                 {{OffloadRuleScript.PassToGuest}}
                 ct state { established, related } accept
-                {{LocalClients.Rule(options)}}
+                {{CachedClients.Rules(options)}}
                 ct status dnat accept
                 drop
               }

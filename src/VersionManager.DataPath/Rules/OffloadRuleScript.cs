@@ -197,11 +197,11 @@ internal static class OffloadRuleScript
     /// <summary>After tracking, in front of diverting what is left.</summary>
     public static string Late(NodeRuleOptions options) =>
         $$"""
+            ct status dnat iifname "{{options.GuestLinkPrefix}}*" accept
             # From a version's port of a peer, but of no flow that is known any more: it must not be taken for headerless.
             iifname != "{{options.GuestLinkPrefix}}*" ct status & confirmed == 0 ip saddr . meta l4proto . th sport @{{PeerPorts}} goto stray
             {{(options.Offload ? BeforeSession(options) : "")}}
             iifname != "{{options.GuestLinkPrefix}}*" ct status & confirmed == 0 meta l4proto tcp meta l4proto . th dport @version_ports ct timeout set "ended_soon"
-            iifname "{{options.GuestLinkPrefix}}*" ct status dnat accept
             iifname "{{options.GuestLinkPrefix}}*" meta l4proto tcp goto late_stream
             iifname "{{options.GuestLinkPrefix}}*" meta l4proto udp ip daddr @{{Alive}} ip saddr . ip daddr . meta l4proto . th dport @carried accept
             """;
@@ -253,6 +253,7 @@ internal static class OffloadRuleScript
             # is told.
             chain withdrawn {
               type filter hook input priority filter
+              ct state != new accept
               ip daddr {{WellKnown.DaemonAddress}} iifname "{{options.GuestLinkPrefix}}*" ct state new goto from_guest_to_host
               ct state new ip saddr @nodes tcp flags & (syn | ack) == syn meta l4proto . th dport @version_ports drop
               ct state new ip saddr @nodes meta l4proto udp meta l4proto . th dport @version_ports drop

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
 
 namespace VersionManager.Guests.Links;
@@ -19,6 +20,8 @@ internal static class LinkRuleScript
                 table netdev {{link.Table}} {
                   chain from_guest {
                     type filter hook ingress device "{{link.Name}}" priority 0; policy drop;
+                    # Responses to the node's own programs need none of the rules in between.
+                    ip daddr {{WellKnown.OwnNode}} ip protocol tcp ip saddr {{link.Network.Address}} meta pkttype host {{translate}}accept
                     {{link.HostPorts.Rules(link)}}
                     {{Hairpin(link)}}
                     arp saddr ip {{link.Network.Address}} arp saddr ip set {{link.PrivateAddress}} accept
@@ -66,6 +69,7 @@ internal static class LinkRuleScript
             table netdev {{link.Table}} {
               chain to_guest {
                 type filter hook egress device "{{link.Name}}" priority 0; policy drop;
+                ip daddr {{link.PrivateAddress}} ip protocol tcp ip daddr set {{link.Network.Address}} accept
                 # From the flow cache or the hairpin, which leave the host's address as it is.
                 ip daddr {{link.Network.Address}} meta mark {{PacketMarks.Carried}} accept
                 icmp type { destination-unreachable, time-exceeded, parameter-problem } @th,160,32 {{own}} @th,160,32 set {{host}}

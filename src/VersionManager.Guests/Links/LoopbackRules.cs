@@ -11,8 +11,6 @@ internal static class LoopbackRules
 {
     private const string Loopback = "127.0.0.0/8",
         Translated = $"{{ {WellKnown.LoopbackSource}, {WellKnown.CounterpartSource} }}",
-        // Also the connections whose ports the translated ones could collide with.
-        Tracked = $"{{ {Loopback}, {WellKnown.DaemonAddress}, {WellKnown.LoopbackSource}, {WellKnown.CounterpartSource} }}",
         LimitSegments = "tcp flags & syn != 0 tcp option maxseg size set";
 
     private const int Headers = 40;
@@ -46,17 +44,21 @@ internal static class LoopbackRules
         );
     }
 
+    // Every packet of every client passes these rules, so they compare addresses first and use no sets. Besides the translated
+    // connections, only those are tracked whose ports they could collide with.
     private static string Script(GuestLink link) =>
         $$"""
             table ip vmproxy {
               chain arrive {
                 type filter hook prerouting priority raw
-                iifname "eth0" ip daddr {{Loopback}} drop
-                ip saddr != {{Tracked}} notrack
+                ip daddr {{Loopback}} iifname "eth0" drop
+                ip saddr != {{WellKnown.OwnNode}} ip saddr != {{Loopback}} notrack accept
+                ip saddr {{WellKnown.PredecessorAddress}} notrack
               }
               chain leave {
                 type filter hook output priority raw
-                ip daddr != {{Tracked}} notrack
+                ip daddr != {{Loopback}} ip daddr != {{WellKnown.OwnNode}} notrack accept
+                ip daddr {{WellKnown.PredecessorAddress}} notrack
               }
               chain to_loopback {
                 type nat hook prerouting priority dstnat
@@ -66,10 +68,11 @@ internal static class LoopbackRules
               }
               chain admit {
                 type filter hook input priority filter
+                ct state untracked accept
                 # Untranslated, it would be answered with a reset although its connection is open.
-                ip saddr {{Translated}} ct state invalid drop
+                ct state invalid ip saddr {{Translated}} drop
                 # Only responses from host ports have such a source.
-                iifname "eth0" ip saddr {{Loopback}} ct direction original drop
+                ip saddr {{Loopback}} iifname "eth0" ct direction original drop
                 # Both ends see the MTU of lo.
                 ip saddr {{WellKnown.LoopbackSource}} {{LimitSegments}} {{link.SendingMtu - Headers}}
               }

@@ -21,4 +21,7 @@ internal static class PacketMarks
 
     /// <summary>On packets from a host's service to its own held port, during a handover; "vm" 6.</summary>
     public const int Admitted = 0x766d0006;
+
+    /// <summary>On a client's SYN to a guest; "vm" 7. The flow cache carries that connection, and no other.</summary>
+    public const int Client = 0x766d0007;
 }

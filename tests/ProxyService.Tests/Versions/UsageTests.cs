@@ -150,7 +150,7 @@ public sealed class UsageTests
                     // And one that another guest opened, to its predecessor.
                     new TrackedFlow(tcp, 0xA94D4D01, 0xA9FE4D02, 1, 7000, guest.Address, 7000, established),
                 ],
-                [(guest, client, 2)],
+                [(guest, client, 2, TimeSpan.Zero), (guest, client, 0, TimeSpan.FromSeconds(9))],
                 table
             ),
         ];

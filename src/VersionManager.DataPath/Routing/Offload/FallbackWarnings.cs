@@ -21,8 +21,8 @@ internal static class FallbackWarnings
                 + "or set \"offload\": false in vmproxy.json."
                 + (hasIp6 ? " IPv6 has no relay: the applications' own ports must be open for it." : "");
         if (flowCacheFailure is not null)
-            yield return $"The kernel rejected the flow cache, so offloaded traffic is slower: {flowCacheFailure.TrimEnd('.')}. "
-                + "Set \"flowCache\": false in vmproxy.json to accept that.";
+            yield return $"The kernel rejected the flow cache, so clients and offloaded traffic are slower: "
+                + $"{flowCacheFailure.TrimEnd('.')}. Set \"flowCache\": false in vmproxy.json to accept that.";
     }
 
     private static string ProtocolsOf(IEnumerable<VersionOffer> offers) =>

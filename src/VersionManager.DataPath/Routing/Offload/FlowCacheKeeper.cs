@@ -82,6 +82,17 @@ internal sealed class FlowCacheKeeper(RouterOptions options, OffloadLog log) : I
         return _cache.CountStreams().SelectMany(open => guests[open.Link].Select(guest => (guest, open)));
     }
 
+    /// <summary>The clients' connections that connection tracking does not know, open and ended.</summary>
+    public IEnumerable<(RouteGuest Guest, uint Client, int Streams, TimeSpan Idle)> Clients(RouteTable table) =>
+        [
+            .. from counted in CountStreams(table)
+            where counted.Open.IsPlain
+            select (counted.Guest, counted.Open.Peer, counted.Open.Count, TimeSpan.Zero),
+            .. from recent in _cache?.RecentClients() ?? []
+            join guest in table.Guests on recent.Link equals options.LinkOf(guest)
+            select (guest, recent.Client, 0, recent.Idle),
+        ];
+
     /// <inheritdoc/>
     public void Dispose() => _cache?.Dispose();
 

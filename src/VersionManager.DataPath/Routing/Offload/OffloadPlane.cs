@@ -84,11 +84,9 @@ internal sealed class OffloadPlane : IDisposable
     /// <summary>What the sets that agreements fill shall hold now.</summary>
     public IEnumerable<RuleChange> LiveChanges() => Renewals(ports: true);
 
-    /// <summary>The open streams past the rules that programs of other nodes have with guests, as any client.</summary>
-    public IEnumerable<(RouteGuest Guest, uint Client, int Streams)> PlainStreams(RouteTable table) =>
-        from counted in _cached.CountStreams(table)
-        where counted.Open.IsPlain
-        select (counted.Guest, counted.Open.Peer, counted.Open.Count);
+    /// <inheritdoc cref="FlowCacheKeeper.Clients"/>
+    public IEnumerable<(RouteGuest Guest, uint Client, int Streams, TimeSpan Idle)> CachedClients(RouteTable table) =>
+        _cached.Clients(table);
 
     /// <inheritdoc cref="FlowCacheKeeper.Cache"/>
     public FlowCache? Cache => _cached.Cache;

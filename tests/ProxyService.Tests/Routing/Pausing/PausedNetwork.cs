@@ -12,6 +12,7 @@ internal sealed class PausedNetwork : IDisposable
     public const string Ip4 = "10.77.9.1",
         Ip6 = "fd77::1",
         LocalAddress = "10.77.9.5",
+        RoutedAddress = "198.51.100.9",
         WithIp6 = "ip6=" + Ip6,
         WithoutOffload = "offload=false",
         Nobody = "-";
@@ -40,6 +41,11 @@ internal sealed class PausedNetwork : IDisposable
     /// <summary>A client in what the node takes for its subnet, which <see cref="Host"/> is not in.</summary>
     public NetworkNamespace LocalHost { get; private set; } = null!;
 
+    /// <summary>A client in another network, behind <see cref="Host"/>.</summary>
+    public NetworkNamespace RoutedHost { get; private set; } = null!;
+
+    public TestSwitch Switch { get; private set; } = null!;
+
     public string Ports { get; set; } = $"tcp/{Port}=App udp/{Port}=App tcp/7010=App";
 
     /// <summary>Each client's place, the address that it connects to, and the address that the guest sees.</summary>
@@ -51,9 +57,8 @@ internal sealed class PausedNetwork : IDisposable
             (Node.Namespace, "127.0.0.1", LoopbackSeen),
             (Node["other"], Ip4, WellKnown.DaemonAddress),
             (Node["other"], "127.0.0.1", LoopbackSeen),
-            // Twice each: where the flow cache carries a host, only its first SYN passes the rules.
             (LocalHost, Ip4, LocalAddress),
-            (LocalHost, Ip4, LocalAddress),
+            (RoutedHost, Ip4, RoutedAddress),
             (Peer.Namespace, Ip4, "10.77.9.2"),
             (Peer["other"], Ip4, "10.77.9.2"),
             (Host, Ip6, Node.Ip6 is null ? WellKnown.DaemonAddress : "fd77::9"),
@@ -65,11 +70,16 @@ internal sealed class PausedNetwork : IDisposable
 
     public async Task StartAsync(string option)
     {
-        TestSwitch network = Own(new TestSwitch());
+        TestSwitch network = Switch = Own(new TestSwitch());
         Host = Own(network.AddHost("h", IPAddress.Parse("10.77.9.9")));
         LocalHost = Own(network.AddHost("l", IPAddress.Parse(LocalAddress)));
         Node = Own(new RoutedNode(network, "a", IPAddress.Parse(Ip4), option, "subnet=10.77.9.0/29"));
         Peer = Own(new RoutedNode(network, "b", IPAddress.Parse("10.77.9.2")));
+        RoutedHost = Own(network.AddHost("r", IPAddress.Parse(RoutedAddress)));
+        RoutedHost.Ip("route", "add", "default", "via", "198.51.100.1");
+        Host.Ip("addr", "add", "198.51.100.1/24", "dev", "eth0");
+        Host.Run("sysctl", "-qw", "net.ipv4.ip_forward=1");
+        Node.Namespace.Ip("route", "add", "198.51.100.0/24", "via", "10.77.9.9");
         Host.Ip("addr", "add", "fd77::9/64", "dev", "eth0", "nodad");
         Node.Namespace.Ip("addr", "replace", $"{Ip6}/64", "dev", "eth0", "nodad");
         Node.Namespace.Ip("addr", "add", $"{SecondAddress}/24", "dev", "eth0");
