@@ -14,6 +14,8 @@ internal sealed class ConnectionActivity(TimeSpan? opened)
     /// <summary>The error of a request's arrival time, which shows only in a delayed acknowledgment.</summary>
     public static readonly TimeSpan Uncertainty = TimeSpan.FromMilliseconds(100);
 
+    private static readonly TimeSpan Shortest = BlockingRead + Uncertainty;
+
     private const int PooledResponses = 100,
         LongResponse = 8192;
 
@@ -30,6 +32,9 @@ internal sealed class ConnectionActivity(TimeSpan? opened)
     private bool _getsPushes;
     private int _responses;
     private long _responseBytes;
+
+    /// <summary>How old it is known to have been when the observation began.</summary>
+    public TimeSpan Age { get; init; }
 
     /// <summary>The next sequence number that the guest expects; null until it has sent a segment.</summary>
     public uint? Received { get; private set; }
@@ -53,6 +58,16 @@ internal sealed class ConnectionActivity(TimeSpan? opened)
     /// <summary>Whether the client is likely to close the connection by itself soon.</summary>
     /// <param name="cutoff">Connections opened before this are long-lived.</param>
     public bool IsYoung(TimeSpan cutoff) => opened > cutoff && _responses < PooledResponses;
+
+    /// <summary>Whether more observation would not change how an earlier connection is drained.</summary>
+    /// <param name="now">The current time.</param>
+    /// <param name="watched">How long it has been observed.</param>
+    /// <remarks>By then it is long-lived. A reader that was blocked at the start has either shown that, or made a request
+    /// that is long-lived.</remarks>
+    public bool IsUnderstood(TimeSpan now, TimeSpan watched) =>
+        IsClosed
+        || watched >= LongLived + Shortest
+        || (watched >= Shortest && watched + Age >= LongLived && !(_isUnanswered && now - Requested > Uncertainty));
 
     /// <summary>Whether a response is worth waiting for.</summary>
     /// <param name="cutoff">Requests received before this are long-lived.</param>

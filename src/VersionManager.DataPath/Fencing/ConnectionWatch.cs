@@ -6,10 +6,6 @@ internal sealed class ConnectionWatch(GuestClients clients, TrackedClients track
     // A guest that sends without a break must not keep the caller from its deadline.
     private const int MaximalBatch = 4096;
 
-    // By then, a reader that was blocked at the start has either shown that, or made a request that is long-lived.
-    private static readonly TimeSpan Observation =
-        ConnectionActivity.LongLived + ConnectionActivity.BlockingRead + ConnectionActivity.Uncertainty;
-
     private readonly long _start = time.GetTimestamp();
     private readonly Dictionary<ConnectionKey, ConnectionActivity> _connections = [];
     private ConnectionActivity[] _earlier = [];
@@ -19,8 +15,8 @@ internal sealed class ConnectionWatch(GuestClients clients, TrackedClients track
     /// <summary>The time since the watch was created.</summary>
     public TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <summary>Whether each client connection that is older than the watch has closed or proved to be long-lived.</summary>
-    public bool IsReady => Now - _probed >= Observation || _earlier.All(activity => activity.IsClosed);
+    /// <summary>Whether each client connection that is older than the watch has been watched for long enough.</summary>
+    public bool IsReady => _earlier.All(activity => activity.IsUnderstood(Now, watched: Now - _probed));
 
     /// <summary>The activity of a connection that <see cref="OpenClients"/> returned.</summary>
     public ConnectionActivity this[ClientConnection connection] => _connections[connection.Key];
@@ -29,7 +25,15 @@ internal sealed class ConnectionWatch(GuestClients clients, TrackedClients track
     public void Start()
     {
         ClientConnection[] open = clients.Open(tracked.Start());
-        _earlier = [.. open.Select(connection => _connections[connection.Key] = new ConnectionActivity(opened: null))];
+
+        _earlier =
+        [
+            .. from connection in open
+            select _connections[connection.Key] = new ConnectionActivity(opened: null)
+            {
+                Age = clients.AgeOf(connection) ?? default,
+            },
+        ];
         foreach (ClientConnection connection in open)
         {
             Read();

@@ -48,6 +48,13 @@ internal sealed class GuestClients(RouterContext context, FlowCache? cache, Rout
     public List<ClientConnection> OpenAmong(IEnumerable<ConnectionKey> keys) =>
         [.. keys.Select(key => FindCached(key) ?? FindTracked(key)).OfType<ClientConnection>()];
 
+    /// <summary>How long a connection has been open; null if the kernel does not know.</summary>
+    public TimeSpan? AgeOf(ClientConnection connection) =>
+        connection.Cached is { } cached
+            ? cache?.AgeOf(link, cached)
+            : context.Options.Time.GetUtcNow()
+                - ConntrackEntry.Lookup(TransportProtocol.Tcp, connection.Guest, connection.TranslatedClient)?.Started;
+
     /// <summary>Deletes the given entries and those in the flow cache, and returns the TCP connections that were open.</summary>
     public ClientConnection[] Remove(ConntrackEntry[] tracked)
     {

@@ -4,7 +4,7 @@ namespace VersionManager.DataPath.Fencing;
 /// does not lengthen the pause.</summary>
 public interface IClientDrain : IDisposable
 {
-    /// <summary>Waits, for 1.4 s at most, until the drain can tell pooled connections from short-lived ones. Call this
+    /// <summary>Waits, for 0.35 to 1.4 s, until the drain can tell pooled connections from short-lived ones. Call this
     /// before clients are paused; otherwise every connection that is older than the drain counts as pooled.</summary>
     Task WaitUntilReadyAsync(CancellationToken cancellation) => Task.CompletedTask;
 

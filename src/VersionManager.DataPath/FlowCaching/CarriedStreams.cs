@@ -16,12 +16,17 @@ internal sealed class CarriedStreams(BpfMap ways)
 
     // Of struct stream_way.
     private const int SeenAt = 0,
+        FreshUntilAt = 8,
         AnsweredAt = 28,
         EndsAt = 29,
+        InterfaceAt = 32,
         PortsAt = 36,
         GuestInterfaceAt = 40,
         PeerAt = 44,
         DirectionAt = 48;
+
+    // UNCOUNTED of paths.bpf.h, which only connections that were admitted one by one have.
+    private const int Uncounted = 0x200;
 
     private static readonly long s_unanswered = BpfCalls.Ticks(TimeSpan.FromMinutes(2)),
         s_open = BpfCalls.Ticks(TimeSpan.FromDays(5)),
@@ -104,6 +109,24 @@ internal sealed class CarriedStreams(BpfMap ways)
         byte[] key = KeyOf(guestLink, guest, remote);
         Span<byte> way = stackalloc byte[ways.Shape.ValueLength];
         return ways.TryLookup(key, way) && IsOpen(way) ? ConnectionOf(key, way) : null;
+    }
+
+    /// <summary>The age of a client's connection that was admitted by its own SYN; null for any other.</summary>
+    public TimeSpan? AgeOf(int guestLink, CachedConnection connection)
+    {
+        Span<byte> way = stackalloc byte[ways.Shape.ValueLength];
+        if (
+            !ways.TryLookup(KeyOfResponses(guestLink, connection), way)
+            || (BinaryPrimitives.ReadInt32LittleEndian(way[DirectionAt..]) & Uncounted) == 0
+            || !ways.TryLookup(
+                KeyOf(BinaryPrimitives.ReadInt32LittleEndian(way[InterfaceAt..]), connection.Remote, connection.Local),
+                way
+            )
+        )
+            return null;
+        // A path to a guest is never renewed.
+        long ticks = BpfCalls.TicksNow() - BinaryPrimitives.ReadInt64LittleEndian(way[FreshUntilAt..]);
+        return FlowCache.Lifetime + TimeSpan.FromSeconds((double)ticks / BpfCalls.Ticks(TimeSpan.FromSeconds(1)));
     }
 
     /// <summary>Whether a connection whose segments arrive on an interface has begun and is not over.</summary>

@@ -26,9 +26,10 @@ internal sealed class FlowCache : IDisposable
     /// <summary>Set in a usage key for packets that go to the guest; see <c>paths.bpf.h</c>.</summary>
     internal const int TowardsGuest = 0x100;
 
-    private static readonly BpfHook[] s_hooks = [BpfHook.Egress, BpfHook.Ingress];
+    /// <summary>How long a decision of the rules is repeated.</summary>
+    internal static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan Lifetime = TimeSpan.FromSeconds(2);
+    private static readonly BpfHook[] s_hooks = [BpfHook.Egress, BpfHook.Ingress];
 
     private readonly Lock _gate = new();
     private readonly BpfObject _programs;
@@ -147,6 +148,13 @@ internal sealed class FlowCache : IDisposable
     {
         lock (_gate)
             return _disposed ? null : _streams.FindOpen(guestLink, guest, remote);
+    }
+
+    /// <inheritdoc cref="CarriedStreams.AgeOf"/>
+    public TimeSpan? AgeOf(int guestLink, CachedConnection connection)
+    {
+        lock (_gate)
+            return _disposed ? null : _streams.AgeOf(guestLink, connection);
     }
 
     /// <inheritdoc cref="CarriedStreams.Contains"/>

@@ -28,6 +28,8 @@ internal sealed class KernelSettings(ToolRunner tools, string? record)
         // What is forwarded would be dropped where a socket has its addresses and ports: the kernel carries a flow, and the
         // proxy's socket of an earlier one waits for stragglers.
         ["net/ipv4/tcp_early_demux"] = "0",
+        // A drain tells pooled connections by their age. Without it, it has to watch them for a second.
+        ["net/netfilter/nf_conntrack_timestamp"] = "1",
         // The kernel chooses no label for programs of the host that stands for a version.
         ["net/ipv6/flowlabel_state_ranges"] = "1",
     };

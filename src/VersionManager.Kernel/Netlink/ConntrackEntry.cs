@@ -30,7 +30,13 @@ internal sealed record ConntrackEntry(
         SourcePort = 2,
         DestinationPort = 3;
 
+    private const ushort Timestamps = 20,
+        Start = 1;
+
     private const byte TimeWait = 7;
+
+    /// <summary>When the flow began; null if <c>nf_conntrack_timestamp</c> was off then.</summary>
+    public DateTimeOffset? Started { get; init; }
 
     /// <summary>The flows that an address originated or responds to. Connections in TIME_WAIT are left out: there may be very
     /// many, and the kernel replaces such an entry when its ports are used again.</summary>
@@ -111,7 +117,14 @@ internal sealed record ConntrackEntry(
             EndPoints(Find(attributes, ReplyTuple), family),
             TrackedFlow.IsOpen(StreamState(attributes)),
             original.ToArray()
-        );
+        )
+        {
+            Started = Find(Find(attributes, Timestamps), Start) is { Length: sizeof(long) } nanoseconds
+                ? DateTimeOffset.UnixEpoch.AddTicks(
+                    BinaryPrimitives.ReadInt64BigEndian(nanoseconds) / TimeSpan.NanosecondsPerTick
+                )
+                : null,
+        };
     }
 
     private static (IPEndPoint, IPEndPoint) EndPoints(ReadOnlySpan<byte> tuple, byte family) =>

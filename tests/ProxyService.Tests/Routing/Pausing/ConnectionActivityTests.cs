@@ -6,7 +6,7 @@ namespace VersionManager.ProxyService.Tests.Routing.Pausing;
 /// <summary>Which unanswered requests a drain waits for. Times are milliseconds since the watch began.</summary>
 public sealed class ConnectionActivityTests
 {
-    private readonly ConnectionActivity _activity = new(opened: null);
+    private ConnectionActivity _activity = new(opened: null);
     private uint _received,
         _sent;
 
@@ -48,6 +48,23 @@ public sealed class ConnectionActivityTests
         Observe(500, payload: 1);
 
         Assert.True(_activity.MayReceive);
+    }
+
+    [Theory]
+    [InlineData(60_000, false, 350)]
+    [InlineData(400, false, 600)]
+    [InlineData(0, false, 1000)]
+    [InlineData(60_000, true, 1350)]
+    public void IsUnderstood_TakesLonger_OnlyForAYoungConnectionOrAWaitingRequest(int age, bool isBlocked, int needed)
+    {
+        _activity = new(opened: null) { Age = TimeSpan.FromMilliseconds(age) };
+        Observe(0, payload: 0);
+        Request(100);
+        Observe(101, payload: isBlocked ? (byte)0 : (byte)1);
+
+        TimeSpan[] times = [TimeSpan.FromMilliseconds(needed - 1), TimeSpan.FromMilliseconds(needed)];
+
+        Assert.Equal([false, true], times.Select(now => _activity.IsUnderstood(now, now)));
     }
 
     private bool IsBusy(int now) => _activity.IsBusy(TimeSpan.FromMilliseconds(350), TimeSpan.FromMilliseconds(now));
