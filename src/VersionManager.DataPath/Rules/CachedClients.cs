@@ -39,7 +39,8 @@ internal static class CachedClients
         if (options.CachedSubnet is not { } subnet)
             return "";
         string syn =
-            $"tcp flags & (syn | ack) == syn iifname \"{options.Uplink}\" meta mark 0 {(s_hasIpsec ? "meta secpath missing" : "")} "
+            $"tcp flags & (syn | ack) == syn iifname \"{options.Uplink}\" meta mark 0 "
+            + (s_hasIpsec ? "meta secpath missing " : "")
             + "ip daddr . meta l4proto . th dport @serving";
         string single =
             $"ct state new {syn} meta l4proto . ct original proto-dst @holding "

@@ -64,6 +64,10 @@ internal static class GuardScript
 
             """;
 
+    /// <summary>Changes the served ports of an existing table.</summary>
+    public static string Change(IReadOnlySet<RulePort> from, IReadOnlySet<RulePort> to) =>
+        new RuleSet<RulePort>("served", from).ChangeTo(new RuleSet<RulePort>("served", to), $"ip {Table}");
+
     /// <summary>The chain that drops a guest's new flow if the main table did not translate its source. Another program's
     /// masquerading would otherwise send it to the peer as a client's. The kernel stops at the first NAT chain that
     /// translates.</summary>

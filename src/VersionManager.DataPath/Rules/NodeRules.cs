@@ -46,7 +46,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
         // A port that guests serve is guarded all the time.
         IReadOnlySet<RulePort> served = elements.Served;
         if (!served.IsSubsetOf(_guarded))
-            await GuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
+            await ChangeGuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
         if (_current is { } current)
             await TransactAsync(Change(current, elements) + ScriptOf(also ?? []), cancellation);
         else
@@ -56,7 +56,7 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
             await PutUpTableAsync(elements, also ?? [], cancellation);
         }
         if (_current is null || !served.SetEquals(_guarded))
-            await GuardAsync(served, cancellation);
+            await ChangeGuardAsync(served, cancellation);
         NodeElements? before = _current;
         _current = elements;
         if (before is not null && before.Canaries != elements.Canaries)
@@ -150,6 +150,18 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
             // The process that runs nft's commands has ended, and the guard with it. The next command starts another.
             return false;
         }
+    }
+
+    // Replacing the table is slow, and looks like damage: the daemon would check all its rules in the middle of a pause.
+    private async Task ChangeGuardAsync(IReadOnlySet<RulePort> served, CancellationToken cancellation)
+    {
+        if (
+            _current is not null
+            && (await tools.Nft.RunAsync(GuardScript.Change(_guarded, served), cancellation: cancellation)).Succeeded
+        )
+            _guarded = served;
+        else
+            await GuardAsync(served, cancellation);
     }
 
     private async Task GuardAsync(IReadOnlySet<RulePort> served, CancellationToken cancellation)

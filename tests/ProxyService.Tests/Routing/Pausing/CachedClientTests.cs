@@ -29,6 +29,25 @@ public sealed class CachedClientTests : IDisposable
     }
 
     [Fact]
+    public async Task Guard_WhenTheServedPortsChange_FollowsWithoutBeingReplaced()
+    {
+        await _network.StartAsync(WithIp6);
+        string before = Guard();
+        string ports = _network.Ports;
+
+        _network.Ports += " tcp/7011=App";
+        await _network.SetDefaultAsync("1.0");
+        Assert.Contains("tcp . 7011", Guard(), StringComparison.Ordinal);
+        _network.Ports = ports;
+        await _network.SetDefaultAsync("1.0");
+
+        // A new table would have another handle.
+        Assert.Equal(before, Guard());
+
+        string Guard() => _network.Node.Namespace.Run("nft", "--handle", "list", "table", "ip", GuardScript.Table);
+    }
+
+    [Fact]
     public async Task Connection_WithoutCutovers_KeepsItsVersion_AndBypassesTheRulesInTheSubnet()
     {
         _network.HoldsClients = false;
