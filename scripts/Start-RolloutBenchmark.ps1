@@ -12,8 +12,8 @@
 #>
 [CmdletBinding()]
 param(
-    # Any of good, busy, bad, gate, operator and ansible.
-    [ValidatePattern('^((good|busy|bad|gate|operator|ansible)(,|$))+$')]
+    # Any of good, busy, bad, gate, operator and ansible; or memory alone, which uses one node and writes memory.md.
+    [ValidatePattern('^(memory|((good|busy|bad|gate|operator|ansible)(,|$))+)$')]
     [string[]] $Part = 'good,bad,gate,operator,ansible',
 
     [ValidateRange(2, 64)]
@@ -26,6 +26,10 @@ param(
     # Runs of the other measured cases.
     [ValidateRange(1, 50)]
     [int] $Rounds = 3,
+
+    # Deployments of the part 'memory'.
+    [ValidateRange(1, 100000)]
+    [int] $Deployments = 1000,
 
     # Where the build put the module and the daemon.
     [string] $Artifacts = (Join-Path $PSScriptRoot '../out'),
@@ -40,11 +44,16 @@ $ErrorActionPreference = 'Stop'
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 Import-Module (Join-Path $PSScriptRoot 'rollout/VersionManager.Rollout.psm1')
 
-$demo = New-Demo -Application nginx -Nodes $Nodes -TimeoutSeconds 120 -Json $true -Artifacts $Artifacts
+$isMemory = $Part -contains 'memory'
+$demo = New-Demo -Application nginx -Nodes ($isMemory ? 1 : $Nodes) -TimeoutSeconds 120 -Json $true -Artifacts $Artifacts
 $samples = @()
 try {
     Start-ShopFleet -Demo $demo
     $null = New-Item -ItemType Directory -Path $Results -Force
+    if ($isMemory) {
+        Measure-DeploymentMemory -Demo $demo -Deployments $Deployments | Tee-Object (Join-Path $Results 'memory.md')
+        return
+    }
     foreach ($name in $Part -split ',') {
         $samples += Invoke-RolloutPart -Demo $demo -Part $name -Rounds ($name -eq 'good' ? $GoodRounds : $Rounds)
         # After each part, so that a later failure does not discard it.

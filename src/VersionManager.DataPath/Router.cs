@@ -336,6 +336,7 @@ public sealed class Router : IAsyncDisposable
     {
         foreach (RouteGuest guest in table.Guests.Concat(table.Shadows))
             guest.Counters = _usage.Of(guest.Application, guest.Version);
+        _usage.Keep(table.Guests.Concat(table.Shadows).Select(guest => (guest.Application, guest.Version)).ToHashSet());
         _context.Table = table;
     }
 

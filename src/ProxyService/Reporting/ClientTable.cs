@@ -11,7 +11,8 @@ namespace VersionManager.ProxyService.Reporting;
 /// </summary>
 internal sealed class ClientTable : IDisposable
 {
-    private const int Kept = 64;
+    private const int Kept = 64,
+        KeptVersions = 2 * PrivateAddress.MaximalSlot;
 
     // Shorter than the kernel remembers a connection that has ended (its time-wait state, 2 minutes).
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
@@ -80,6 +81,9 @@ internal sealed class ClientTable : IDisposable
                     lastUse = known;
                 users[address] = new UsageUser(UsageUserKind.Client, address, client.OpenFlows, lastUse);
             }
+            ReleaseKey[] latest = [.. _users.Keys.OrderByDescending(key => _users[key].Values.Max(user => user.LastUse))];
+            foreach (ReleaseKey old in latest.Skip(KeptVersions))
+                _users.Remove(old);
             foreach (Dictionary<string, UsageUser> users in _users.Values.Where(users => users.Count > Kept))
             {
                 foreach (UsageUser old in users.Values.OrderByDescending(user => user.LastUse).Skip(Kept).ToArray())

@@ -2,9 +2,12 @@ using System.Collections.Concurrent;
 
 namespace VersionManager.DataPath.Usage;
 
-/// <summary>The counters of every version that ran here since the daemon started, and of what was dropped.</summary>
+/// <summary>The counters of the versions that run here or ran lately, and of what was dropped.</summary>
 internal sealed class UsageTable(int threads, TimeProvider time)
 {
+    private const int KeptStopped = 64;
+
+    private readonly List<(string, Version)> _stopped = [];
     private readonly ConcurrentDictionary<(string, Version), VersionCounters> _versions = new();
     private readonly long[] _dropped = new long[Enum.GetValues<DropReason>().Length];
 
@@ -15,6 +18,15 @@ internal sealed class UsageTable(int threads, TimeProvider time)
             static (key, threads) => new VersionCounters(key.Item1, key.Item2, threads),
             threads
         );
+
+    /// <summary>Forgets all but the most recently stopped versions. One caller at a time.</summary>
+    public void Keep(IReadOnlySet<(string, Version)> running)
+    {
+        _stopped.RemoveAll(running.Contains);
+        _stopped.AddRange([.. _versions.Keys.Except(running).Except(_stopped)]);
+        for (; _stopped.Count > KeptStopped; _stopped.RemoveAt(0))
+            _versions.TryRemove(_stopped[0], out _);
+    }
 
     /// <summary>Counts a dropped packet or a refused flow.</summary>
     public void Dropped(DropReason reason, long count = 1) => Interlocked.Add(ref _dropped[(int)reason], count);

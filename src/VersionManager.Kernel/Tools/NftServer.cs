@@ -7,6 +7,9 @@ namespace VersionManager.Kernel.Tools;
 /// ends.</summary>
 internal static class NftServer
 {
+    // The runtime would let garbage grow to the size of the processor's cache, which is up to hundreds of megabytes.
+    private const long MaximalGarbageBytes = 512 << 10;
+
     /// <summary>Serves the session on standard input and output.</summary>
     /// <returns>The process's exit status.</returns>
     public static int Run()
@@ -18,7 +21,7 @@ internal static class NftServer
             return 1;
         try
         {
-            while (true)
+            for (long collected = 0; ; )
             {
                 NftLibrary.SetFormat(context, input.ReadUInt32());
                 int failed = NftLibrary.Run(context, input.ReadString());
@@ -26,6 +29,10 @@ internal static class NftServer
                 output.Write(Marshal.PtrToStringUTF8(NftLibrary.TakeOutput(context)) ?? "");
                 output.Write(Marshal.PtrToStringUTF8(NftLibrary.TakeErrors(context)) ?? "");
                 output.Flush();
+                if (GC.GetAllocatedBytesForCurrentThread() - collected < MaximalGarbageBytes)
+                    continue;
+                GC.Collect();
+                collected = GC.GetAllocatedBytesForCurrentThread();
             }
         }
         catch (EndOfStreamException)

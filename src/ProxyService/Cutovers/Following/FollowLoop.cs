@@ -22,13 +22,13 @@ internal sealed partial class FollowLoop(
     private static readonly Backoff Retry = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(30));
     private readonly Lock _recording = new();
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Runs until it is cancelled, or the release is deleted.</summary>
     public async Task RunAsync(ReleaseKey key, CancellationToken cancellation)
     {
         Duty? done = null;
         try
         {
-            while (true)
+            while (followers.HasHook(key))
             {
                 Duty? duty = DutyOf(key, versions.View);
                 if (duty is null || duty == done)
@@ -40,7 +40,7 @@ internal sealed partial class FollowLoop(
                             and not { Last.NeedsCleanup: true }
                     )
                         table.Save();
-                    await versions.WaitAsync(view => DutyOf(key, view) != duty, cancellation);
+                    await versions.WaitAsync(view => DutyOf(key, view) != duty || !followers.HasHook(key), cancellation);
                     continue;
                 }
                 table.Remove(other => !followers.HasHook(other));
