@@ -16,6 +16,8 @@ class Endpoint:
     store: str
     pooler: bool = False
     options: dict[str, str] = field(default_factory=dict)
+    # The network namespace of the clients; by default this machine's.
+    namespace: str | None = None
 
 
 class Client(ABC):

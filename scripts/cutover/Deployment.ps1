@@ -94,6 +94,18 @@ function Get-CutoverEndpoint {
     Invoke-Driver -Demo $Demo -Function 'Get-*Endpoint'
 }
 
+# Makes this machine reach a host from the host's subnet, or from another network, as if through a router.
+function Set-ClientPath {
+    param([pscustomobject] $Node, [switch] $Routed)
+    $subnet = ($Node.Address -split '\.')[2]
+    $client, $router = "198.18.$subnet.1", "10.77.$subnet.254"
+    # The testbed adds it again after a power cut.
+    Set-Content "$($Node.Folder).route" $client, 'via', $router
+    Invoke-Tool ip -n "vmt-$($Node.Name)" route replace $client via $router
+    Invoke-Tool ip address replace "$client/32" dev "vmt$subnet"
+    Invoke-Tool ip route replace $Node.Address dev "vmt$subnet" src ($Routed ? $client : $router)
+}
+
 # Runs a shell script as root on testbed hosts, and returns its output.
 function Invoke-HostScript {
     param([pscustomobject[]] $Node, [string] $Path, [hashtable] $Variable = @{})

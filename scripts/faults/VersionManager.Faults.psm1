@@ -8,7 +8,7 @@ $parts = @(
     'Runner', 'Fleet', 'Operators', 'Nodes', 'Processes', 'NodeFaults'
     'Plan', 'Outages', 'Disks', 'Network', 'Contradictions' -replace '^', 'irislog/'
     'Releases', 'Nodes', 'Run', 'Leftovers', 'Checks', 'Scenario' -replace '^', 'irislog/'
-    'Nodes', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'cutover/'
+    'Nodes', 'Clients', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'cutover/'
     'Imported', 'Patroni', 'Redis', 'Etcd', 'Mysql' -replace '^', 'cutover/'
     'Handovers', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'handover/'
 )

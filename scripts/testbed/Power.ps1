@@ -33,6 +33,7 @@ function Start-TestbedNode {
     Invoke-Tool ip -n $namespace link set lo up
     Invoke-Tool ip -n $namespace address add "$Address/24" dev eth0
     Invoke-Tool ip -n $namespace link set eth0 up
+    if (Test-Path "$nodeFolder.route") { Invoke-Tool ip -n $namespace route add @(Get-Content "$nodeFolder.route") }
     if (Test-Path (Join-Path $folder "$Node.link")) { Start-TestbedLink -Testbed $Testbed -Node $Node }
     # A node outlives this script, and holds none of its streams open. Files from a package are not executable.
     $start = 'exec /bin/sh "$0" "$@" </dev/null >"$1/init.log" 2>&1'

@@ -30,7 +30,8 @@ class Clients:
     def add(self, adapter: type[Client], endpoint: Endpoint) -> None:
         for mode in adapter.modes:
             mode = "pooler" if mode == "pooled" and endpoint.pooler else mode
-            name = f"{mode} {adapter.__name__} at {endpoint.address}:{endpoint.port}"
+            place = f"{endpoint.address}:{endpoint.port}" + (" on its host" if endpoint.namespace else "")
+            name = f"{mode} {adapter.__name__} at {place}"
             session = Session(name, mode, endpoint, adapter, self._timeout, self._recorder)
             self.sessions.append(session)
             if issubclass(adapter, OrderClient):

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from clients.history import Action, Mode, Operation
 from clients.client import Client, Endpoint, OrderClient, StoreClient
+from clients.workload.namespaces import entered
 from clients.workload.recorder import Recorder
 
 
@@ -22,9 +23,10 @@ class Session:
         """Sends a request once. Its recorded time includes connecting."""
         operation = Operation(self.name, self.mode, self.endpoint.store, action, key, time.monotonic(), 0, value)
         try:
-            if self._client is None:
-                self._client = self.adapter(self.endpoint, self.timeout)
-            _send(self._client, operation)
+            with entered(self.endpoint.namespace):
+                if self._client is None:
+                    self._client = self.adapter(self.endpoint, self.timeout)
+                _send(self._client, operation)
         except Exception as error:  # Each library has its own exception types. The checker judges the errors.
             operation.error = " ".join(f"{type(error).__name__}: {error}".split())
         operation.end = time.monotonic()

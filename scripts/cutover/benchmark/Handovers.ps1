@@ -5,10 +5,11 @@ $script:HandoverPrograms = @(
     @{ Name = 'redis'; Title = 'Redis'; Port = 6379; Unit = 'redis-server' }
 )
 
+$script:RedisRequests = 30000
 $script:ThroughputLoads = [ordered]@{
     'pgbench, read-only'  = 'PGPASSWORD={1} pgbench -h {0} -U postgres --no-vacuum -c 4 -T 1 --select-only pgbench'
     'pgbench, read-write' = 'PGPASSWORD={1} pgbench -h {0} -U postgres --no-vacuum -c 4 -T 1 pgbench'
-    'redis-benchmark'     = 'redis-benchmark -h {0} -a {1} -t set,get -r 10000 -n 30000 -q'
+    'redis-benchmark'     = "redis-benchmark -h {0} -a {1} -t set,get -r 10000 -n $script:RedisRequests -q"
 }
 
 function Measure-HandoverBenchmark {
@@ -97,10 +98,12 @@ function Measure-Throughput {
     $servers = @{ imported = $Demo.Hosts[0]; host = $Demo.Hosts[1] }
     foreach ($round in 0..$Rounds) {
         foreach ($load in $script:ThroughputLoads.Keys) {
-            foreach ($client in $round ? 'local', 'remote' : 'remote') {
-                $rates = [ordered]@{ host = 0; imported = 0 }
+            foreach ($client in $round ? 'local', 'remote', 'routed' : 'remote') {
+                $rates = [ordered]@{ host = 0; imported = 0; 'host CPU (us)' = 0; 'imported CPU (us)' = 0 }
                 foreach ($side in $round % 2 ? 'host', 'imported' : 'imported', 'host') {
-                    $rates[$side] = Measure-Load -Demo $Demo -Node $servers[$side] -Load $load -Local:($client -eq 'local')
+                    Set-ClientPath -Node $servers[$side] -Routed:($client -eq 'routed')
+                    $run = @{ Demo = $Demo; Node = $servers[$side]; Load = $load; Local = $client -eq 'local' }
+                    $rates[$side], $rates["$side CPU (us)"] = Measure-Load @run
                 }
                 if ($round) { New-Sample -Table 'Throughput (per second)' -Case "$load, $client client" -Values $rates }
             }
@@ -109,12 +112,22 @@ function Measure-Throughput {
     Write-Done -Demo $Demo 'Measured the throughput'
 }
 
-# Returns transactions or requests per second.
+# The time that all processors have worked, in microseconds: in user mode, niced, in the kernel and in interrupts.
+function Get-BusyTime {
+    $ticks = -split (Get-Content /proc/stat -First 1)
+    ($ticks[1, 2, 3, 6, 7] | Measure-Object -Sum).Sum * 10000
+}
+
+# Returns the transactions or requests per second, and the machine's CPU time for each.
 function Measure-Load {
     param([pscustomobject] $Demo, [pscustomobject] $Node, [string] $Load, [switch] $Local)
     $command = 'LC_ALL=C ' + $script:ThroughputLoads[$Load] -f ($Local ? '127.0.0.1' : $Node.Address), $Demo.Driver.Password
+    $before = Get-BusyTime
     $output = $Local ? (Invoke-VmTestbedCommand $Node $command) : (Invoke-Tool sh -c $command)
+    $busy = (Get-BusyTime) - $before
     $rates = [regex]::Matches("$output", '(?<=tps = )[\d.]+|[\d.]+(?= requests per second)')
     if (-not $rates.Count) { throw "$Load printed no rate: $output" }
     [math]::Round($rates.Count / ($rates | ForEach-Object { 1 / [double]$_.Value } | Measure-Object -Sum).Sum)
+    $requests = "$output" -match 'actually processed: (\d+)' ? [int]$Matches[1] : $rates.Count * $script:RedisRequests
+    [math]::Round($busy / $requests, 1)
 }

@@ -57,9 +57,12 @@ function Format-HandoverReport {
         $runs = @($Samples | Where-Object Case -EQ $case | ForEach-Object Figures)
         if ($runs[0].Contains('imported')) {
             $ratio = Get-MeanRatio -Ratios @($runs | ForEach-Object { $_.imported / $_.host })
-            $met = $ratio.Low -ge 0.95 ? 'yes' : $ratio.High -lt 0.95 ? 'no' : 'undecided'
-            $row = '| {0} | {1:0.000} of the host ({2:0.000} to {3:0.000}) | 0.95 | {4} |'
-            [string]::Format([cultureinfo]::InvariantCulture, $row, $case, $ratio.Mean, $ratio.Low, $ratio.High, $met)
+            $time = Get-MeanRatio -Ratios @($runs | ForEach-Object { $_['imported CPU (us)'] / $_['host CPU (us)'] })
+            $target = $case -like 'pgbench*' ? 0.97 : 0.95
+            $met = $ratio.Low -ge $target ? 'yes' : $ratio.High -lt $target ? 'no' : 'undecided'
+            $row = '| {0} | {1:0.00} of the host ({2:0.00} to {3:0.00}), {4:0.00} of its CPU time ({5:0.00} to {6:0.00}) | {7} |'
+            $cells = @($case) + $ratio['Mean', 'Low', 'High'] + $time['Mean', 'Low', 'High'] + $target
+            [string]::Format([cultureinfo]::InvariantCulture, $row, $cells) + " $met |"
         }
         elseif ($case -notlike '*systemctl*') {
             $own = $Samples | Where-Object Case -EQ ($case -replace ',.*', ', systemctl restart')

@@ -8,7 +8,7 @@ function Invoke-CutoverPlan {
     }
     $interval = $Fleet.Scenario['Pause'] ?? $Fleet.Scenario.Faults[$Run.Fault]['IntervalMilliseconds'] ??
         $Fleet.Scenario['IntervalMilliseconds'] ?? 25
-    Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds $interval `
+    Start-Workload -Demo $demo -Endpoint (Get-FaultEndpoint $demo) -IntervalMilliseconds $interval `
         -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
 

@@ -17,6 +17,7 @@ function Start-GatedRelease {
         # For requests, and for the pause of a switch without a fault.
         Timeout  = [timespan]::FromSeconds($Fleet.TimeoutFactor * ($demo.Application -eq 'redis' ? 15 : 40))
     }
+    Set-ClientPath -Node $demo.Hosts[1] -Routed
     Initialize-CutoverFleet -Demo $demo
     $older, $newer = foreach ($version in '1.0', '2.0') {
         $parameters = Add-HookGate -Demo $demo -Parameters (Initialize-CutoverRelease -Demo $demo -Version $version)

@@ -75,6 +75,7 @@ Describe 'The handover benchmark' -Tag Recipes {
         $samples = Get-Content (Join-Path $TestDrive 'handovers.json') | ConvertFrom-Json
         $handovers = ($samples | Where-Object Case -Match ', (import|restart|export)$').Figures
         $handovers.refused + $handovers.'other errors' | Should -Be (@(0) * 12)
-        ($samples | Where-Object Case -Match 'client$').Figures.imported -gt 0 | Should -HaveCount 6
+        $loads = ($samples | Where-Object Case -Match 'client$').Figures
+        $loads.imported + $loads.'imported CPU (us)' -gt 0 | Should -HaveCount 18
     }
 }
