@@ -110,6 +110,11 @@ command rabbitmq-server = rabbitmq-server
 command chromium = chromium
 command lintian = lintian
 command qemu-system-x86_64 = qemu-system-x86
+command javac = default-jdk-headless
+file /usr/share/java/HikariCP.jar = libhikaricp-java
+file /usr/share/java/postgresql.jar = libpostgresql-jdbc-java
+file /usr/lib/python3/dist-packages/psycopg_pool = python3-psycopg-pool
+file /usr/lib/python3/dist-packages/psycopg = python3-psycopg
 file /usr/share/java/zookeeper.jar = zookeeper'
 bench_needs='command haproxy = haproxy'
 web_bench_needs='command nginx = nginx

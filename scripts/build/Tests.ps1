@@ -52,7 +52,7 @@ $script:SafetyGroups = [ordered]@{
     EtcdSwitches        = 'EtcdCutover', 'EtcdDifferential', 'EtcdGuards', 'EtcdTls'
     RedisSwitches       = 'Redis', 'RedisComparison', 'RedisConfig', 'RedisCopy', 'RedisDifferential', 'RedisEarlierReleases',
         'RedisRehearsal', 'RedisVerification'
-    Imports             = 'EtcdHandover', 'EtcdReleased', 'PostgresqlAdoption', 'PostgresqlImport'
+    Imports             = 'EtcdHandover', 'EtcdReleased', 'PostgresqlAdoption', 'PostgresqlImport', 'PostgresqlPooler'
     PostgresqlCopies    = 'PostgresqlCompatibility', 'PostgresqlConfiguration', 'PostgresqlConsumers', 'PostgresqlDifferential',
         'PostgresqlExtensions'
     PowerCuts           = 'HandoverFaults', 'PowerCut', 'RecipePowerCuts'

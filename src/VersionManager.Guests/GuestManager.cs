@@ -172,6 +172,13 @@ public sealed class GuestManager : IAsyncDisposable
         GuestFolders.StorageOf(_options, application, version).Delete();
     }
 
+    /// <summary>Deletes the configuration and the logs of a pooler that has no guest.</summary>
+    public void ForgetPooler(string name)
+    {
+        Launch.PoolerFolder.Empty(_options.RunFolder, name);
+        Kernel.Files.FolderTree.Delete(GuestFolders.Versions(_options, PoolerName.Of(PoolerName.ApplicationOf(name))));
+    }
+
     /// <summary>Whether a version has state folders on this node.</summary>
     public bool HasState(string application, Version version) =>
         Directory.Exists(GuestFolders.State(_options, application, version, 0));

@@ -65,6 +65,7 @@ internal sealed class GuestStarter(
             await StateSeeder.SeedAsync(guest, user, tools, both.Token);
             guest.Folders.Create(spec.Manifest, user);
             HostFolders.CreateSocketFolders(guest, user);
+            PoolerFolder.Create(guest, user);
             LogFile.Begin(guest.LogPath, options.LogLimit);
             guest.LogStart = new FileInfo(guest.LogPath).Length;
             NodeProcess process = await driver.BootAsync(guest, user, both.Token);

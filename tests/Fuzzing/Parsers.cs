@@ -124,6 +124,10 @@ public static class Parsers
 
     private static void ReadVerification(byte[] input)
     {
+        Check(
+            ProxyService.Hosting.ClientLines.Parse(Encoding.UTF8.GetString(input)) is null or { Connections: >= 0 },
+            "Counts are not negative."
+        );
         if (VerificationOutput.Read(Encoding.UTF8.GetString(input), "10.0.0.1", "final", default) is not { } record)
             return;
         string[] texts = [record.Method, .. record.Differences, .. record.Repaired, .. record.NotCompared];

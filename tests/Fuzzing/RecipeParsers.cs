@@ -52,6 +52,8 @@ internal static class RecipeParsers
         if (RuleText.Includes(anchored).Concat(ArchiverFacts.Paths(text)).Any(path => path[0] != '/'))
             throw new InvalidOperationException("A path is not absolute.");
         _ = RuleText.Normalize(RuleText.UseLoopback(RuleText.AdmitOwnClients(anchored, [1, 2])).Split('\n')).Count();
+        _ = (Recipes.Postgresql.Pooling.PoolerConsole.Parse(text), PoolerImport.PasswordIn(text, "admin"));
+        _ = new Recipes.Postgresql.Pooling.PoolerAccess(new([], [], []), text).Users("unknown");
         string own = ServerLock.WithLines(text + "\n", "");
         if (ServerLock.WithLines(ServerLock.WithLines(own, $"a = 1 {ServerLock.Tag}\n"), "") != own)
             throw new InvalidOperationException("An export would not restore postgresql.conf.");

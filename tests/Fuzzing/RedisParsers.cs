@@ -19,6 +19,7 @@ internal static class RedisParsers
         if (Words.Unquote(Words.Quote(raw)) != raw)
             throw new InvalidOperationException("A value is not read as it was written.");
         _ = new Info(raw).CopyMilliseconds;
+        _ = Client.Lines(Recipes.Redis.Phases.ClientList.Parse(raw)).Count();
         string plain = ConfigEdits.Append(ConfigEdits.WithGuard(raw, isOn: false));
         if (ConfigEdits.WithGuard(ConfigEdits.WithGuard(raw, isOn: true), isOn: false) != plain)
             throw new InvalidOperationException("The guard has changed other lines.");

@@ -1,4 +1,4 @@
 #!/bin/bash
-# Sends PAUSE or RESUME to the PgBouncer instances in PGBOUNCER_HOST, if any.
-[[ ${PGBOUNCER_HOST:-} ]] || exit 0
+# Sends PAUSE or RESUME to the recipe's own PgBouncer and to those in PGBOUNCER_HOST, if any.
+[[ ${PGBOUNCER_HOST:-} || -e /run/vm/pooler/pgbouncer.ini ]] || exit 0
 . "${0%/*}/run.sh" pooler "$@"

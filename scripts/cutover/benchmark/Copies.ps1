@@ -8,7 +8,7 @@ function Measure-PostgresqlCopy {
     $null = Set-AppSetting @on -Name POSTGRES_INITDB_ARGS -Value '--data-checksums'
     Start-CutoverService -Demo $Demo -Release (New-CutoverRelease -Demo $Demo -Version '1.0') -Megabytes 1
     $parameters = Initialize-CutoverRelease -Demo $Demo -Version '2.0'
-    $parameters.Environment.Remove('PGBOUNCER_HOST')
+    $parameters.Environment.Remove('POOLER_PORT')
     $newer = New-AppRelease @parameters
     $programs = '1.0', '2.0' | ForEach-Object { Get-DemoProgram -Demo $Demo -Version $_ }
     $peer = "PGPASSWORD=$($Demo.Driver.Password)", (Join-Path $PSScriptRoot '../postgresql/time-pg-upgrade.sh')

@@ -4,32 +4,33 @@ function Initialize-PostgresqlNode {
     param([pscustomobject] $Demo)
     # The punctuation exercises the recipe's quoting.
     $Demo.Driver.Password = "it's \ `$$([guid]::NewGuid())"
-    $secret = [Net.NetworkCredential]::new('', $Demo.Driver.Password).SecurePassword
     # After an import, the hooks log in to the server by its local rules.
-    if ($Demo.Driver['Imports']) { return Set-AppSetting postgresql PGBOUNCER_PASSWORD -Secret $secret -Node $Demo.VmNodes }
-    foreach ($application in 'postgresql', 'pgbouncer') {
-        Set-AppSetting $application POSTGRES_PASSWORD -Secret $secret -Node $Demo.VmNodes
-    }
+    if ($Demo.Driver['Imports']) { return }
+    $secret = [Net.NetworkCredential]::new('', $Demo.Driver.Password).SecurePassword
+    Set-AppSetting postgresql POSTGRES_PASSWORD -Secret $secret -Node $Demo.VmNodes
 }
 
 function Get-PostgresqlRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     Add-Content -Path (Join-Path $Tree 'postgresql.conf') -Value "cluster_name = 'release $Version'"
-    $environment = @{ POSTGRES_BIN = Get-DemoProgram -Demo $Demo -Version $Version; PGBOUNCER_HOST = '127.0.0.1' }
+    $environment = @{ POSTGRES_BIN = Get-DemoProgram -Demo $Demo -Version $Version }
+    # An import finds the host's own PgBouncer.
+    if (-not $Demo.Driver['Imports']) { $environment.POOLER_PORT = '6432' }
     @{ Recipe = 'postgresql'; Environment = $environment }
 }
 
-# PgBouncer is an application of its own, so that the node restarts it after a power cut.
 function Initialize-PostgresqlService {
     param([pscustomobject] $Demo)
-    $tree = Join-Path $Demo.Folder 'pgbouncer'
-    Copy-Item -Path (Join-Path $PSScriptRoot 'pgbouncer') -Destination $tree -Recurse
-    $release = @{ Start = 'start.sh'; User = 'postgres'; Port = 'tcp/6432'; HostPort = 'tcp/5432'; SigningKey = $Demo.SigningKey }
-    New-AppRelease $tree -Application pgbouncer -Version 1.0 @release | Publish-AppVersion -Node $Demo.VmNodes
-    foreach ($upgrade in $Demo.VmNodes | Wait-AppUpgrade pgbouncer 1.0 -TimeoutSeconds $Demo.TimeoutSeconds) {
-        if ("$($upgrade.State)" -ne 'Succeeded') { throw "PgBouncer did not start on $($upgrade.Node): $($upgrade.Reason)" }
-    }
     Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres'
+}
+
+# The recipe's PgBouncer learns of a new role or password within a second.
+function Wait-PostgresqlPooler {
+    param([pscustomobject] $Demo, [string] $Secret)
+    $lists = @($Demo.Hosts.Folder -replace '$', '/run/vmproxy/poolers/postgresql/users' | Where-Object { Test-Path $_ })
+    Wait-Condition -Demo $Demo -What 'PgBouncer knows the role shop' -Condition {
+        -not $lists.Where({ -not (Get-Content -Raw $_).Contains("`"shop`" `"$Secret") })
+    }
 }
 
 function Get-PostgresqlEndpoint {
@@ -57,11 +58,11 @@ function New-QuickScramSecret {
 function Set-PostgresqlData {
     param([pscustomobject] $Demo, [int] $Megabytes)
     # Logins would take up to a third of a test's CPU time.
-    if ($Demo.Driver['Crashes'] -or $Demo.Driver['QuickLogins']) {
-        Invoke-PostgresqlScript -Demo $Demo -Name 'passwords.sql' -Variable "secret=$(New-QuickScramSecret -Demo $Demo)"
-    }
+    $secret = $Demo.Driver['Crashes'] -or $Demo.Driver['QuickLogins'] ? (New-QuickScramSecret -Demo $Demo) : ''
+    if ($secret) { Invoke-PostgresqlScript -Demo $Demo -Name 'passwords.sql' -Variable "secret=$secret" }
     Invoke-PostgresqlScript -Demo $Demo -Name 'grow.sql' -Variable "megabytes=$Megabytes"
     $Demo.Driver.Digest = "$(Invoke-PostgresqlScript -Demo $Demo -Name 'digest.sql')"
+    Wait-PostgresqlPooler -Demo $Demo -Secret $secret
 }
 
 function Assert-PostgresqlData {

@@ -5,7 +5,7 @@ function Start-PostgresqlHost {
     $major = Get-DebianPostgresqlVersion
     $null = Invoke-HostScript -Node $Demo.Hosts -Path (Join-Path $PSScriptRoot 'start-host.sh') -Variable @{
         MAJOR = $major; PASSWORD = $Demo.Driver.Password; NEWER = Get-DemoProgram -Demo $Demo -Version 2.0
-        POOLER_CONFIG = Get-Content (Join-Path $PSScriptRoot 'pgbouncer/pgbouncer.ini') -Raw
+        POOLER_CONFIG = Get-Content (Join-Path $PSScriptRoot 'pgbouncer.ini') -Raw
     }
     Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres'
     "postgresql@$major-main"
@@ -26,7 +26,7 @@ function Get-PostgresqlInode {
     Invoke-PostgresqlScript -Demo $Demo -Name 'inodes.sql'
 }
 
-# The recipe pauses PgBouncer only in a switch. A handover would close its connections, and could fail a request on one.
+# An import or export does not pause PgBouncer. It would close its connections, and could fail a request on one.
 function Invoke-PostgresqlHandover {
     param([pscustomobject] $Demo, [scriptblock] $Command)
     $send = {

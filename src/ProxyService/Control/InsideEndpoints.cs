@@ -17,13 +17,14 @@ internal sealed class InsideEndpoints(IGuestHost guests, ShadowTable shadows, Se
 
     private async Task LogAsync(HttpContext http)
     {
-        ReleaseKey key = Requests.Key(http);
+        string name = (string)http.Request.RouteValues["application"]!;
+        ReleaseKey key = Requests.Key(PoolerName.ApplicationOf(name), (string?)http.Request.RouteValues["version"]);
         long? lines = null;
         if (Requests.Query(http, "tail") is { } tail)
             lines = long.TryParse(tail, NumberStyles.None, CultureInfo.InvariantCulture, out long number)
                 ? number
                 : throw Requests.Invalid($"tail: '{tail}' is not a number of lines.");
-        string path = guests.LogPath(shadows.GuestOf(key));
+        string path = guests.LogPath(PoolerName.IsPooler(name) ? key with { Application = name } : shadows.GuestOf(key));
         if (!File.Exists(path))
             throw new RefusalException(
                 ProblemCode.NotFound,

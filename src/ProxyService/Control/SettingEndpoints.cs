@@ -1,11 +1,19 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Poolers;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/settings</c>: the settings and secrets of applications.</summary>
-internal sealed class SettingEndpoints(SettingStore settings, WorkingSettings working, IGuestHost guests) : Endpoints
+internal sealed class SettingEndpoints(
+    SettingStore settings,
+    WorkingSettings working,
+    IGuestHost guests,
+    ReleaseStore releases,
+    PoolerKeeper poolers
+) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
@@ -23,7 +31,11 @@ internal sealed class SettingEndpoints(SettingStore settings, WorkingSettings wo
     {
         ILookup<(string, string), Version> pending = guests
             .All.OrderBy(guest => guest.Version)
-            .SelectMany(working.PendingIn, (guest, name) => (Guest: guest, Name: name))
+            .SelectMany(
+                guest =>
+                    PoolerPlan.OfServer(releases.Find(new(guest.Application, guest.Version))?.Manifest, working.PendingIn(guest)),
+                (guest, name) => (Guest: guest, Name: name)
+            )
             .ToLookup(found => (found.Guest.Application, found.Name), found => found.Guest.Version);
         return
         [
@@ -38,8 +50,13 @@ internal sealed class SettingEndpoints(SettingStore settings, WorkingSettings wo
         ];
     }
 
-    private async Task SetAsync(HttpContext http) =>
-        settings.Set(Requests.Application(http), Name(http), await Requests.ReadAsync(http, Json.SetSettingRequest));
+    private async Task SetAsync(HttpContext http)
+    {
+        string application = Requests.Application(http);
+        SetSettingRequest request = await Requests.ReadAsync(http, Json.SetSettingRequest);
+        poolers.Check(application, Name(http), request.Value);
+        settings.Set(application, Name(http), request);
+    }
 
     private void Remove(HttpContext http) =>
         settings.Remove(Requests.Application(http), Name(http), Requests.Query(http, "noRollback") == "true");

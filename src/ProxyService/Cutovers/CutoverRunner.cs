@@ -50,6 +50,17 @@ internal sealed class CutoverRunner(
                 .. plan.Notes,
                 .. reports.Select(report => report.Note).OfType<string>().Distinct().Select(PrintableText.Of),
             ],
+            Clients =
+            [
+                .. from pair in reports.Zip(cutover.Members)
+                from client in pair.First.Clients
+                select client with
+                {
+                    Member = pair.Second,
+                    Address = PrintableText.Of(client.Address),
+                    Name = client.Name is null ? null : PrintableText.Of(client.Name),
+                },
+            ],
             Warnings =
             [
                 .. from pair in reports.Zip(cutover.Members)
@@ -160,10 +171,10 @@ internal sealed class CutoverRunner(
         try
         {
             if (member == self.Value)
-                return await checks.RunAsync(application, cutover, deadline.Token);
+                return await checks.PlanAsync(application, cutover, deadline.Token);
             await using var connection = new TrafficConnection(member, application, connect);
             TrafficMessage response = await connection.SendAsync(new TrafficMessage(Cutover: cutover), deadline.Token);
-            return new CheckReport(response.Note, response.Warnings ?? []);
+            return new CheckReport(response.Note, response.Warnings ?? []) { Clients = response.Clients ?? [] };
         }
         catch (RefusalException error)
         {

@@ -87,9 +87,18 @@ internal sealed class TrafficService(
             foreach (ReleaseKey key in versions.View.Running)
             {
                 if (followers.HasHook(key) && _followed.Add(key))
-                    Run(key.Application, token => following.RunAsync(key, token));
+                    Run(key.Application, token => FollowAsync(key, token));
             }
         }
+    }
+
+    private async Task FollowAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        await following.RunAsync(key, cancellation);
+        lock (_watched)
+            _followed.Remove(key);
+        // The version may have been published again.
+        Follow();
     }
 
     private void Run(string application, Func<CancellationToken, Task> work) =>

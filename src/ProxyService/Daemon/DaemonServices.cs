@@ -165,6 +165,8 @@ internal static class DaemonServices
         services.AddHostedService<ShadowWatch>();
         services.AddHostedService<TrafficService>();
         services.AddHostedService<Resumption>();
+        services.AddSingleton<Poolers.PoolerKeeper>();
+        services.AddHostedService(provider => provider.GetRequiredService<Poolers.PoolerKeeper>());
         services.AddHostedService<RolloutService>();
         // Begins migrations, so it stops before they are paused.
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<ReadAgreement>(provider, parts.Network.KnownAs));

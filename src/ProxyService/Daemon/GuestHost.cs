@@ -28,7 +28,7 @@ internal sealed class GuestHost : IGuestHost
         (_guests, _settings, _grants) = (guests, settings, grants);
         guests.Failed += guest =>
         {
-            if (guest.Spec.Shadow is null)
+            if (IsVersion(guest))
                 Ended?.Invoke(new ReleaseKey(guest.Application, guest.Version), guest.Reason ?? "it exited.");
         };
         guests.WorkerCrashed += (guest, status) =>
@@ -46,8 +46,14 @@ internal sealed class GuestHost : IGuestHost
     public event Action? Changed;
 
     /// <inheritdoc/>
-    public IReadOnlyList<GuestInfo> All =>
-        [.. _guests.Guests.Where(guest => guest.Spec.Shadow is null).Select(guest => guest.ToInfo())];
+    public IReadOnlyList<GuestInfo> All => [.. _guests.Guests.Where(IsVersion).Select(guest => guest.ToInfo())];
+
+    /// <inheritdoc/>
+    public IReadOnlyList<GuestInfo> Poolers =>
+        [.. _guests.Guests.Where(guest => PoolerName.IsPooler(guest.Application)).Select(guest => guest.ToInfo())];
+
+    /// <inheritdoc/>
+    public void ForgetPooler(string name) => _guests.ForgetPooler(name);
 
     /// <inheritdoc/>
     public IReadOnlyList<GuestInfo> Shadows =>
@@ -151,6 +157,8 @@ internal sealed class GuestHost : IGuestHost
     /// <inheritdoc/>
     public Task RemoveStateAsync(ReleaseKey key, CancellationToken cancellation) =>
         Task.Run(() => _guests.DeleteState(key.Application, key.Version), cancellation);
+
+    private static bool IsVersion(Guest guest) => guest.Spec.Shadow is null && !PoolerName.IsPooler(guest.Application);
 
     private Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation) =>
         ExplainAsync(() =>

@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -16,6 +17,7 @@ internal sealed class RestartSteps(
     VersionTable versions,
     WorkingSettings settings,
     RestartDrain drain,
+    PoolerPause pooler,
     RestartWatch watch
 ) : IHandoverSteps
 {
@@ -36,14 +38,18 @@ internal sealed class RestartSteps(
     /// <inheritdoc/>
     public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
     {
-        await guest.EnterAsync(record, HandoverStage.Held, cancellation);
+        await HoldAsync(record, cancellation);
         _sample = await watch.BeginAsync(record, cancellation);
         await guest.ReplaceAsync(record, cancellation);
     }
 
     /// <inheritdoc/>
-    public Task ReleaseAsync(HandoverRecord record, CancellationToken cancellation) =>
-        guest.EnterAsync(record, HandoverStage.Open, cancellation);
+    public async Task ReleaseAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        await guest.EnterAsync(record, HandoverStage.Open, cancellation);
+        if (await pooler.TryRunAsync(record.Key, "resume", cancellation) is { } failure)
+            table.Warn(record.Key.Application, $"The pooler may still be paused. {failure}");
+    }
 
     /// <summary>Watches the new guest's health.</summary>
     public async Task FinishAsync(HandoverRecord record, CancellationToken cancellation)
@@ -67,8 +73,16 @@ internal sealed class RestartSteps(
             && traffic.Active == key.Version
         )
             await drain.RunAsync(record, HandoverGuest.RequestGrace, cancellation);
-        await guest.EnterAsync(record, HandoverStage.Held, cancellation);
+        await HoldAsync(record, cancellation);
         await guest.RestoreAsync(record, cancellation);
         await ReleaseAsync(record, cancellation);
+    }
+
+    // A restart may be the remedy for a server whose transactions do not end, so it goes on after a failure.
+    private async Task HoldAsync(HandoverRecord record, CancellationToken cancellation)
+    {
+        if (await pooler.TryRunAsync(record.Key, "pause", cancellation) is { } failure)
+            table.Warn(record.Key.Application, $"The pooler's open transactions may fail. {failure}");
+        await guest.EnterAsync(record, HandoverStage.Held, cancellation);
     }
 }

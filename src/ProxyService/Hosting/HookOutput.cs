@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Guests.Agent;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Files;
@@ -27,7 +28,10 @@ internal static partial class HookOutput
             warnings.Length <= MaximalWarnings
                 ? warnings
                 : [.. warnings[..MaximalWarnings], $"{warnings.Length - MaximalWarnings} more warnings are not shown."]
-        );
+        )
+        {
+            Clients = [.. result.Output.Split('\n').Select(ClientLines.Parse).OfType<PlannedClients>()],
+        };
     }
 
     /// <summary>Why a hook failed: its timeout, the cause in its stack trace, or its last line, shortened.</summary>
@@ -51,7 +55,7 @@ internal static partial class HookOutput
         [
             .. result
                 .Output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-                .Where(line => OutputTail.ParseProgress(line) is null),
+                .Where(line => OutputTail.ParseProgress(line) is null && ClientLines.Parse(line) is null),
         ];
 
     private static bool IsWarning(string line) => line.StartsWith(WarningPrefix, StringComparison.Ordinal);
@@ -68,6 +72,9 @@ internal static partial class HookOutput
 /// <param name="Warnings">The lines that it marked as warnings.</param>
 internal sealed record CheckReport(string? Note, IReadOnlyList<string> Warnings)
 {
+    /// <summary>The source's open connections.</summary>
+    public IReadOnlyList<PlannedClients> Clients { get; init; } = [];
+
     /// <summary>The report where no hook ran.</summary>
     public static CheckReport None { get; } = new(null, []);
 }

@@ -17,12 +17,19 @@ internal interface IGuestHost
     /// <summary>A guest came, went, or changed its state.</summary>
     event Action? Changed;
 
-    /// <summary>Every guest at this moment, except shadows.</summary>
+    /// <summary>Every guest at this moment, except shadows and poolers.</summary>
     IReadOnlyList<GuestInfo> All { get; }
 
     /// <summary>The guests of shadows. Their keys, also in the other methods, have the
     /// <see cref="Contracts.Shadows.ShadowName"/>. They do not raise <see cref="Ended"/>.</summary>
     IReadOnlyList<GuestInfo> Shadows { get; }
+
+    /// <summary>The guests of poolers. Their keys have the <see cref="PoolerName"/>. They do not raise
+    /// <see cref="Ended"/>.</summary>
+    IReadOnlyList<GuestInfo> Poolers => [];
+
+    /// <summary>Deletes the files of a pooler that has no guest.</summary>
+    void ForgetPooler(string name) { }
 
     /// <summary>The version that a guest was booted to migrate from; null where there was none, or there is no guest.</summary>
     Version? PredecessorOf(ReleaseKey key);

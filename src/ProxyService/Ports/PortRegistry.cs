@@ -62,7 +62,10 @@ internal sealed class PortRegistry
         bool takesFromHost = false
     )
     {
-        if (ReleaseRules.Application(application) is { } wrong)
+        if (
+            ReleaseRules.Application(source == PortSource.Operator ? application : PoolerName.ApplicationOf(application)) is
+            { } wrong
+        )
             throw new RefusalException(ProblemCode.InvalidRequest, wrong);
         foreach (ManagedPort port in ports)
             CheckRules(port);

@@ -4,6 +4,7 @@ using VersionManager.Contracts.Health;
 using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
@@ -71,7 +72,11 @@ internal sealed class VersionReport(
             Label = release?.Manifest.Label,
             Image = release?.Manifest.Image,
             Health = checks?.State,
-            PendingSettings = guests.All.Of(key) is { } guest && settings.PendingIn(guest) is [_, ..] names ? names : null,
+            PendingSettings =
+                guests.All.Of(key) is { } guest
+                && PoolerPlan.OfServer(release?.Manifest, settings.PendingIn(guest)) is [_, ..] names
+                    ? names
+                    : null,
             HasServed = release?.HasServed == true,
             StatePath = data.StorageOf(key).Folders is [_, ..] folders ? [.. folders.Select(folder => folder.Path)] : null,
             IsRollbackTarget = IsRollbackTarget(key, view),

@@ -47,6 +47,8 @@ internal sealed class RouteTableBuilder(
                 LoopbackClients = releases.Find(key)?.Manifest.LoopbackClients == true,
             },
         ];
+        GuestInfo[] poolers = [.. guests.Poolers.Where(guest => guest.State != GuestState.Failed)];
+        routed = [.. routed, .. poolers.Select(PoolerRoutes.GuestOf)];
         // Tombstones are announced even where no version of the application runs any more.
         IEnumerable<string> names = routed
             .Select(guest => guest.Application)
@@ -57,7 +59,11 @@ internal sealed class RouteTableBuilder(
         ShadowRoutes[] shadows = ShadowRoutes.Of(shadowTable.All, guests.Shadows, releases, key => AddressOf(traffic, key));
         return new RouteTable(
             [
-                .. names.Select(name => ApplicationOf(name, traffic.View, traffic.PlanOf(name))),
+                .. names.Select(name =>
+                    PoolerName.IsPooler(name)
+                        ? PoolerRoutes.ApplicationOf(name, poolers)
+                        : ApplicationOf(name, traffic.View, traffic.PlanOf(name))
+                ),
                 .. shadows.Select(shadow => shadow.Application),
             ],
             [.. routed, .. shadows.Select(shadow => shadow.Guest)],

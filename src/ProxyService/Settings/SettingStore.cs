@@ -27,6 +27,9 @@ internal sealed class SettingStore : IGuestSettings
     /// <summary>Raised with the application's name before an operator's change.</summary>
     public event Action<string>? Changing;
 
+    /// <summary>Raised after every change, possibly with a lock held.</summary>
+    public event Action? Changed;
+
     /// <summary>All settings, without the values of secrets.</summary>
     public IReadOnlyList<SettingInfo> All =>
         [
@@ -157,6 +160,7 @@ internal sealed class SettingStore : IGuestSettings
             SettingsState next = With(application, settings, history);
             _file.SaveSoon(next);
             _current = new Snapshot(next);
+            Changed?.Invoke();
         }
     }
 
@@ -200,6 +204,7 @@ internal sealed class SettingStore : IGuestSettings
     {
         _file.Save(next);
         _current = new Snapshot(next);
+        Changed?.Invoke();
     }
 
     private static void Reject(string? fault)

@@ -22,7 +22,7 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
     // For each application that was asked for without a version, all versions that the responding nodes know.
     private readonly ConcurrentDictionary<string, ConcurrentBag<AppVersionInfo>> _known = new();
 
-    /// <summary>The application's name.</summary>
+    /// <summary>The application's name, or <c>NAME.pooler</c> for its connection pooler.</summary>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipelineByPropertyName = true)]
     [ArgumentCompleter(typeof(ApplicationCompleter))]
     [ValidateNotNullOrEmpty]
@@ -75,10 +75,11 @@ public sealed class GetVmLogCommand : NodeQueryCmdlet
         CancellationToken cancellation
     )
     {
+        string owner = PoolerName.ApplicationOf(application);
         IEnumerable<Version> known =
             versions
-            ?? (await ListAsync(target, application, cancellation).ConfigureAwait(false))
-                .Where(version => version.Application == application && (!Follow || IsAlive(version.State)))
+            ?? (await ListAsync(target, owner, cancellation).ConfigureAwait(false))
+                .Where(version => version.Application == owner && (!Follow || IsAlive(version.State)))
                 .Select(version => version.Version);
         if (!Follow)
         {

@@ -56,6 +56,9 @@ public sealed record SwitchPlan(
     /// <summary>The warnings of the members' check hooks; null from older daemons.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>The source's open connections; null from older daemons.</summary>
+    public IReadOnlyList<PlannedClients>? Clients { get; init; }
+
     /// <summary>Whether the members switch together.</summary>
     public bool IsClustered { get; init; }
 

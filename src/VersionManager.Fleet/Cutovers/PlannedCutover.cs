@@ -96,6 +96,17 @@ internal sealed record PlannedCutover(
         yield return LossWarning;
         foreach (string note in plan.Notes)
             yield return note;
+        foreach (
+            IGrouping<bool, PlannedClients> kind in (plan.Clients ?? [])
+                .GroupBy(client => client.IsPooled)
+                .OrderBy(kind => kind.Key)
+        )
+        {
+            yield return kind.Key ? "Connections that a pooler keeps open:" : "Connections that will be closed:";
+            foreach (PlannedClients client in kind)
+                yield return $"{client.Connections, 5} from {client.Address}{(client.Name is null ? "" : $" ({client.Name})")}"
+                    + (plan.Members.Count > 1 && client.Member is { } member ? $" to {NameOf(member)}" : "");
+        }
     }
 
     private string Where(SwitchPlan plan) => plan.Members.Count > 1 ? Names(plan.Members) : Coordinator.Name;

@@ -28,6 +28,9 @@ internal static class GuestLayout
     /// <summary>The folder of the file that says which servers resolve names, where that is in the node's <c>/run</c>.</summary>
     public const string Resolver = Folder + "/resolver";
 
+    /// <summary>See <see cref="PoolerFolder"/>.</summary>
+    public const string Pooler = Folder + "/pooler";
+
     /// <summary>The guest's own layers over its root, read-only and for the daemon alone.</summary>
     public const string Layers = Folder + "/private/layers";
 
@@ -36,18 +39,19 @@ internal static class GuestLayout
     {
         GuestOptions options = guest.Folders.Options;
         ReleaseManifest manifest = guest.Spec.Manifest;
+        bool isVersion = guest.Spec.Shadow is null && !PoolerName.IsPooler(guest.Application);
         List<LaunchBind> binds =
         [
             new(options.DaemonPath, Agent, ReadOnly: true),
             // The usual path, where a start script looks for `vmproxy register`.
             new(options.DaemonPath, WellKnown.DaemonPath, ReadOnly: true),
             .. AgentProgram.Needs(manifest),
-            // With the slash, an earlier daemon that has lost its records does not find the release, and so does not adopt a
-            // shadow as the real version.
-            new(guest.Spec.ReleaseTree + (guest.Spec.Shadow is null ? "" : "/"), manifest.Path, ReadOnly: true),
+            // With the slash, a daemon that has lost its records does not adopt a shadow or a pooler as the real version.
+            new(guest.Spec.ReleaseTree + (isVersion ? "" : "/"), manifest.Path, ReadOnly: true),
+            .. PoolerFolder.Binds(guest),
         ];
         // The folder of all versions: so a migration can also read a version that came to the node after this guest.
-        if (guest.Spec.Shadow is null)
+        if (isVersion)
         {
             binds.Add(new LaunchBind(GuestFolders.Versions(options, manifest.Application), Versions, ReadOnly: true));
             binds.AddRange(

@@ -68,6 +68,13 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
     public void Report(Evidence evidence) =>
         Report(new JsonObject { ["verification"] = evidence.ToJson() }, $"Compared {evidence.Method}", null);
 
+    /// <summary>Lists the source's open connections for a plan.</summary>
+    public void Report(IEnumerable<Client> clients)
+    {
+        foreach (string line in Client.Lines(clients))
+            Print(line);
+    }
+
     /// <summary>Returns the exit status. After a failure the last line is its cause, which operators see.</summary>
     public int Run(Func<int> body)
     {

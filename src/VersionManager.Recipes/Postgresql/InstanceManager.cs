@@ -4,6 +4,7 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
+using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 using VersionManager.Recipes.Supervision;
@@ -29,6 +30,7 @@ internal sealed class InstanceManager(Options options)
             ControlSocket.Serve((command, hook, killed) => Handle(supervisor, command, new(new Options(hook)), killed));
             new Thread(Maintain) { IsBackground = true }.Start();
             new Thread(new DatabaseGuard(options).Run) { IsBackground = true }.Start();
+            new Thread(new PoolerSync(options).Run) { IsBackground = true }.Start();
         });
     }
 

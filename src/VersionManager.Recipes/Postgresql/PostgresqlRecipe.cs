@@ -4,6 +4,7 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
+using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql;
@@ -11,8 +12,7 @@ namespace VersionManager.Recipes.Postgresql;
 /// <summary>The commands behind the scripts in module/recipes/postgresql.</summary>
 internal static class PostgresqlRecipe
 {
-    public static HookServer PauseHooks =>
-        new(Run, Activation.Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
+    public static HookServer PauseHooks => new(Run, Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
 
     /// <summary>Returns the exit status.</summary>
     public static int Run(Hook hook, string command, string[] arguments)
@@ -21,6 +21,11 @@ internal static class PostgresqlRecipe
             return HostPhases.Run(hook, arguments, () => new Import(hook), () => new Export(hook));
         if (command == HookServer.Command && arguments is [string marker])
             return PauseHooks.Serve(hook, marker, Console.In);
+        if (command == "pooler-start")
+        {
+            PoolerFiles.Prepare(hook);
+            return 0;
+        }
         var options = new Options(hook);
         var servers = new ServerPair(options);
         if (command == "start")
@@ -33,7 +38,7 @@ internal static class PostgresqlRecipe
             ("stop", _) => () => Lifecycle.Stop(options),
             ("activate", _) => () => Activation.Activate(options),
             ("deactivate", _) => () => Activation.Deactivate(options),
-            ("pooler", _) when arguments is [string verb] => () => Pooler.Control(options, verb),
+            ("pooler", _) when arguments is [string verb] => () => new Pooler(options).Send(verb),
             ("check", _) => new Check(servers).Run,
             ("copy", "precopy") => new Precopy(servers).Run,
             ("copy", "final") => () => FinalCopy.RunHook(servers),
@@ -45,5 +50,12 @@ internal static class PostgresqlRecipe
         };
         action();
         return 0;
+    }
+
+    private static void Prepare(Hook hook)
+    {
+        Activation.Prepare(hook);
+        if (new Cutover(hook).RunsInNewer)
+            new Pooler(new Options(hook)).Prepare();
     }
 }

@@ -61,6 +61,15 @@ Describe 'Switch-AppVersion' -Tag Unit {
         (Get-Switch).maxPauseMilliseconds, (Get-Switch).acceptDataLoss | Should -Be 500, $true
     }
 
+    It 'lists with -WhatIf who will be disconnected, and who will not' {
+        $clients = @{ address = '10.0.0.7'; connections = 1; isPooled = $true },
+        @{ address = '10.0.0.5'; name = 'web'; connections = 12; isPooled = $false }
+        Set-FakeCutover $node -Plan @{ clients = $clients }
+
+        "$((Invoke-InSession { Switch-AppVersion web -Node $args[0] -WhatIf } -ArgumentList $node.name).Lines)" |
+            Should -Match 'will be closed:\s+12 from 10.0.0.5 \(web\)\s+Connections that a pooler keeps open:\s+1 from 10.0.0.7'
+    }
+
     It 'shows the phase and the lag' {
         Set-FakeCutover $node -After $copying, $committed
         $result = Invoke-InSession { param($name) Switch-AppVersion web -Node $name } -ArgumentList $node.name

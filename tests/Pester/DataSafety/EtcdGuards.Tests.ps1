@@ -27,12 +27,6 @@ Describe 'The guards of the etcd recipe' -Tag DataSafety {
                 -Environment $Environment @With
         }
 
-        function Get-SwitchWarning {
-            param([version] $Version)
-            $null = Switch-AppVersion etcd $Version -Node $demo.VmNodes -WhatIf -ErrorAction Stop -WarningVariable warnings
-            "$warnings"
-        }
-
         $files = (New-Item "$($demo.Folder)/files" -ItemType Directory).FullName
         $key = [Security.Cryptography.RSA]::Create(2048)
         Set-Content "$files/jwt.key" $key.ExportRSAPrivateKeyPem()
@@ -98,15 +92,18 @@ Describe 'The guards of the etcd recipe' -Tag DataSafety {
         $stated = @{ ETCD_HOST_WHITELIST = '*'; ETCD_BCRYPT_COST = '4'; ETCD_UNSAFE_NO_FSYNC = 'true' } + $cors
         Publish-StandbyRelease -Demo $demo -Release (New-EtcdRelease 3.0 ($stated + $jwt + @{ ETCD_PRIVATE = 'not-a-flag' }))
 
-        $warnings = Get-SwitchWarning 3.0
+        $client = [Net.Sockets.TcpClient]::new($demo.Hosts[0].Address, 2379)
+        $plan = Get-SwitchPlan etcd 3.0 $demo.VmNodes
+        $client.Dispose()
+        $plan | Should -Match 'will be closed:\s+1 from 10\.77\.\d+\.254'
         Switch-Etcd 3.0
 
         { Switch-Etcd 1.0 } | Should -Throw '*would weaken access*ETCD_CORS*'
         Assert-EtcdValue key value
-        $warnings | Should -BeLike "*--max-txn-ops is '512' in version 1.0 and '128' in version 3.0*"
-        $warnings | Should -BeLike "*--unsafe-no-fsync is 'false' in version 1.0 and 'true'*"
-        $warnings | Should -BeLike '*way back will be refused*--cors*'
-        $warnings | Should -Not -BeLike '*not-a-flag*'
+        $plan | Should -BeLike "*--max-txn-ops is '512' in version 1.0 and '128' in version 3.0*"
+        $plan | Should -BeLike "*--unsafe-no-fsync is 'false' in version 1.0 and 'true'*"
+        $plan | Should -BeLike '*way back will be refused*--cors*'
+        $plan | Should -Not -BeLike '*not-a-flag*'
     }
 
     Context 'in a rehearsal' {

@@ -66,8 +66,10 @@ Describe 'The mysql recipe and its verifier on one node' -Tag DataSafety -Skip:$
         Publish-StandbyRelease -Demo $demo -Release $release
     }
 
-    It 'warns before the upgrade of a view that would stop a full rollback' {
-        "$(Switch-AppVersion @on -Version 2.0 -WhatIf 3>&1 6>$null)" | Should -BeLike '*rollback*app.broken, app.orphan. Drop*'
+    It 'lists the open connections, and warns of a view that would stop a full rollback' {
+        $plan = Get-SwitchPlan mysql 2.0 $demo.VmNodes
+        $plan | Should -BeLike '*rollback*app.broken, app.orphan. Drop*'
+        $plan | Should -Match 'will be closed:\s+\d from 10\.77\.\d+\.254 \(\w+, user \w+\)'
     }
 
     It 'refuses before the upgrade <Name>' -ForEach @(

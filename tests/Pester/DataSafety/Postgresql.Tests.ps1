@@ -221,7 +221,6 @@ Describe 'The postgresql recipe' -Tag DataSafety {
             Invoke-Sql "ALTER ROLE postgres PASSWORD 'changed'"
             $previous, $demo.Driver.Password = $demo.Driver.Password, 'changed'
             Set-AppSetting postgresql POSTGRES_PASSWORD 'changed' -Node $demo.VmNodes
-            Set-AppSetting postgresql PGBOUNCER_PASSWORD $previous -Node $demo.VmNodes
             { Switch-Postgresql 1.0 } | Should -Throw '*Cannot connect to version 1.0*POSTGRES_PREVIOUS_PASSWORD*'
             Set-AppSetting postgresql POSTGRES_PREVIOUS_PASSWORD $previous -Node $demo.VmNodes
             Switch-Postgresql 1.0

@@ -12,8 +12,13 @@ Describe 'The postgresql recipe after a release without it' -Tag DataSafety {
             -State '/srv/database' -Environment @{ POSTGRES_BIN = $programs } -SigningKey $demo.SigningKey `
             -HealthHook "$programs/pg_isready", '--host=/tmp'
         Start-CutoverService -Demo $demo -Release $older -Megabytes 1
+        $pooler = (New-Item -ItemType Directory (Join-Path $demo.Folder 'pooler')).FullName
+        Copy-Item "$PSScriptRoot/../Recipes/postgresql/own-pooler.sh", "$root/scripts/cutover/postgresql/pgbouncer.ini" $pooler
+        $null = Set-AppSetting pgbouncer POSTGRES_PASSWORD $demo.Driver.Password -Node $demo.VmNodes
+        $null = New-AppRelease $pooler pgbouncer 1.0 -Start 'own-pooler.sh' -User postgres -Port tcp/6432 -HostPort tcp/5432 `
+            -SigningKey $demo.SigningKey | Publish-AppVersion -Node $demo.VmNodes | Wait-AppUpgrade -TimeoutSec 120
         $newer = Initialize-CutoverRelease -Demo $demo -Version 2.0
-        $newer.Environment.Remove('POSTGRES_BIN')
+        $newer.Environment = @{ PGBOUNCER_HOST = '127.0.0.1' }
         Publish-StandbyRelease -Demo $demo -Release (New-AppRelease @newer)
 
         function Restart-Node {
@@ -67,6 +72,17 @@ Describe 'The postgresql recipe after a release without it' -Tag DataSafety {
         Invoke-UnderPgbench { Switch-Postgresql 2.0 }
 
         Assert-PostgresqlData -Demo $demo
+    }
+
+    It 'resumes the pooler after a restart that ran no resume hook' {
+        Invoke-UnderPgbench {
+            $crash = 'recipe/pooler.sh PAUSE && kill -QUIT $(head -1 $VM_STATE/data/postmaster.pid)'
+            Invoke-VmGuest postgresql 2.0 -Node $demo.VmNodes -Command sh, -c, $crash -ErrorAction Stop
+            Wait-Condition -Demo $demo -What 'the pooler responds' -Condition {
+                try { Invoke-PostgresqlClient -Demo $demo -Program psql -ArgumentList 'port=6432', '-Atc', 'SELECT 1' }
+                catch { $false }
+            }
+        }
     }
 
     It 'keeps the copy through a power cut' {

@@ -29,6 +29,15 @@ Describe 'A switch of Redis' -Tag DataSafety {
 
     It 'has a target that takes no writes' { Assert-ReadOnly $app 2.0 }
 
+    It 'names the open connections in its plan' {
+        $client = [Net.Sockets.TcpClient]::new($script:Machine.Address, $app.Port)
+        try {
+            $client.GetStream().Write([Text.Encoding]::ASCII.GetBytes("CLIENT SETNAME billing`r`n"))
+            Get-SwitchPlan $app.Name 2.0 $script:Node | Should -Match 'will be closed:\s+1 from 10\.77\.\d+\.254 \(billing\)'
+        }
+        finally { $client.Dispose() }
+    }
+
     It 'lists the differences, and carries those that the new release does not ask for' {
         $warnings = Get-SwitchWarning $app 2.0
         Restart-Cache $app 2.0

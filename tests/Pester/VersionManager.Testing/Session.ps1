@@ -61,6 +61,14 @@ function Invoke-InSession {
     (Start-InSession $Script -ArgumentList $ArgumentList -Answer $Answer).Result()
 }
 
+# What Switch-AppVersion -WhatIf prints.
+function Get-SwitchPlan {
+    param([string] $Application, [version] $Version, [object[]] $Node)
+    $run = Invoke-InSession { param($Plan) Switch-AppVersion @Plan -WhatIf } -ArgumentList ([hashtable]$PSBoundParameters)
+    if ($run.Errors) { throw $run.Errors[0] }
+    $run.Lines + $run.Warnings -join "`n"
+}
+
 # The host's line for an action of a cmdlet with -WhatIf.
 function New-WhatIfLine {
     param([Parameter(Mandatory)] [string] $Operation, [Parameter(Mandatory)] [string] $Target)

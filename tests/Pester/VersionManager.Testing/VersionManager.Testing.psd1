@@ -18,6 +18,7 @@
         'Get-NodeState'
         'Expand-ReleasedRecipe'
         'Get-RepositoryScript'
+        'Get-SwitchPlan'
         'Get-TakenPort'
         'Get-TestFleet'
         'Import-TestedModule'

@@ -101,6 +101,31 @@ public sealed class CutoverTests
         Assert.StartsWith("Version 2.0 does not have tcp/7000", warning, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(
+        "copies all\nclient: 10.0.0.7 1 pooled\nclient: local 2 direct my \u001bapp",
+        "local my \\x1bapp 2 False",
+        "10.0.0.7  1 True"
+    )]
+    [InlineData("copies all", "10.0.0.9  3 False")]
+    public async Task Plan_ListsTheHooksClients_OrElseTheKernels(string output, params string[] expected)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        node.Guests.Hook = (_, _) => new CommandResult(0, output);
+        node.DataPath.Native =
+        [
+            new("db", One.Version, IPAddress.Parse("10.0.0.9"), 3),
+            new("db", One.Version, IPAddress.Loopback, 0),
+        ];
+
+        (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+
+        SwitchPlan plan = JsonSerializer.Deserialize(body, ContractsJson.Default.SwitchPlan)!;
+        Assert.Equal(expected, plan.Clients!.Select(c => $"{c.Address} {c.Name} {c.Connections} {c.IsPooled}"));
+        Assert.Equal(["copies all"], plan.Notes);
+    }
+
     [Fact]
     public async Task Plan_RunsOnlyTheCheck_AndReturnsItsNote()
     {

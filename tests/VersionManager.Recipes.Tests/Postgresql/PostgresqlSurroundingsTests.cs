@@ -65,15 +65,6 @@ public sealed class PostgresqlSurroundingsTests
     public void HostClient_OlderThanTheTarget_Warns(string version, string ids) =>
         Expect(ids, BackupCheck.Decide(new(version, 18, "/opt/bin", "/run/postgresql", 5432)));
 
-    [Theory]
-    [InlineData("session", 1, "SessionPools")]
-    [InlineData("session", 1, "SessionPools", "shop")]
-    [InlineData("session", 1, "", "site")]
-    [InlineData("session", 0, "")]
-    [InlineData("transaction", 1, "")]
-    public void Pooler_SessionPoolInUse_IsRefused(string mode, int clients, string ids, params string[] databases) =>
-        Expect(ids, Pooler.Decide("n1", $"database|site\n\ndatabase|shop\ncl_active|{clients}\npool_mode|{mode}", databases));
-
     [Fact]
     public void Setbacks_Message_HasTheCause()
     {

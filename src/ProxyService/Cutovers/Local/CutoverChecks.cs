@@ -3,8 +3,10 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -20,9 +22,18 @@ internal sealed class CutoverChecks(
     FollowHook follow,
     CoordinatorChecks coordinator,
     PredecessorRoutes predecessors,
-    IRoutePublisher routes
+    IRoutePublisher routes,
+    SettingStore settings,
+    ClientSurvey clients
 )
 {
+    /// <summary>Like <see cref="RunAsync"/>, and also lists the open connections.</summary>
+    public async Task<CheckReport> PlanAsync(string application, Cutover cutover, CancellationToken cancellation)
+    {
+        CheckReport report = await RunAsync(application, cutover, cancellation);
+        return report with { Clients = clients.Of(application, cutover, report.Clients) };
+    }
+
     /// <summary>Returns the check hook's note and warnings.</summary>
     /// <exception cref="RefusalException">The copy would not fit on the disk, or the hook failed.</exception>
     public async Task<CheckReport> RunAsync(string application, Cutover cutover, CancellationToken cancellation)
@@ -59,9 +70,10 @@ internal sealed class CutoverChecks(
         CheckReport report = await follow.LendAddressAsync(newer, cutover.Older!, RunHookAsync, cancellation);
         if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)
             return report;
+        string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerPlan.PortVariable}" : "";
         string warning =
             $"Version {cutover.To} does not have {string.Join(", ", lost)}, which closes when {from} is stopped. "
-            + "To keep those clients, make the release again with -Port.";
+            + $"To keep those clients, make the release again with -Port{orPooler}.";
         return report with { Warnings = [.. report.Warnings, warning] };
 
         async Task<CheckReport> RunHookAsync()
@@ -71,6 +83,13 @@ internal sealed class CutoverChecks(
             return await hooks.CheckAsync(newer, cutover, cancellation);
         }
 
-        IEnumerable<string> PortsOf(Version version) => store.Find(new(application, version))?.Manifest.Ports ?? [];
+        IEnumerable<string> PortsOf(Version version) =>
+            [.. store.Find(new(application, version))?.Manifest.Ports ?? [], .. PoolerOf(version)];
+
+        string[] PoolerOf(Version version) =>
+            store.Find(new(application, version)) is { } release
+            && PoolerPlan.PortOf(release.Manifest, settings.EnvironmentOf(application)) is { } port
+                ? [$"tcp/{port}"]
+                : [];
     }
 }

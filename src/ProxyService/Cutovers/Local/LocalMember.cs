@@ -123,7 +123,7 @@ internal sealed class LocalMember(
         switch (phase)
         {
             case CutoverPhase.Check:
-                // The drain watches connections for longer than the check and the pre-copy of a follower take.
+                // A follower's pre-copy is short, so the drain can watch connections meanwhile.
                 if (!cutover.CopyOnly && follow.IsReady(_target))
                     versions.Apply(application, new TrafficEvent.Copied(cutover.Id));
                 await follow.YieldToCutoverAsync(application, cancellation);

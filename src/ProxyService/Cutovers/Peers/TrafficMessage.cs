@@ -22,6 +22,7 @@ namespace VersionManager.ProxyService.Cutovers.Peers;
 /// <param name="Warnings">The warnings of the check hook.</param>
 /// <param name="Fence">From a member that a pending cutover excludes: that its clients are not fenced yet.</param>
 /// <param name="Probe">In place of a phase: the cutover waits, and the receiver is to check its copy.</param>
+/// <param name="Clients">In the response to a dry run: the open connections.</param>
 internal sealed record TrafficMessage(
     int Format = TrafficMessage.CurrentFormat,
     PeerTraffic? Traffic = null,
@@ -33,7 +34,8 @@ internal sealed record TrafficMessage(
     RolloutSummary? Rollout = null,
     IReadOnlyList<string>? Warnings = null,
     OpenFence? Fence = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Probe = false
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Probe = false,
+    IReadOnlyList<PlannedClients>? Clients = null
 )
 {
     /// <summary>The purpose in the connection's header.</summary>

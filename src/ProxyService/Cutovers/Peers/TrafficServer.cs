@@ -92,7 +92,7 @@ internal sealed class TrafficServer(
         )
         {
             if (request.Phase is null)
-                await (await RespondAsync(async () => await checks.RunAsync(application, cutover, cancellation))).WriteAsync(
+                await (await RespondAsync(async () => await checks.PlanAsync(application, cutover, cancellation))).WriteAsync(
                     stream,
                     cancellation
                 );
@@ -164,7 +164,11 @@ internal sealed class TrafficServer(
         try
         {
             CheckReport? report = await run();
-            return new TrafficMessage(Note: report?.Note, Warnings: report?.Warnings);
+            return new TrafficMessage(
+                Note: report?.Note,
+                Warnings: report?.Warnings,
+                Clients: report?.Clients is [_, ..] clients ? clients : null
+            );
         }
         catch (Exception error) when (error is not OperationCanceledException)
         {

@@ -12,7 +12,7 @@ internal static class OffloadTable
         [
             .. from port in table.Ports
             from guest in table.Guests
-            where guest.Application == port.Application && guest.Ready
+            where guest.Application == port.Application && guest.Ready && !PoolerName.IsPooler(guest.Application)
             select new VersionPort(guest.Application, guest.Version, port.Port.Protocol, port.Port.Port, At: 0),
         ];
 

@@ -18,6 +18,7 @@ internal sealed class Check(ServerPair servers)
         if (!servers.Cutover.RunsInTarget && servers.Cutover.Members.Length > 1)
             Waiting.Until(TargetResponds, TimeSpan.FromMinutes(2), $"Version {servers.Cutover.To} accepts no connection");
         hook.Report(StartRules.CheckKinds(servers.Source.IsMariaDb, servers.Target.IsMariaDb));
+        hook.Report(Clients());
         // An invalid value must not wait for the phase that uses it.
         Options.ConvertJson.Text(hook);
         int seconds = Options.LockSeconds.Number(hook);
@@ -36,6 +37,25 @@ internal sealed class Check(ServerPair servers)
         hook.Report(copy.Check());
         hook.Print(copy.Describe());
     }
+
+    // Without performance_schema, which MariaDB has off by default, only the user is known.
+    // A join in the server would take quadratic time.
+    private IEnumerable<Client> Clients() =>
+        from row in servers.Source.Rows(
+            $"""
+            SELECT ID, HOST, USER FROM information_schema.PROCESSLIST
+            WHERE COMMAND NOT LIKE 'Binlog Dump%' AND COMMAND <> 'Daemon' AND USER NOT IN ('{Server.Account}', 'system user')
+            """
+        )
+        join name in servers.Source.Rows(
+            """
+            SELECT PROCESSLIST_ID, COALESCE(ATTR_VALUE, '') FROM performance_schema.session_connect_attrs
+            WHERE ATTR_NAME IN ('program_name', '_client_name') ORDER BY ATTR_NAME = '_client_name'
+            """
+        )
+            on row[0] equals name[0]
+            into names
+        select new Client(Client.AddressOf(row[1]), Client.NameOf(names.FirstOrDefault()?[1], row[2]));
 
     private bool TargetResponds()
     {

@@ -36,6 +36,8 @@ internal sealed class Export : IExport
         move?.Check(_version).Require();
         _tablespaces.Check().Require();
         (HostPlan plan, List<Finding> findings) = ExportPlan.Decide(ExportFacts.Observe(_version, move));
+        if (_hook["POOLER_PORT"] is string pooler)
+            findings.Add(PoolerImport.PoolerEnds.Of(pooler));
         return plan.With([.. findings, .. ExportedLibraries.Check(_hook, _version, move?.Bin ?? Origin.Bin)]);
     }
 

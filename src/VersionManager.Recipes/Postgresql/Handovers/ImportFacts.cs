@@ -40,6 +40,8 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
     public string? Passwords { get; init; }
     public bool HasClusterBackups { get; init; }
     public bool HasUnloggedTables { get; init; }
+    public PoolerImport[] Poolers { get; init; } = [];
+    public bool HasPoolerPort { get; init; }
 
     /// <summary>Where the other facts' paths and their parents lead, if they have links.</summary>
     public Dictionary<string, string> RealPaths { get; init; } = [];
@@ -99,6 +101,8 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
                 standbys > 0 && Host.Command("stat", "-Lc", "%a", ClusterImport.Pgpass).TryText() is [_, '0', '0']
                     ? Read(ClusterImport.Pgpass)
                     : null,
+            Poolers = PoolerImport.Observe(hook, process),
+            HasPoolerPort = hook["POOLER_PORT"] is not null,
             HasUnloggedTables = process.Patroni is not null && HostService.HasUnloggedTables(data),
         };
         return facts with

@@ -59,6 +59,7 @@ internal static partial class ImportPlan
         if (process.Patroni is not null)
             PatroniImport.Plan(facts, process.Patroni, draft);
         ClusterImport.Plan(facts, draft);
+        PoolerImport.Plan(facts, draft);
         draft.AddIf(Password().IsMatch($"{rules}\n{configuration}"), PasswordInRelease);
         draft.Note(
             "The release's postgresql.conf, pg_hba.conf and pg_ident.conf replace the host's, whose edits have no effect.",

@@ -5,6 +5,7 @@ using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -29,13 +30,17 @@ internal sealed class Check(ServerPair servers)
         using IDisposable staging = ServerPair.Lock();
         ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
         ServerDecision.Version(_cutover.To, servers.Target.Major, isNewer: _cutover.IsForward).Require();
-        Pooler.Control(servers.Options, "check");
+        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers.Target);
+
+        if (!_cutover.IsShadow)
+            _hook.Report(ClientListing.Of(servers.Source, poolers));
 
         CopyMethod? method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
         if (new PatroniCluster(servers).IsUsed)
             _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
         _findings.AddRange(new ConsumerCheck(servers).Run());
         _findings.AddRange(CollationCheck.Run(servers, keepsTarget: method == CopyMethod.Followed));
+        _findings.AddRange(pooling);
         // The last line is truncated for display, so the hook's output also lists the findings.
         foreach (Finding finding in ServerFirst(_findings))
             _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {finding}".ReplaceLineEndings(" "));

@@ -120,10 +120,16 @@ internal static class Variable
         null,
         "data directory, inside a state folder; by default `data` in the first one"
     );
+    public static readonly Option OwnPoolerPort = new(
+        "POOLER_PORT",
+        null,
+        "port at which the recipe runs [PgBouncer](#pgbouncer)"
+    );
+    public static readonly Option OwnPoolerProgram = new("POOLER_PROGRAM", "/usr/sbin/pgbouncer", "that PgBouncer");
     public static readonly Option PoolerHost = new(
         "PGBOUNCER_HOST",
         null,
-        "addresses of [PgBouncer](#pgbouncer), separated by spaces or commas; `127.0.0.1` for this node"
+        "addresses of your own PgBouncer, separated by spaces or commas; `127.0.0.1` for this node"
     );
     public static readonly Option PoolerPort = new(
         "PGBOUNCER_PORT",

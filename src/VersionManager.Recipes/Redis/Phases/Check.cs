@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
@@ -25,6 +26,9 @@ internal sealed class Check(ServerPair servers)
             isLogical,
             _topology.IsRebuilt,
             IsCluster: _topology.Nodes.Count > 0
+        );
+        _hook.Report(
+            ClientList.Parse(RawText.Decode(_source.Try("CLIENT", "LIST") is { IsOk: true, Values: [var list] } ? list : ""))
         );
         _hook.Report(method.Check());
         _topology.Check();

@@ -23,6 +23,9 @@ internal sealed class ChangeTracker : IDisposable
         if (server.Password.Length > 0)
             Call("AUTH", server.Options.User, server.Password);
         Call("HELLO", "3");
+        // The name only keeps it out of a plan's list of clients, so a refusal does not matter.
+        _connection.Queue(["CLIENT", "SETNAME", "vmproxy-tracker"]);
+        _connection.ReadResponse(Verbatim.All);
         Call("CLIENT", "TRACKING", "ON", "BCAST");
         new Thread(() =>
         {

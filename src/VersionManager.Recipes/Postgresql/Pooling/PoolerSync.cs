@@ -1,0 +1,99 @@
+using System.Security.Cryptography;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Instance;
+using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Pooling;
+
+/// <summary>Keeps PgBouncer's files equal to the server's roles and rules, while this version is active.</summary>
+/// <remarks>PgBouncer's auth_query would need a role and a function in the operator's databases.</remarks>
+internal sealed class PoolerSync(Options options)
+{
+    public static readonly Rule PoolerStale = Rule.Warning("PgBouncer's roles and access rules are not updated: {error}");
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+    private readonly string _unknown = "md5" + RandomNumberGenerator.GetHexString(32, lowercase: true);
+    private Session? _session;
+    private Finding[] _reported = [];
+    private bool _needsReload;
+
+    // A restart that failed has left the poolers paused, and no hook follows.
+    private bool _needsResume = true;
+    private bool _needsOthersResumed = File.Exists(Pooler.PausedFile(options));
+
+    public void Run()
+    {
+        while (true)
+        {
+            try
+            {
+                if (_needsOthersResumed && Lifecycle.IsReady(options.Data))
+                {
+                    _needsOthersResumed = false;
+                    new Pooler(options).Send("RESUME");
+                }
+                if (!File.Exists(PoolerFiles.Configuration) || Fence.IsRaised(options))
+                    Disconnect(isActive: false);
+                else if (Fence.IsConfigured(options) && Lifecycle.IsReady(options.Data))
+                    Update();
+            }
+            catch (Exception error)
+            {
+                Disconnect(isActive: true);
+                Report([PoolerStale.Of(error.Message)]);
+            }
+            Thread.Sleep(Interval);
+        }
+    }
+
+    private void Update()
+    {
+        _session ??= Server.OpenAny(options, Options.Sockets);
+        var facts = PoolerFacts.Parse(PoolerFacts.Read(_session));
+        // A session in a template would make CREATE DATABASE fail.
+        if (_session.Database != "postgres")
+            Disconnect(isActive: true);
+        var access = new PoolerAccess(facts, Files.ReadOrEmpty(PoolerFiles.Users));
+        // PgBouncer also notices this file by itself. With TLS, a reload aborts its logins, and it then rejects clients briefly.
+        Write(PoolerFiles.Users, access.Users(_unknown), reloads: !access.LogsInWithTls);
+        if (access.HasValidRules || !File.Exists(PoolerFiles.Hba))
+            Write(PoolerFiles.Hba, access.HasValidRules ? access.Hba() : "");
+        Write(PoolerFiles.Certificate, facts.Certificate);
+        Write(PoolerFiles.Key, facts.Key);
+        // PgBouncer starts when this exists.
+        Write(PoolerFiles.ServerSettings, access.Settings());
+        string[] commands =
+        [
+            .. _needsReload ? ["RELOAD"] : Array.Empty<string>(),
+            .. _needsResume ? ["RESUME"] : Array.Empty<string>(),
+        ];
+        if (commands.Length > 0)
+            PoolerConsole.Own(options)?.Send(options.Hook, commands);
+        _needsReload = _needsResume = false;
+        Report([.. access.Findings()]);
+    }
+
+    private void Write(string path, string text, bool reloads = true)
+    {
+        if (File.Exists(path) && Files.ReadOrEmpty(path) == text)
+            return;
+        Files.Replace(path, text, isDurable: false);
+        _needsReload |= reloads;
+    }
+
+    private void Disconnect(bool isActive)
+    {
+        _session?.Dispose();
+        _session = null;
+        // After a switch, the resume hook decides when clients continue.
+        if (!isActive)
+            _needsResume &= !File.Exists(PoolerFiles.Configuration);
+    }
+
+    private void Report(Finding[] findings)
+    {
+        options.Hook.Report(findings.Except(_reported));
+        _reported = findings;
+    }
+}
