@@ -53,7 +53,7 @@ Describe "Debian's mariadb.service" -Tag DataSafety {
         $null = Wait-AppUpgrade db 2.0 -Node $Node -TimeoutSeconds 180 -ErrorAction Stop 6>$null
         $null = Invoke-Host 'systemd-run --quiet --uid www-data mariadb -e "SELECT SLEEP(20)"'
         Wait-Until { Invoke-Sql 'SELECT id FROM information_schema.processlist WHERE user = "www-data"' } -Because 'it sleeps'
-        Get-SwitchPlan db 2.0 $Node | Should -Match 'will be closed:\s+1 from local \(user www-data\)'
+        Get-SwitchPlan db 2.0 $Node | Should -Match 'will be closed:\s+1 from local \(mysql, user www-data\)'
         Switch-Version db 2.0
         # As Debian 13's file does.
         $null = Invoke-Host "sed -i '/^character-set-server\|^collation-server/d' /etc/mysql/mariadb.conf.d/50-server.cnf"

@@ -68,6 +68,11 @@ Describe 'POOLER_PORT' -Tag DataSafety {
         Wait-Login member '*rejected*'
     }
 
+    It 'does not keep a client from renaming the database of its own session' {
+        Invoke-Sql 'BEGIN', 'ALTER DATABASE postgres RENAME TO other', "SELECT count(*) FROM pg_database WHERE datname = 'other'",
+            'ROLLBACK' | Should -Be 1
+    }
+
     It 'hides a switch, a rollback and a restart from Npgsql, and says so in the plan' {
         $plan = { Get-SwitchPlan postgresql 2.0 $demo.VmNodes | Set-Content "$TestDrive/plan" }
         $errors = Invoke-UnderPools npgsql (@($plan) + $poolSteps)

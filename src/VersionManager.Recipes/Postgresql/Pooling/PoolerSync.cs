@@ -12,6 +12,12 @@ internal sealed class PoolerSync(Options options)
 {
     public static readonly Rule PoolerStale = Rule.Warning("PgBouncer's roles and access rules are not updated: {error}");
 
+    private const string IsDatabaseWanted = """
+        SELECT EXISTS (SELECT FROM pg_locks JOIN pg_database d ON d.oid = objid
+            WHERE classid = 'pg_database'::regclass AND datname = current_database()
+                AND mode IN ('ShareLock', 'AccessExclusiveLock'))
+        """;
+
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
     private readonly string _unknown = "md5" + RandomNumberGenerator.GetHexString(32, lowercase: true);
     private Session? _session;
@@ -51,8 +57,8 @@ internal sealed class PoolerSync(Options options)
     {
         _session ??= Server.OpenAny(options, Options.Sockets);
         var facts = PoolerFacts.Parse(PoolerFacts.Read(_session));
-        // A session in a template would make CREATE DATABASE fail.
-        if (_session.Database != "postgres")
+        // The session would keep a client from dropping, renaming or copying its database. Those commands wait for five seconds.
+        if (_session.Value<bool>(IsDatabaseWanted))
             Disconnect(isActive: true);
         var access = new PoolerAccess(facts, Files.ReadOrEmpty(PoolerFiles.Users));
         // PgBouncer also notices this file by itself. With TLS, a reload aborts its logins, and it then rejects clients briefly.

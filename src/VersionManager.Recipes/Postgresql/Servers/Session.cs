@@ -29,8 +29,6 @@ internal sealed class Session : IDisposable
         }
     }
 
-    public string Database => _connection.Database;
-
     /// <summary>Reads a column that textsend() has turned into bytes, as a name of unknown encoding needs.</summary>
     public static string Name(DbDataReader row, int column) => Encoding.UTF8.GetString(row.GetFieldValue<byte[]>(column));
 
