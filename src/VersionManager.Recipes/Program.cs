@@ -14,6 +14,8 @@ if (args is not [string recipe, string command, .. string[] arguments])
 
 Libc.SetUmask(0b000_111_111);
 var hook = Hook.OfThisProcess(command == HostPhases.Command ? Console.Error : Console.Out);
+if (command == "check" && new Cutover(hook).IsChecked)
+    return 0;
 return hook.Run(() =>
     recipe switch
     {

@@ -158,6 +158,7 @@ internal static class FeatureServices
             .AddSingleton<CutoverHooks>()
             .AddSingleton<HookServers>()
             .AddSingleton<CutoverChecks>()
+            .AddSingleton<PassedPlans>()
             .AddSingleton<ClientSurvey>()
             .AddSingleton<CoordinatorChecks>()
             .AddSingleton<SharedDecisions>()

@@ -6,6 +6,9 @@ public static class PoolerName
     /// <summary>The file of a release that starts the pooler.</summary>
     public const string Program = "recipe/pooler-start.sh";
 
+    /// <summary>The variable that asks for a pooler, in a release or a setting.</summary>
+    public const string PortVariable = "POOLER_PORT";
+
     private const string Suffix = ".pooler";
 
     /// <summary>The name of an application's pooler.</summary>

@@ -18,6 +18,9 @@ internal sealed class Cutover(Hook hook)
 
     public bool IsCommitted => hook["VM_OUTCOME"] == "committed";
 
+    /// <summary>Whether the check has just passed for this cutover's plan.</summary>
+    public bool IsChecked => hook["VM_CHECKED"] is not null;
+
     public bool IsShadow => hook["VM_SHADOW"] is not null;
 
     /// <summary>Whether a shadow goes on with its copy.</summary>

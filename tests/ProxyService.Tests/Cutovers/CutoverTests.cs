@@ -55,6 +55,39 @@ public sealed class CutoverTests
         Assert.Equal(["2.0 /resume resume 1.0", "2.0 /cleanup cleanup 1.0"], hooks.TakeLast(2));
     }
 
+    [Theory]
+    [InlineData("pass", 0, "", true)]
+    [InlineData("pass pass", 1, "", true)]
+    [InlineData("", 0, "", false)]
+    [InlineData("pass fail", 0, "", false)]
+    [InlineData("pass", 2, "", false)]
+    [InlineData("pass", 0, "\"maxPauseMilliseconds\":1234", false)]
+    public async Task Switch_TellsTheCheckHook_OnlyIfItsPlanHasJustPassed(string plans, int seconds, string more, bool expected)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        List<bool> told = [];
+        int status = 0;
+        node.Guests.Hook = (_, command) =>
+        {
+            if (command.Environment["VM_PHASE"] == "check")
+                told.Add(command.Environment.ContainsKey("VM_CHECKED"));
+            return new CommandResult(status, "");
+        };
+        string[] outcomes = plans.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        foreach (string outcome in outcomes)
+        {
+            status = outcome == "pass" ? 0 : 1;
+            await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+        }
+        status = 0;
+        node.Clock.Advance(TimeSpan.FromSeconds(seconds));
+
+        await node.SwitchAsync(Two, more);
+
+        Assert.Equal([.. outcomes.Select(_ => false), expected], told);
+    }
+
     [Fact]
     public async Task Switch_BeyondThePauseLimit_KillsTheHookAndReopensTheSource()
     {

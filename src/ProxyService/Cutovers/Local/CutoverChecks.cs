@@ -24,19 +24,30 @@ internal sealed class CutoverChecks(
     PredecessorRoutes predecessors,
     IRoutePublisher routes,
     SettingStore settings,
-    ClientSurvey clients
+    ClientSurvey clients,
+    PassedPlans plans
 )
 {
     /// <summary>Like <see cref="RunAsync"/>, and also lists the open connections.</summary>
     public async Task<CheckReport> PlanAsync(string application, Cutover cutover, CancellationToken cancellation)
     {
-        CheckReport report = await RunAsync(application, cutover, cancellation);
+        plans.Forget(application);
+        CheckReport report = await CheckAsync(application, cutover, isChecked: false, cancellation);
+        plans.Add(application, cutover);
         return report with { Clients = clients.Of(application, cutover, report.Clients) };
     }
 
     /// <summary>Returns the check hook's note and warnings.</summary>
     /// <exception cref="RefusalException">The copy would not fit on the disk, or the hook failed.</exception>
-    public async Task<CheckReport> RunAsync(string application, Cutover cutover, CancellationToken cancellation)
+    public Task<CheckReport> RunAsync(string application, Cutover cutover, CancellationToken cancellation) =>
+        CheckAsync(application, cutover, plans.Take(application, cutover), cancellation);
+
+    private async Task<CheckReport> CheckAsync(
+        string application,
+        Cutover cutover,
+        bool isChecked,
+        CancellationToken cancellation
+    )
     {
         if (
             cutover.MovesClients
@@ -70,7 +81,7 @@ internal sealed class CutoverChecks(
         CheckReport report = await follow.LendAddressAsync(newer, cutover.Older!, RunHookAsync, cancellation);
         if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)
             return report;
-        string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerPlan.PortVariable}" : "";
+        string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerName.PortVariable}" : "";
         string warning =
             $"Version {cutover.To} does not have {string.Join(", ", lost)}, which closes when {from} is stopped. "
             + $"To keep those clients, make the release again with -Port{orPooler}.";
@@ -80,7 +91,7 @@ internal sealed class CutoverChecks(
         {
             predecessors.SetForCheck(newer, cutover.Older!);
             await routes.FlushAsync(cancellation);
-            return await hooks.CheckAsync(newer, cutover, cancellation);
+            return await hooks.CheckAsync(newer, cutover, isChecked, cancellation);
         }
 
         IEnumerable<string> PortsOf(Version version) =>

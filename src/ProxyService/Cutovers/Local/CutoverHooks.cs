@@ -28,8 +28,13 @@ internal sealed class CutoverHooks(
     public bool Has(ReleaseKey key, string hook) => store.Find(key)?.Manifest.Hooks.Find(hook) is not null;
 
     /// <summary>Runs the check hook. It may run beside other hooks.</summary>
-    public Task<CheckReport> CheckAsync(ReleaseKey key, Cutover cutover, CancellationToken cancellation) =>
-        runner.RunAsync(HookOf(key, cutover, "check", "check"), cancellation);
+    public Task<CheckReport> CheckAsync(ReleaseKey key, Cutover cutover, bool isChecked, CancellationToken cancellation)
+    {
+        Hook hook = HookOf(key, cutover, "check", "check");
+        if (isChecked)
+            hook = hook with { Variables = new Dictionary<string, string>(hook.Variables) { ["VM_CHECKED"] = "1" } };
+        return runner.RunAsync(hook, cancellation);
+    }
 
     /// <summary>Runs a hook of a cutover, if the release has it and it is meant for this member.</summary>
     public Task RunAsync(ReleaseKey key, Cutover cutover, string hook, string phase, CancellationToken cancellation)
