@@ -28,19 +28,7 @@ internal sealed class Check(ServerPair servers)
     {
         servers.Options.Validate();
         using IDisposable staging = ServerPair.Lock();
-        ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
-        ServerDecision.Version(_cutover.To, servers.Target.Major, isNewer: _cutover.IsForward).Require();
-        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers.Target);
-
-        if (!_cutover.IsShadow)
-            _hook.Report(ClientListing.Of(servers.Source, poolers));
-
-        CopyMethod? method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
-        if (new PatroniCluster(servers).IsUsed)
-            _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
-        _findings.AddRange(new ConsumerCheck(servers).Run());
-        _findings.AddRange(CollationCheck.Run(servers, keepsTarget: method == CopyMethod.Followed));
-        _findings.AddRange(pooling);
+        CopyMethod? method = Examine();
         // The last line is truncated for display, so the hook's output also lists the findings.
         foreach (Finding finding in ServerFirst(_findings))
             _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {finding}".ReplaceLineEndings(" "));
@@ -54,6 +42,25 @@ internal sealed class Check(ServerPair servers)
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
     public static IEnumerable<Finding> ServerFirst(IEnumerable<Finding> findings) =>
         findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal));
+
+    private CopyMethod? Examine()
+    {
+        using IDisposable shared = servers.Sessions.Share();
+        ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
+        ServerDecision.Version(_cutover.To, servers.Target.Major, isNewer: _cutover.IsForward).Require();
+        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers.Target);
+
+        if (!_cutover.IsShadow)
+            _hook.Report(ClientListing.Of(servers.Source, poolers));
+
+        CopyMethod? method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
+        if (new PatroniCluster(servers).IsUsed)
+            _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
+        _findings.AddRange(new ConsumerCheck(servers).Run());
+        _findings.AddRange(CollationCheck.Run(servers, keepsTarget: method == CopyMethod.Followed));
+        _findings.AddRange(pooling);
+        return method;
+    }
 
     private static T Read<T>(Server server, string script, JsonTypeInfo<T> type) =>
         JsonSerializer.Deserialize(RawText.Decode(server.Psql().Scripts(script).Run()), type)!;

@@ -78,6 +78,7 @@ internal sealed class Cleanup(ServerPair servers)
 
     private void Commit()
     {
+        using IDisposable shared = servers.Sessions.Share();
         if (servers.Target.IsStandby)
             AwaitTargetPrimary();
         // Only a checkpoint saves the positions to which the pause has advanced the consumers' slots.

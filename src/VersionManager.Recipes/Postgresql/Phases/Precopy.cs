@@ -64,6 +64,7 @@ internal sealed class Precopy(ServerPair servers)
     {
         if (_cutover.IsForward)
             return null;
+        using IDisposable shared = servers.Sessions.Share();
         if (_reverse.State?.Differences is string earlier)
             _replaced.Add($"all data, after a difference in {earlier}");
         if (_reverse.Usable(out _) is not FollowState state)
@@ -139,6 +140,7 @@ internal sealed class Precopy(ServerPair servers)
 
     private CopyPlan Synchronize(CopyPlan plan, bool isNew)
     {
+        using IDisposable shared = servers.Sessions.Share();
         CatchUp(plan);
         _hook.Begin(0.9, "Verifying the copy");
         Verify(plan, isNew);

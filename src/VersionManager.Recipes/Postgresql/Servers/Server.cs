@@ -48,6 +48,7 @@ internal sealed class Server
         .. "pg_stat_statements pg_wait_sampling pgaudit plpgsql plugin_debugger postgis-3 vector wal2json".Split(' '),
     ];
     private readonly Options _options;
+    private SessionPool _pool = new();
     private int _number;
 
     private Server(Options options, string version, string host, string password, string maintenance) =>
@@ -125,8 +126,15 @@ internal sealed class Server
             yield return "max_parallel_maintenance_workers=0";
     }
 
+    /// <summary>Takes its sessions from a pool from now on.</summary>
+    public Server With(SessionPool pool)
+    {
+        _pool = pool;
+        return this;
+    }
+
     public Session Open(string? database = null) =>
-        new(
+        _pool.Open(
             new NpgsqlConnectionStringBuilder
             {
                 Host = Host,
@@ -145,7 +153,7 @@ internal sealed class Server
             }
         );
 
-    /// <summary>Like <see cref="Session.Value"/>, in a connection of its own.</summary>
+    /// <summary>Like <see cref="Session.Value"/>, in a session of its own.</summary>
     public T Value<T>(string sql, params object[] parameters)
     {
         using Session session = Open();

@@ -18,17 +18,21 @@ internal sealed class ServerPair(Options options)
 
     public SwitchRequest Request => new(Cutover.From, Cutover.To, Cutover.IsForward, options.Accepted);
 
+    public SessionPool Sessions { get; } = new();
+
     public Server Source =>
-        _source ??= Server.Connect(options, Cutover.From, HostOf(isOwn: !Cutover.RunsInTarget), options.Password);
+        _source ??= Server.Connect(options, Cutover.From, HostOf(isOwn: !Cutover.RunsInTarget), options.Password).With(Sessions);
 
     /// <summary>A stale version has missed password changes.</summary>
     public Server Target =>
-        _target ??= Server.Connect(
-            options,
-            Cutover.To,
-            HostOf(isOwn: Cutover.RunsInTarget),
-            Variable.PreviousPassword.Text(Hook) is string previous ? [options.Password, previous] : [options.Password]
-        );
+        _target ??= Server
+            .Connect(
+                options,
+                Cutover.To,
+                HostOf(isOwn: Cutover.RunsInTarget),
+                Variable.PreviousPassword.Text(Hook) is string previous ? [options.Password, previous] : [options.Password]
+            )
+            .With(Sessions);
 
     /// <summary>The folder of this cutover's files. Its parent tells the cleanup hook that it has work to do.</summary>
     public string Work => Path.Join(options.State, "cutover", Cutover.Id);

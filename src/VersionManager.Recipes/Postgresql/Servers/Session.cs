@@ -11,6 +11,8 @@ internal sealed class Session : IDisposable
 {
     private readonly NpgsqlDataSource _source;
     private readonly NpgsqlConnection _connection;
+    private readonly Action? _return;
+    private bool _isDisposed;
 
     public Session(NpgsqlConnectionStringBuilder settings)
     {
@@ -28,6 +30,9 @@ internal sealed class Session : IDisposable
             throw;
         }
     }
+
+    private Session(Session owner, Action giveBack) =>
+        (_source, _connection, _return) = (owner._source, owner._connection, giveBack);
 
     /// <summary>Reads a column that textsend() has turned into bytes, as a name of unknown encoding needs.</summary>
     public static string Name(DbDataReader row, int column) => Encoding.UTF8.GetString(row.GetFieldValue<byte[]>(column));
@@ -51,11 +56,14 @@ internal sealed class Session : IDisposable
             }
         );
 
-    public bool Responds()
+    /// <summary>A session on the same connection. Disposing it runs the action instead of closing that.</summary>
+    public Session Lend(Action giveBack) => new(this, giveBack);
+
+    public bool Responds(string sql = "SELECT")
     {
         try
         {
-            Execute("SELECT");
+            Execute(sql);
             return true;
         }
         catch (HookException)
@@ -66,6 +74,13 @@ internal sealed class Session : IDisposable
 
     public void Dispose()
     {
+        if (Interlocked.Exchange(ref _isDisposed, true))
+            return;
+        if (_return is not null)
+        {
+            _return();
+            return;
+        }
         _connection.Dispose();
         _source.Dispose();
     }
@@ -88,7 +103,7 @@ internal sealed class Session : IDisposable
 
     private T Run<T>(string sql, object[] parameters, Func<NpgsqlCommand, T> action)
     {
-        if (_connection.State != System.Data.ConnectionState.Open)
+        if (_isDisposed || _connection.State != System.Data.ConnectionState.Open)
             throw new HookException("The server has closed the connection.");
         using var command = new NpgsqlCommand(sql, _connection);
         foreach (object value in parameters)
