@@ -50,7 +50,7 @@ internal sealed class PoolerKeeper(
     public void Check(string application, string name, string value)
     {
         if (
-            name == PoolerPlan.PortVariable
+            name == PoolerName.PortVariable
             && PoolerPlan.Of(Wanted(application, versions.View), new Dictionary<string, string> { [name] = value }) is { } plan
         )
             ports.CheckFree(PoolerName.Of(application), [plan.Port]);
@@ -108,7 +108,7 @@ internal sealed class PoolerKeeper(
         }
         catch (RefusalException error)
         {
-            return $"The pooler does not run as {PoolerPlan.PortVariable} asks. {error.Message}";
+            return $"The pooler does not run as {PoolerName.PortVariable} asks. {error.Message}";
         }
     }
 

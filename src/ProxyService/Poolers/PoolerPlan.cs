@@ -11,10 +11,7 @@ namespace VersionManager.ProxyService.Poolers;
 /// <param name="Manifest">Its guest.</param>
 internal sealed record PoolerPlan(ReleaseKey Release, ManagedPort Port, ReleaseManifest Manifest)
 {
-    /// <summary>The variable that asks for it, in a release or a setting.</summary>
-    public const string PortVariable = Prefix + "PORT";
-
-    private const string Prefix = "POOLER_";
+    private const string PortVariable = PoolerName.PortVariable;
 
     /// <summary>Whether a release can run a pooler, and pause it for a restart.</summary>
     public static bool IsOfferedBy(ReleaseManifest manifest) => manifest.Files.Any(file => file.Path == PoolerName.Program);
@@ -32,7 +29,7 @@ internal sealed record PoolerPlan(ReleaseKey Release, ManagedPort Port, ReleaseM
     /// <summary>The pooler of the first release that asks for one; null if none does.</summary>
     /// <param name="wanted">The releases that should run, the active one first.</param>
     /// <param name="settings">The application's settings.</param>
-    /// <exception cref="RefusalException">The port is not valid.</exception>
+    /// <exception cref="RefusalException">The port is not valid, or the guest cannot share files with a pooler.</exception>
     public static PoolerPlan? Of(IEnumerable<ReleaseManifest> wanted, IReadOnlyDictionary<string, string> settings)
     {
         if (wanted.FirstOrDefault(manifest => PortOf(manifest, settings) is not null) is not { } release)
@@ -40,6 +37,11 @@ internal sealed record PoolerPlan(ReleaseKey Release, ManagedPort Port, ReleaseM
         string text = PortOf(release, settings)!;
         if (!ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out ushort number) || text[0] == '0')
             throw new RefusalException(ProblemCode.InvalidRequest, $"{PortVariable} must be a port number, not '{text}'.");
+        if (release.Isolation == Isolation.Uml)
+            throw new RefusalException(
+                ProblemCode.InvalidRequest,
+                $"{PortVariable} needs the isolation 'namespace', and {release.Application} {release.Version} has 'uml'."
+            );
         var port = new ManagedPort(TransportProtocol.Tcp, number);
         return new PoolerPlan(
             new ReleaseKey(release.Application, release.Version),
@@ -62,7 +64,7 @@ internal sealed record PoolerPlan(ReleaseKey Release, ManagedPort Port, ReleaseM
         );
     }
 
-    private static bool Reads(string name) => name is PortVariable or Prefix + "PROGRAM";
+    private static bool Reads(string name) => name is PortVariable or "POOLER_PROGRAM";
 
     // The pooler gets none of the server's secrets.
     private static Dictionary<string, string> Variables(ReleaseManifest manifest, IReadOnlyDictionary<string, string> settings) =>

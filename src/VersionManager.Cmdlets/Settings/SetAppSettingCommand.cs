@@ -71,7 +71,10 @@ public sealed class SetAppSettingCommand : ApplicationActionCmdlet
             application,
             Name,
             (client, token) => client.SetSettingAsync(application, Name, request, token)
-        );
+        )
+        {
+            Value = request.Value,
+        };
         if (Confirmed(node.Name, $"Set {(request.IsSecret ? "the secret " : "")}{Name} of {application}"))
             Enqueue(node, change.RunAsync);
     }

@@ -85,13 +85,25 @@ Describe 'POOLER_PORT' -Tag DataSafety {
         'SET, LISTEN', 'PoolerRejects' | ForEach-Object { $text | Should -BeLike "*$_*" }
     }
 
-    It 'is started again after a crash, and leaves no secret when it is turned off' {
+    It 'goes on updating the rules when a hostssl rule cannot match' {
+        Invoke-Sql 'ALTER SYSTEM SET ssl = off', 'SELECT pg_reload_conf()'
+        Wait-Condition -Demo $demo -What 'TLS is off' -Condition { (Test-Login shop sslmode=require) -match 'support SSL' }
+        Invoke-Sql 'GRANT blocked TO shop'
+        Wait-Login shop '*rejected*'
+        Invoke-Sql 'REVOKE blocked FROM shop'
+        Wait-Login shop
+        Test-Login shop sslmode=disable | Should -Be shop
+    }
 
+    It 'is started again after a crash, and leaves no secret when it is turned off' {
         Invoke-VmTestbedCommand $demo.Hosts[0] 'pkill -KILL -x pgbouncer'
         Wait-Login shop
         "$folder/users" | Should -Exist
 
-        Remove-AppSetting @on POOLER_PORT -Confirm:$false
+        $null = Set-AppSetting @on POOLER_PORT 6432 -WarningVariable same
+        $same | Should -BeNullOrEmpty
+        Remove-AppSetting @on POOLER_PORT -Confirm:$false -WarningVariable removed -WarningAction SilentlyContinue
+        "$removed" | Should -BeLike "*closes port 6432 and its clients' connections*"
         Wait-Condition -Demo $demo -What 'the files are gone' -Condition { -not (Get-ChildItem -Force $folder) }
         (Get-VmPort @on).Port | Should -Be 'tcp/5432'
         Test-Login shop | Should -BeLike '*refused*'

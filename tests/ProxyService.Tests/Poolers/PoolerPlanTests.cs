@@ -47,5 +47,15 @@ public sealed class PoolerPlanTests
             StringComparison.Ordinal
         );
 
+    [Fact]
+    public void Of_AReleaseWithItsOwnKernel_IsRefused() =>
+        Assert.Contains(
+            "db 2.0 has 'uml'",
+            Assert
+                .Throws<RefusalException>(() => PoolerPlan.Of([Offering with { Isolation = Isolation.Uml }], Settings("7000")))
+                .Message,
+            StringComparison.Ordinal
+        );
+
     private static Dictionary<string, string> Settings(string port) => new() { ["POOLER_PORT"] = port, ["TOKEN"] = "secret" };
 }

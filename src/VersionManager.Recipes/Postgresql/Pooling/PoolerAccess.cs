@@ -115,7 +115,8 @@ internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
                     let users = rule.Users is null ? "all" : string.Join(',', rule.Users.Where(IsOneLine).Select(Quote))
                     where databases != "" && users != ""
                     from line in Lines(rule, mayFallThrough: !Rules.Skip(each.Index + 1).Any(later => later.Method == "trust"))
-                    select $"{(rule.Type == "hostnogssenc" ? "host" : rule.Type)} {databases} {users} {line.Address} {line.Method}\n"
+                    let type = rule.Type == "hostnogssenc" ? "host" : rule.Type
+                    select $"{type} {databases} {users} {line.Address} {line.Method}\n"
                 );
 
     /// <summary>The end of pgbouncer.ini's section [pgbouncer]. A second header would reset its settings.</summary>
