@@ -13,7 +13,8 @@ internal static class LinkRuleScript
         string host = Hexadecimal(link.Network.Address),
             own = Hexadecimal(link.PrivateAddress),
             // A shadow's filter translates what it allows.
-            translate = link.Shadow is null ? $"ip saddr set {link.PrivateAddress} " : "";
+            translate = link.Shadow is null ? $"ip saddr set {link.PrivateAddress} " : "",
+            source = $"ip saddr {link.Network.Address}";
         // All chains end in a drop: only what is translated passes.
         return $$"""
                 {{None(link.Table)}}
@@ -21,7 +22,7 @@ internal static class LinkRuleScript
                   chain from_guest {
                     type filter hook ingress device "{{link.Name}}" priority 0; policy drop;
                     # Responses to the node's own programs need none of the rules in between.
-                    ip daddr {{WellKnown.OwnNode}} ip protocol tcp ip saddr {{link.Network.Address}} meta pkttype host {{translate}}accept
+                    ip daddr {{WellKnown.OwnNode}} ip protocol tcp {{source}} meta pkttype host {{translate}}accept
                     {{link.HostPorts.Rules(link)}}
                     {{Hairpin(link)}}
                     arp saddr ip {{link.Network.Address}} arp saddr ip set {{link.PrivateAddress}} accept

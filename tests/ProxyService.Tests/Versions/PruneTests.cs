@@ -1,6 +1,7 @@
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Tests.Fakes;
 
 namespace VersionManager.ProxyService.Tests.Versions;
@@ -25,6 +26,23 @@ public sealed class PruneTests
         await using NodeHarness next = await node.KilledAndStartedAgainAsync();
         Assert.Null(next.Version(Web(1).Key));
         Assert.Null(next.Upgrades.Find(Web(1).Key));
+    }
+
+    [Fact]
+    public async Task Prune_TheNextStop_ForgetsTheDrainResult()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunAsync(Web(1));
+        await node.RunAsync(Web(2));
+        await StopAsync(node, obsolete: false);
+        DrainResults results = node.Get<DrainResults>();
+        results.Record(Web(2).Key, 0, 0);
+        Assert.NotNull(results.Of(Web(1).Key));
+
+        await node.SendAsync("POST", PruneOne);
+        results.Record(Web(2).Key, 0, 0);
+
+        Assert.Null(results.Of(Web(1).Key));
     }
 
     [Fact]
