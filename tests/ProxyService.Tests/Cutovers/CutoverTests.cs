@@ -88,6 +88,21 @@ public sealed class CutoverTests
         Assert.Equal([.. outcomes.Select(_ => false), expected], told);
     }
 
+    [Theory]
+    [InlineData(false, "\"skipMigration\":true")]
+    [InlineData(true, "")]
+    public async Task Switch_AfterAPlanThatCheckedLess_ChecksEverything(bool hasWaitingCopy, string more)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync();
+        if (hasWaitingCopy)
+            await node.CopyAsync(Two);
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two, more))).Status);
+        node.Guests.Hook = (_, command) => new CommandResult(command.Environment.ContainsKey("VM_CHECKED") ? 1 : 0, "");
+
+        Assert.Equal(CutoverState.Committed, (await node.SwitchAsync(Two)).State);
+    }
+
     [Fact]
     public async Task Switch_BeyondThePauseLimit_KillsTheHookAndReopensTheSource()
     {

@@ -32,15 +32,22 @@ internal sealed class CutoverChecks(
     public async Task<CheckReport> PlanAsync(string application, Cutover cutover, CancellationToken cancellation)
     {
         plans.Forget(application);
+        // The hook does not run without a copy, and checks less for one that is waiting.
+        bool isComplete = cutover.CopiesData && versions.View.TrafficOf(application).Pending is null;
         CheckReport report = await CheckAsync(application, cutover, isChecked: false, cancellation);
-        plans.Add(application, cutover);
+        if (isComplete)
+            plans.Add(application, cutover, report);
         return report with { Clients = clients.Of(application, cutover, report.Clients) };
     }
 
     /// <summary>Returns the check hook's note and warnings.</summary>
     /// <exception cref="RefusalException">The copy would not fit on the disk, or the hook failed.</exception>
-    public Task<CheckReport> RunAsync(string application, Cutover cutover, CancellationToken cancellation) =>
-        CheckAsync(application, cutover, plans.Take(application, cutover), cancellation);
+    public async Task<CheckReport> RunAsync(string application, Cutover cutover, CancellationToken cancellation)
+    {
+        CheckReport? planned = plans.Take(application, cutover);
+        CheckReport report = await CheckAsync(application, cutover, isChecked: planned is not null, cancellation);
+        return report with { Warnings = [.. (planned?.Warnings ?? []).Union(report.Warnings)] };
+    }
 
     private async Task<CheckReport> CheckAsync(
         string application,
