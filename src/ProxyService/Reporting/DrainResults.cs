@@ -1,11 +1,12 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Reporting;
 
 /// <summary>What the latest stop of each version cut off. It is not stored.</summary>
-internal sealed class DrainResults(VersionTable versions)
+internal sealed class DrainResults(VersionTable versions, ReleaseStore store)
 {
     private readonly ConcurrentDictionary<ReleaseKey, (int Requests, int Connections)?> _cut = new();
 
@@ -13,8 +14,10 @@ internal sealed class DrainResults(VersionTable versions)
 
     public void Record(ReleaseKey key, int requests, int connections)
     {
-        foreach (ReleaseKey forgotten in _cut.Keys.Where(other => !versions.View.States.ContainsKey(other)))
-            _cut.TryRemove(forgotten, out _);
+        foreach (
+            ReleaseKey gone in _cut.Keys.Where(other => store.Find(other) is null && !versions.View.States.ContainsKey(other))
+        )
+            _cut.TryRemove(gone, out _);
         _cut[key] = (requests, connections);
     }
 }

@@ -89,7 +89,7 @@ public sealed class CutoverTests
     }
 
     [Theory]
-    [InlineData(false, "\"skipMigration\":true")]
+    [InlineData(false, "\"skipMigration\":true,\"acceptDataLoss\":true")]
     [InlineData(true, "")]
     public async Task Switch_AfterAPlanThatCheckedLess_ChecksEverything(bool hasWaitingCopy, string more)
     {

@@ -98,17 +98,15 @@ public sealed class FollowTests
     }
 
     [Fact]
-    public async Task Loop_OfAPrunedVersion_Ends()
+    public async Task Loop_OfARetiredVersion_Ends()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();
         await node.RunBothAsync(WithFollow);
         await node.SwitchAsync(Two);
         Task loop = node.Get<FollowLoop>().RunAsync(One, NodeHarness.Cancellation);
-        await node.StopRunner.StopAsync(One, new StopVersionRequest(0, Obsolete: true, RemoveState: false, Force: true));
-        await node.UntilAsync(() => node.Version(One)!.State != AppVersionState.Stopping);
         Assert.False(loop.IsCompleted);
 
-        Assert.Equal(HttpStatusCode.NoContent, (await node.SendAsync("POST", "/v1/versions/db/1.0/prune")).Status);
+        await node.StopRunner.StopAsync(One, new StopVersionRequest(0, Obsolete: true, RemoveState: false, Force: true));
 
         await node.UntilAsync(() => loop.IsCompletedSuccessfully);
     }
