@@ -88,9 +88,10 @@ Describe 'POOLER_PORT' -Tag DataSafety {
     It 'goes on updating the rules when a hostssl rule cannot match' {
         Invoke-Sql 'ALTER SYSTEM SET ssl = off', 'SELECT pg_reload_conf()'
         Wait-Condition -Demo $demo -What 'TLS is off' -Condition { (Test-Login shop sslmode=require) -match 'support SSL' }
-        Invoke-Sql 'GRANT blocked TO shop'
+        # The superuser's network rule needs TLS.
+        Invoke-GuestSql 1.0 'GRANT blocked TO shop'
         Wait-Login shop '*rejected*'
-        Invoke-Sql 'REVOKE blocked FROM shop'
+        Invoke-GuestSql 1.0 'REVOKE blocked FROM shop'
         Wait-Login shop
         Test-Login shop sslmode=disable | Should -Be shop
     }
