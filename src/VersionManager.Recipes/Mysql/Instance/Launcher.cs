@@ -150,6 +150,8 @@ internal sealed class Launcher(Options options)
             Initialize(Program, exchange.Build, isFirst ? RootAccounts(root!) : "ALTER USER root@localhost ACCOUNT LOCK;");
             exchange.Install();
         }
+        if (_isMariaDb)
+            ChannelFiles.Recover(_state.Data);
         // The host's package may have been replaced. Recovery needs the binary log.
         if (_isMariaDb && NeedsUpgrade(_state.Data))
             RunPrivate(Program, _state.Data, [.. _forced, "--innodb-flush-log-at-trx-commit=1"], Upgrade, default);
