@@ -214,7 +214,17 @@ internal sealed class Launcher(Options options)
             AwaitSocket(running, server);
         else
             options.Client("mysql", server).Run();
-        action(server);
+        try
+        {
+            action(server);
+        }
+        catch (HookException) when (_isMariaDb && folder == _state.Data)
+        {
+            // After an upgrade in place has failed on a full disk, the data might not survive a kill.
+            running.Signal(Libc.Terminate);
+            running.WaitFor(Timeout.InfiniteTimeSpan);
+            throw;
+        }
         running.Signal(Libc.Terminate);
         running.Wait();
     }

@@ -78,14 +78,21 @@ internal sealed class Channel(Session server, string name)
         };
 
     /// <summary>The error of a transaction that the server could not apply, or nothing.</summary>
-    public string ApplierError =>
-        server.IsMariaDb
-            ? Status().GetValueOrDefault("Last_SQL_Error", "")
-            : server.Value(
-                "SELECT MAX(last_error_message) FROM performance_schema.replication_applier_status_by_worker "
-                    + "WHERE channel_name = ?",
-                name
-            );
+    public string ApplierError
+    {
+        get
+        {
+            if (!server.IsMariaDb)
+                return server.Value(
+                    "SELECT MAX(last_error_message) FROM performance_schema.replication_applier_status_by_worker "
+                        + "WHERE channel_name = ?",
+                    name
+                );
+            Dictionary<string, string> status = Status();
+            server.KeepRecoverable(int.Parse(status.GetValueOrDefault("Last_SQL_Errno", "0"), CultureInfo.InvariantCulture));
+            return status.GetValueOrDefault("Last_SQL_Error", "");
+        }
+    }
 
     /// <summary>The operator's channel, which stays within a version.</summary>
     public static Channel ToPrimary(Session server) => new(server, "");

@@ -129,6 +129,26 @@ internal sealed class Session : IDisposable
         }
     }
 
+    /// <summary>Makes a checkpoint after an error of a full disk.</summary>
+    /// <remarks>If InnoDB has failed to create a table's file, MariaDB 10.11.19 cannot recover from its redo log.</remarks>
+    public void KeepRecoverable(int errorNumber)
+    {
+        // It would go on for as long as clients write.
+        const string Checkpoint = "SET STATEMENT max_statement_time = 10 FOR SET GLOBAL innodb_log_checkpoint_now = ON";
+        // The last comes from setting gtid_slave_pos, which truncates a table.
+        if (!IsMariaDb || errorNumber is not (1005 or 1021 or 1030 or 1114 or 1940))
+            return;
+        try
+        {
+            using var command = new MySqlCommand(Checkpoint, _connection);
+            command.ExecuteNonQuery();
+        }
+        catch (Exception error) when (error is MySqlException or InvalidOperationException)
+        {
+            // Earlier versions lack the variable. The caller needs the first error.
+        }
+    }
+
     public void Dispose() => _connection.Dispose();
 
     public static string Text(object value) =>
@@ -145,6 +165,8 @@ internal sealed class Session : IDisposable
         }
         catch (Exception error) when (error is MySqlException or System.Net.Sockets.SocketException)
         {
+            if (error is MySqlException failure)
+                KeepRecoverable(failure.Number);
             throw new HookException($"{Name}: {error.Message}", error);
         }
     }
