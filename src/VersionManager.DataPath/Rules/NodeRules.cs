@@ -43,20 +43,24 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
     )
     {
         using SemaphoreHold held = await SemaphoreHold.EnterAsync(_turn, cancellation);
-        // A port that guests serve is guarded all the time.
         IReadOnlySet<RulePort> served = elements.Served;
-        if (!served.IsSubsetOf(_guarded))
-            await ChangeGuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
-        if (_current is { } current)
-            await TransactAsync(Change(current, elements) + ScriptOf(also ?? []), cancellation);
-        else
+        string? change = _current is { } current ? Change(current, elements) + ScriptOf(also ?? []) : null;
+        if (change is null || served.SetEquals(_guarded) || !await TryChangeWithGuardAsync(change, served, cancellation))
         {
-            await _routing.PrepareAsync(cancellation);
-            await _policy.EnsureAsync(cancellation);
-            await PutUpTableAsync(elements, also ?? [], cancellation);
+            // A port that guests serve is guarded all the time.
+            if (!served.IsSubsetOf(_guarded))
+                await GuardAsync(served.Union(_guarded).ToHashSet(), cancellation);
+            if (change is not null)
+                await TransactAsync(change, cancellation);
+            else
+            {
+                await _routing.PrepareAsync(cancellation);
+                await _policy.EnsureAsync(cancellation);
+                await PutUpTableAsync(elements, also ?? [], cancellation);
+            }
+            if (change is null || !served.SetEquals(_guarded))
+                await GuardAsync(served, cancellation);
         }
-        if (_current is null || !served.SetEquals(_guarded))
-            await ChangeGuardAsync(served, cancellation);
         NodeElements? before = _current;
         _current = elements;
         if (before is not null && before.Canaries != elements.Canaries)
@@ -152,16 +156,14 @@ public sealed class NodeRules(NodeRuleOptions options, ToolRunner tools) : IDisp
         }
     }
 
-    // Replacing the table is slow, and looks like damage: the daemon would check all its rules in the middle of a pause.
-    private async Task ChangeGuardAsync(IReadOnlySet<RulePort> served, CancellationToken cancellation)
+    // Each transaction adds milliseconds to a pause. Replacing the guard's table would also look like damage, and the daemon
+    // would check all its rules while clients wait.
+    private async Task<bool> TryChangeWithGuardAsync(string change, IReadOnlySet<RulePort> served, CancellationToken cancellation)
     {
-        if (
-            _current is not null
-            && (await tools.Nft.RunAsync(GuardScript.Change(_guarded, served), cancellation: cancellation)).Succeeded
-        )
-            _guarded = served;
-        else
-            await GuardAsync(served, cancellation);
+        if (!(await tools.Nft.RunAsync(GuardScript.Change(_guarded, served) + change, cancellation: cancellation)).Succeeded)
+            return false;
+        _guarded = served;
+        return true;
     }
 
     private async Task GuardAsync(IReadOnlySet<RulePort> served, CancellationToken cancellation)

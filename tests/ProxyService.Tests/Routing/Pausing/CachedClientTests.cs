@@ -43,8 +43,23 @@ public sealed class CachedClientTests : IDisposable
 
         // A new table would have another handle.
         Assert.Equal(before, Guard());
+    }
 
-        string Guard() => _network.Node.Namespace.Run("nft", "--handle", "list", "table", "ip", GuardScript.Table);
+    [Fact]
+    public async Task Guard_ThatIsMissingWhenThePortsChange_IsPutBackWithThem()
+    {
+        await _network.StartAsync(WithIp6);
+        NetworkNamespace node = _network.Node.Namespace;
+        node.Run("pkill", "-KILL", "-P", _network.Node.Router.Id.ToString(CultureInfo.InvariantCulture));
+        await Wait.UntilAsync(() => !node.Run("nft", "list", "tables").Contains(GuardScript.Table, StringComparison.Ordinal));
+
+        _network.Ports += " tcp/7011=App";
+        // The first command for the killed process fails, and the daemon would try again.
+        await Record.ExceptionAsync(() => _network.SetDefaultAsync("1.0"));
+        await _network.SetDefaultAsync("1.0");
+
+        Assert.Contains("tcp . 7011", Guard(), StringComparison.Ordinal);
+        Assert.Contains("tcp . 7011", node.Run("nft", "list", "map", "ip", "vmproxy", "defaults"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -154,6 +169,8 @@ public sealed class CachedClientTests : IDisposable
         Assert.Equal(1, await server.ReceiveAsync(new byte[1], SocketsIn.Patience));
         return (client, server);
     }
+
+    private string Guard() => _network.Node.Namespace.Run("nft", "--handle", "list", "table", "ip", GuardScript.Table);
 
     private bool IsTracked() =>
         ConntrackEntry.Of(_network.Node.PrivateAddressOf("1.0")).Any(entry => entry.Original.To.Port == Port);
