@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 
 namespace VersionManager.Fleet.Deployments;
@@ -44,6 +45,9 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
 
     public IEnumerable<string> Warnings()
     {
+        if (nodes.Where(ClosesPooler).ToArray() is [_, ..] pooled)
+            yield return $"{PoolerName.PortVariable} changes on {NodeNames.Of(pooled)}. The pooler closes its present port and "
+                + "its clients' connections.";
         foreach (string name in Secrets.Except(file.ReplacedSecrets))
         {
             NodeState[] holders = [.. nodes.Where(node => Find(node, name) is not null)];
@@ -68,6 +72,15 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
             is [_, ..] current
         && !current.Contains(own)
         && !node.Snapshot.LiveVersions.Any();
+
+    private bool ClosesPooler(NodeState node)
+    {
+        const string Name = PoolerName.PortVariable;
+        string? ofRelease = file.Release.Environment.GetValueOrDefault(Name);
+        string? before = Find(node, Name)?.Value ?? ofRelease;
+        string? after = ToRemove(node).Contains(Name) ? ofRelease : ToSet(node).GetValueOrDefault(Name)?.Value ?? before;
+        return before is not null && after != before && node.Snapshot.LiveVersions.Any();
+    }
 
     private IEnumerable<string> NotInFile(NodeState node) =>
         node.Settings.Select(setting => setting.Name).Except(file.Settings.Keys);

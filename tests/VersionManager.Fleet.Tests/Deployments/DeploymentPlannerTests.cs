@@ -33,6 +33,13 @@ public sealed class DeploymentPlannerTests
         ["update"] = m => m.File = m.File with { ReplacedSecrets = ["TOKEN"] },
         ["n2 secret"] = m => m["n2"].Set("TOKEN", new("hunter4", IsSecret: true)),
         ["by hand"] = m => m["n1"].Set("ZONE", new("west")),
+        ["pooler"] = m => m.File.Settings["POOLER_PORT"] = new("6432"),
+        ["n2 other pooler"] = m => m["n2"].Set("POOLER_PORT", new("6543")),
+        ["release pooler"] = m =>
+            m.File = m.File with
+            {
+                Release = m.File.Release with { Environment = new Dictionary<string, string> { ["POOLER_PORT"] = "6543" } },
+            },
         ["https by hand"] = m => m["n1"].Set(new("/a.pem", "/a.pem", 443)),
         ["delete gateway"] = m => m.File = m.File with { Gateway = new() },
         ["port only"] = m => m.File = m.File with { Gateway = new(HttpsPort: 8443) },
@@ -95,8 +102,23 @@ public sealed class DeploymentPlannerTests
     [InlineData("n2 down", "cannot be applied to n2")]
     [InlineData("delete n2, n2 down", "cannot be stopped")]
     [InlineData("setting, approval", "no approval")]
+    [InlineData("release pooler, pooler", "POOLER_PORT changes on n1, n2.")]
     public async Task Plan_ThatLeavesADifference_Warns(string edits, string text) =>
         Assert.Contains(text, Assert.Single((await EditedAsync(edits)).Plan().Warnings), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Plan_ThatMovesOrRemovesAPooler_Warns()
+    {
+        ModelDeployment model = await EditedAsync("pooler, n2 other pooler");
+        string moved = Assert.Single(model.Plan().Warnings);
+        await model.RunAsync();
+        Assert.Empty(model.Plan().Warnings);
+
+        model.File.Settings.Remove("POOLER_PORT");
+
+        Assert.StartsWith("POOLER_PORT changes on n2. The pooler closes", moved, StringComparison.Ordinal);
+        Assert.StartsWith("POOLER_PORT changes on n1, n2.", Assert.Single(model.Plan().Warnings), StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("setting", 0)]
