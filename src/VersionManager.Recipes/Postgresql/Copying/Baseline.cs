@@ -39,6 +39,9 @@ internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Tem
         return this with { Templates = [.. Templates.Select(template => AssertUnchanged(server, template, counts))] };
     }
 
+    /// <summary>Expects one more session in each template, which the recipe has opened only to read.</summary>
+    public Baseline AfterReading() => this with { Templates = [.. Templates.Select(template => template.AfterReading())] };
+
     private static Template AssertUnchanged(Server server, Template template, Dictionary<string, Sessions> counts)
     {
         Sessions? now = counts.GetValueOrDefault(template.Name);
@@ -46,7 +49,7 @@ internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Tem
             return template;
         if (Checksum(server, template.Name) != template.Checksum)
             throw new ChangeException($"template database {template.Name}");
-        return template with { Sessions = now is null ? null : now with { Count = now.Count + 1 } };
+        return (template with { Sessions = now }).AfterReading();
     }
 
     // Only for templates that have no session now. Before 15, statistics arrive late.
@@ -72,7 +75,11 @@ internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Tem
         return checksum;
     }
 
-    internal sealed record Template(string Name, string Checksum, Sessions? Sessions);
+    internal sealed record Template(string Name, string Checksum, Sessions? Sessions)
+    {
+        public Template AfterReading() =>
+            Sessions is null ? this : this with { Sessions = Sessions with { Count = Sessions.Count + 1 } };
+    }
 
     /// <summary>The past sessions of a database. The epoch changes if the counter is reset.</summary>
     internal sealed record Sessions(long Count, string Epoch);

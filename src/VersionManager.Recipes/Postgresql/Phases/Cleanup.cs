@@ -99,7 +99,11 @@ internal sealed class Cleanup(ServerPair servers)
             return;
         }
         _reverse.Forget();
-        Teardown.All(servers.Target);
+        Concurrently.Run(() => Teardown.All(servers.Target), () => ClearSource(hasConsumers));
+    }
+
+    private void ClearSource(bool hasConsumers)
+    {
         // The stale version may have been stopped. It gets no writes, and the next copy to it starts with a teardown.
         if (!Reach(() => servers.Source, TimeSpan.Zero))
             return;

@@ -143,6 +143,8 @@ internal sealed class Precopy(ServerPair servers)
         using IDisposable shared = servers.Sessions.Share();
         CatchUp(plan);
         _hook.Begin(0.9, "Verifying the copy");
+        // A logical copy has compared its templates already.
+        Baseline baseline = plan.Method == CopyMethod.Logical ? plan.Baseline : CompareTemplates(plan.Baseline);
         Verify(plan, isNew);
         // The verifier has competed with replication.
         CatchUp(plan);
@@ -150,7 +152,7 @@ internal sealed class Precopy(ServerPair servers)
         using Session server = servers.Source.Open();
         return plan with
         {
-            Baseline = plan.Baseline.AssertUnchanged(servers.Source, server),
+            Baseline = baseline.AssertUnchanged(servers.Source, server),
             Standbys = _cutover.IsShadow ? [] : Standby.Of(server),
         };
     }
@@ -167,13 +169,15 @@ internal sealed class Precopy(ServerPair servers)
         }
     }
 
+    private Baseline CompareTemplates(Baseline baseline)
+    {
+        foreach (Database template in servers.Source.Databases().Where(database => database.IsTemplate))
+            new DatabaseDump(servers, template).Compare(template.Name);
+        return baseline.AfterReading();
+    }
+
     private void Verify(CopyPlan plan, bool isNew)
     {
-        // A logical copy has compared its templates already.
-        foreach (
-            Database template in plan.Method == CopyMethod.Logical ? [] : servers.Source.Databases().Where(d => d.IsTemplate)
-        )
-            new DatabaseDump(servers, template).Compare(template.Name);
         using Session source = servers.Source.Open();
         using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
         CopyAge age =

@@ -13,6 +13,7 @@ internal sealed class SessionPool
     private int _scopes;
 
     /// <summary>Shares connections until the result is disposed. The phase must not replace the database meanwhile.</summary>
+    /// <remarks>A temporary replication slot would outlast its session, because DISCARD ALL does not drop it.</remarks>
     public IDisposable Share()
     {
         lock (_idle)
