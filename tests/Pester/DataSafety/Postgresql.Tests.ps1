@@ -232,3 +232,12 @@ Describe 'The postgresql recipe' -Tag DataSafety {
         }
     }
 }
+
+Describe "The postgresql recipe's teardown" -Tag DataSafety {
+    It 'fails no statement of a new session' {
+        $programs = @(Convert-Path '/usr/lib/postgresql/*/bin')[0]
+        $teardown = "$PSScriptRoot/../../../module/recipes/postgresql/sql/teardown-database.sql"
+
+        & "$PSScriptRoot/drop-publication.sh" $programs $teardown 20 | Should -Be '500 publications, no error'
+    }
+}

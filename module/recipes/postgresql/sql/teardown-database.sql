@@ -23,6 +23,34 @@ WHERE nspname = 'vmproxy_cutover' AND rolsuper AND to_regclass('vmproxy_cutover.
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_rewrite;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_ddl;
     DROP EVENT TRIGGER IF EXISTS vmproxy_cutover_drop;
+
+    -- A client's statement fails with "cache lookup failed" if the publication disappears just after it was found for a table.
+    -- The tables therefore leave first, unless they are locked, and the statements that are running get time to pass that point.
+    DO $$
+    DECLARE
+        relation regclass;
+        emptied timestamptz;
+    BEGIN
+        FOR relation IN SELECT prrelid FROM pg_publication_rel JOIN pg_publication p ON p.oid = prpubid
+            WHERE pubname = 'vmproxy_cutover'
+        LOOP
+            SET LOCAL lock_timeout = '10ms';
+            SET LOCAL synchronous_commit = off;
+            BEGIN
+                EXECUTE format('ALTER PUBLICATION vmproxy_cutover DROP TABLE ONLY %s', relation);
+            EXCEPTION WHEN OTHERS THEN
+                NULL;
+            END;
+            COMMIT;
+        END LOOP;
+        emptied := clock_timestamp();
+        FOR attempt IN 1..50 LOOP
+            EXIT WHEN NOT EXISTS (
+                SELECT FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
+                    AND backend_type = 'client backend' AND state = 'active' AND query_start < emptied);
+            PERFORM pg_sleep(0.005), pg_stat_clear_snapshot();
+        END LOOP;
+    END $$;
     DROP PUBLICATION IF EXISTS vmproxy_cutover;
 
     SELECT format('CALL vmproxy_cutover.retry_while_locked(%s, %L)', oid,
