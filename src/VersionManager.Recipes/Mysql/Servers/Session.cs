@@ -133,9 +133,9 @@ internal sealed class Session : IDisposable
     /// <remarks>If InnoDB has failed to create a table's file, MariaDB 10.11.19 cannot recover from its redo log.</remarks>
     public void KeepRecoverable(int errorNumber)
     {
-        // It would go on for as long as clients write.
+        // Without a limit, the statement would repeat its checkpoint for as long as clients write.
         const string Checkpoint = "SET STATEMENT max_statement_time = 10 FOR SET GLOBAL innodb_log_checkpoint_now = ON";
-        // The last comes from setting gtid_slave_pos, which truncates a table.
+        // Error 1940 comes from setting gtid_slave_pos, which truncates a table.
         if (!IsMariaDb || errorNumber is not (1005 or 1021 or 1030 or 1114 or 1940))
             return;
         try
