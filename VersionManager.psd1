@@ -1,5 +1,5 @@
-# The module's manifest. The build lays the module out as out/module/VersionManager: this file, what is in module/, and bin/
-# with the cmdlets, their dependencies (bin/dependencies) and the node daemon (bin/linux-x64/vmproxy).
+# The module's manifest. The build lays the module out as out/module/VersionManager: this file, module/ without testbed/, and
+# bin/ with the cmdlets, their dependencies (bin/dependencies) and the node daemon (bin/linux-x64/vmproxy).
 # The build also links those files into the checkout's root, so that this file can be imported from there.
 @{
     # First: it lets the cmdlets find what they need.

@@ -14,21 +14,21 @@
                with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
       Recipes  builds, then runs the long tests with real programs (Pester tags Recipes and DataSafety), or with -Name some
                files of them
-      Faults   builds, then breaks things during upgrades (scripts/Start-FaultSuite.ps1, which takes the other arguments)
-      Compat   builds, then upgrades a running fleet from an earlier commit (scripts/Test-Compatibility.ps1, which takes -From)
-      Fuzz     builds, then feeds the parsers with changed inputs (scripts/Start-Fuzzing.ps1, which takes the other arguments)
-      Simulate builds, then simulates fleets under faults (scripts/Start-Simulation.ps1, which takes the other arguments)
+      Faults   builds, then breaks things during upgrades (tests/Start-FaultSuite.ps1, which takes the other arguments)
+      Compat   builds, then upgrades a running fleet from an earlier commit (tests/Test-Compatibility.ps1, which takes -From)
+      Fuzz     builds, then feeds the parsers with changed inputs (tests/Start-Fuzzing.ps1, which takes the other arguments)
+      Simulate builds, then simulates fleets under faults (tests/Start-Simulation.ps1, which takes the other arguments)
       Bench    builds, then runs the benchmark with this name, which takes the other arguments:
                  datapath  the data path, beside the kernel's NAT and HAProxy (bench/)
                  web       HTTP clients (bench/)
                  mirror    what a shadow costs clients (bench/)
-                 pauses    cutovers (scripts/Start-PauseBenchmark.ps1)
-                 handovers imports, restarts and exports (scripts/Start-HandoverBenchmark.ps1)
-                 rollouts  good and bad rollouts (scripts/Start-RolloutBenchmark.ps1)
-                 scale     large releases (scripts/Start-ReleaseBenchmark.ps1)
-                 spread    the 32-node demo, beside an earlier commit (scripts/Start-SpreadBenchmark.ps1)
-                 status    status commands on 500 fake nodes (scripts/Start-StatusBenchmark.ps1)
-                 paper     the paper's evaluation (scripts/Start-PaperEvaluation.ps1)
+                 pauses    cutovers (bench/Start-PauseBenchmark.ps1)
+                 handovers imports, restarts and exports (bench/Start-HandoverBenchmark.ps1)
+                 rollouts  good and bad rollouts (bench/Start-RolloutBenchmark.ps1)
+                 scale     large releases (bench/Start-ReleaseBenchmark.ps1)
+                 spread    the 32-node demo, beside an earlier commit (bench/Start-SpreadBenchmark.ps1)
+                 status    status commands on 500 fake nodes (bench/Start-StatusBenchmark.ps1)
+                 paper     the paper's evaluation (bench/Start-PaperEvaluation.ps1)
                Without arguments, it runs datapath and web. The last seven names also work as tasks.
       Package  builds, then makes the module's .nupkg, its SBOM and checksums in out/package: for x86-64 and arm64 nodes
                with glibc 2.28 or newer, which needs micromamba, or with -HostOnly for nodes like this host
@@ -216,22 +216,22 @@ function Invoke-Faults {
         [string] $Application = 'irislog'
     )
     Invoke-Build -Sample @($Application | Where-Object { $_ -eq 'irislog' })
-    & (Join-Path $PSScriptRoot 'scripts/Start-FaultSuite.ps1') -Application $Application -Artifacts $out @args
+    & (Join-Path $PSScriptRoot 'tests/Start-FaultSuite.ps1') -Application $Application -Artifacts $out @args
 }
 
 function Invoke-Compat {
     Invoke-Build
-    & (Join-Path $PSScriptRoot 'scripts/Test-Compatibility.ps1') -Artifacts $out @args
+    & (Join-Path $PSScriptRoot 'tests/Test-Compatibility.ps1') -Artifacts $out @args
 }
 
 function Invoke-Fuzz {
     Build-Project 'the parsers' tests/Fuzzing
-    & (Join-Path $PSScriptRoot 'scripts/Start-Fuzzing.ps1') @args
+    & (Join-Path $PSScriptRoot 'tests/Start-Fuzzing.ps1') @args
 }
 
 function Invoke-Simulate {
     Build-Project 'the simulation' tests/Simulation
-    & (Join-Path $PSScriptRoot 'scripts/Start-Simulation.ps1') @args
+    & (Join-Path $PSScriptRoot 'tests/Start-Simulation.ps1') @args
 }
 
 # A benchmark is a Command of bench/, or a Script that needs the product and perhaps Samples and further Projects.
@@ -259,7 +259,7 @@ function Invoke-Bench {
         foreach ($project in $benchmark['Projects']) {
             Invoke-Step "Building $project" { dotnet build $project --configuration Release --nologo --verbosity quiet }
         }
-        return & (Join-Path $PSScriptRoot 'scripts' $benchmark.Script) -Artifacts $out @options
+        return & (Join-Path $PSScriptRoot 'bench' $benchmark.Script) -Artifacts $out @options
     }
     Publish-Lane (Get-NodeProgram), @(
         @{ Name = 'the benchmark'; Project = 'bench'; Destination = 'bench' }

@@ -19,7 +19,7 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
-Import-Module (Join-Path $PSScriptRoot 'testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../module/testbed/VersionManager.Testbed.psd1')
 
 Assert-TestbedName $Name
 $plan = 'end its processes, remove its namespaces, links, control groups and files'

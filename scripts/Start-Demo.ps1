@@ -98,16 +98,24 @@ $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'build/PlainOutput.ps1')
 Import-Module (Join-Path $PSScriptRoot 'demo/VersionManager.Demo.psm1')
 $kind = switch ($Application) {
-    { $_ -in 'redis', 'postgresql', 'etcd', 'mysql', 'mariadb' } { 'Cutover' }
-    { $_ -in 'django', 'nodejs', 'grpc', 'nginx' } { 'Web' }
+    { $_ -in 'redis', 'postgresql', 'etcd', 'mysql', 'mariadb' } { 'cutover' }
+    { $_ -in 'django', 'nodejs', 'grpc', 'nginx' } { 'web' }
     default { $Application }
 }
-if ($kind -eq 'Web') { Import-Module (Join-Path $PSScriptRoot 'web/VersionManager.Web.psm1') }
-if ($kind -eq 'Shop') { Import-Module (Join-Path $PSScriptRoot 'shop/VersionManager.Shop.psm1') }
-if ($kind -eq 'Cutover') { Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1') }
+if ($kind -eq 'web') { Import-Module (Join-Path $PSScriptRoot 'web/VersionManager.Web.psm1') }
+if ($kind -eq 'shop') { Import-Module (Join-Path $PSScriptRoot 'shop/VersionManager.Shop.psm1') }
+if ($kind -eq 'cutover') { Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.Cutover.psm1') }
+$invoke, $format, $assert = @{
+    sourcerouter = 'Invoke-SourceRouterDemo', 'Format-SourceRouterSummary', 'Assert-SourceRouterSummary'
+    cfs          = 'Invoke-CfsDemo', 'Format-CfsSummary', 'Assert-CfsSummary'
+    irislog      = 'Invoke-IrisLogDemo', 'Format-IrisLogSummary', 'Assert-IrisLogSummary'
+    cutover      = 'Invoke-CutoverDemo', 'Format-CutoverSummary', 'Assert-CutoverSummary'
+    web          = 'Invoke-WebDemo', 'Format-WebSummary', 'Assert-WebSummary'
+    shop         = 'Invoke-ShopDemo', 'Format-ShopSummary', 'Assert-ShopSummary'
+}[$kind]
 
 # An option that only some applications have is a parameter of their demos.
-$run = Get-Command "Invoke-${kind}Demo"
+$run = Get-Command $invoke
 $options = @{}
 $names = 'Concurrency', 'Transport', 'Pause', 'OffSeconds', 'Megabytes', 'Topology', 'WithoutCutover', 'WithoutStrategy',
     'Faults'
@@ -135,5 +143,5 @@ finally {
     Close-Demo -Demo $demo
 }
 
-if ($Json) { ConvertTo-Json -InputObject $summary -Depth 6 } else { & "Format-${kind}Summary" $summary }
-& "Assert-${kind}Summary" $summary
+if ($Json) { ConvertTo-Json -InputObject $summary -Depth 6 } else { & $format $summary }
+& $assert $summary

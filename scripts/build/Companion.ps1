@@ -4,12 +4,12 @@
 function Copy-CompanionModule {
     param([string] $Destination, [string] $Version)
     $null = [IO.Directory]::CreateDirectory((Split-Path $Destination))
-    Copy-Item scripts/testbed -Destination $Destination -Recurse
+    Copy-Item module/testbed -Destination $Destination -Recurse
     Copy-Item LICENSE -Destination $Destination
     $product = Import-PowerShellDataFile VersionManager.psd1
-    $manifest = Import-PowerShellDataFile scripts/testbed/VersionManager.Testbed.psd1
+    $manifest = Import-PowerShellDataFile module/testbed/VersionManager.Testbed.psd1
     $manifest.ModuleVersion = $Version
-    $manifest.FunctionsToExport = (Get-ChildItem scripts/testbed/commands -Filter *.ps1).BaseName
+    $manifest.FunctionsToExport = (Get-ChildItem module/testbed/commands -Filter *.ps1).BaseName
     $manifest += @{
         RequiredModules      = @(@{ ModuleName = 'VersionManager'; ModuleVersion = $Version })
         CompatiblePSEditions = $product.CompatiblePSEditions

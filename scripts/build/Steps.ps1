@@ -192,7 +192,7 @@ function Copy-NodeProgram {
 # What PowerShell looks for beside the manifest. Links with these names make the manifest in the checkout's root importable.
 function Get-ModuleLink {
     'bin'
-    Get-ChildItem module -Name
+    (Get-ChildItem module -Name) -ne 'testbed'
 }
 
 function New-ModuleLink {

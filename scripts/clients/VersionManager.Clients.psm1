@@ -2,7 +2,7 @@
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
-Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../../module/testbed/VersionManager.Testbed.psd1')
 $script:Python = Join-Path $PSScriptRoot 'python.sh'
 
 # Runs a Python module and returns its output. It has no param block: PowerShell would bind the module's options.

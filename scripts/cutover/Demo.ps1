@@ -6,7 +6,7 @@ $script:StageRequests = 22
 
 function Invoke-CutoverDemo {
     param([pscustomobject] $Demo, [int] $Megabytes = 1, [int] $Pause = 20, [switch] $WithoutCutover, [string] $Topology)
-    if ($Topology -and -not (Test-Path "function:Start-$($Demo.Application)${Topology}Host")) {
+    if ($Topology -and -not $script:Topologies.ContainsKey("$($Demo.Application) $Topology")) {
         throw "The $($Demo.Title) demo has no topology '$Topology'. See Get-Help scripts/Start-Demo.ps1 -Parameter Topology."
     }
     if ($Topology -and $Demo.Nodes -ne 3) { throw '-Topology needs three nodes.' }
@@ -14,12 +14,12 @@ function Invoke-CutoverDemo {
     if ($Demo.Isolation -ne 'namespace') { throw "The $($Demo.Title) demo needs -Isolation namespace." }
     $Demo.WithoutCutover = [bool]$WithoutCutover
     $Demo.Driver.Topology = $Topology
-    $imports = $Demo.Driver.Imports = Test-Path "function:Start-$($Demo.Application)${Topology}Host"
+    $imports = $Demo.Driver.Imports = [bool](Find-DriverFunction -Demo $Demo -Step StartHost)
     Start-CutoverFleet -Demo $Demo -With @{ Systemd = $imports }
     try {
         if ($imports) { $unit = Start-HostService -Demo $Demo -Megabytes $Megabytes }
         else { Start-CutoverService -Demo $Demo -Release (New-CutoverRelease -Demo $Demo -Version '1.0') -Megabytes $Megabytes }
-        $null = Invoke-Driver -Demo $Demo -Function 'Start-*Load' -Optional
+        $null = Invoke-Driver -Demo $Demo -Step StartLoad -Optional
         # In a failover, a request to the dead primary lasts until its timeout.
         $timeout = $Topology ? @{ RequestTimeoutSeconds = 30 } : @{}
         Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds $Pause @timeout
@@ -33,7 +33,7 @@ function Invoke-CutoverDemo {
         )
         if ($Topology) { Invoke-DemoFailover -Demo $Demo }
         elseif ($imports) { $handovers += Export-HostService -Demo $Demo -Unit $unit }
-        $null = Invoke-Driver -Demo $Demo -Function 'Complete-*Load' -Optional
+        $null = Invoke-Driver -Demo $Demo -Step CompleteLoad -Optional
         $report = Complete-Workload -Demo $Demo
         [pscustomobject]@{
             Application = $Demo.Application; Nodes = $Demo.Nodes; Switches = $switches; Handovers = $handovers
@@ -70,7 +70,7 @@ function Undo-DemoUpgrade {
 function Invoke-DemoFailover {
     param([pscustomobject] $Demo)
     Set-WorkloadStage -Demo $Demo -Name 'failover' -Switches 1 -Faults
-    $null = Invoke-Driver -Demo $Demo -Function 'Invoke-*Failover'
+    $null = Invoke-Driver -Demo $Demo -Step InvokeFailover
     Wait-Workload -Demo $Demo
     Complete-DemoStage -Demo $Demo -Stage 'failover' -Version '2.0'
     Write-Done -Demo $Demo 'After the failover, the clients are served again; the sample data is intact'
@@ -82,14 +82,14 @@ function Complete-DemoStage {
     Set-WorkloadStage -Demo $Demo -Name "after $Stage"
     Wait-Workload -Demo $Demo -Requests $script:StageRequests
     if ($Demo.WithoutCutover) { return }
-    $null = Invoke-Driver -Demo $Demo -Function 'Assert-*Data'
-    if ($Demo.Driver['Imports']) { $null = Invoke-Driver -Demo $Demo -Function 'Assert-*Host' -With @{ Version = $Version } }
+    $null = Invoke-Driver -Demo $Demo -Step AssertData
+    if ($Demo.Driver['Imports']) { $null = Invoke-Driver -Demo $Demo -Step AssertHost -With @{ Version = $Version } }
 }
 
 # Also returns the pause, if there was one.
 function Complete-DemoSwitch {
     param([pscustomobject] $Demo, [string] $Stage, [version] $Version)
-    $null = Invoke-Driver -Demo $Demo -Function 'Assert-*Switch' -Optional
+    $null = Invoke-Driver -Demo $Demo -Step AssertSwitch -Optional
     Complete-DemoStage -Demo $Demo -Stage $Stage -Version $Version
     if ($Demo.WithoutCutover) { return }
     $pause = Get-LastPause -Demo $Demo -Version $Version

@@ -1,16 +1,5 @@
 # Deploys an application on a testbed through its driver (see README.md).
 
-# Calls a function of the application's driver. The * in its name stands for the application, or for that and the topology.
-function Invoke-Driver {
-    param([pscustomobject] $Demo, [string] $Function, [hashtable] $With = @{}, [switch] $Optional)
-    foreach ($variant in $Demo.Driver['Topology'] ? ($Demo.Driver.Topology, 'standbys', 'replicas', '') : '') {
-        $name = $Function.Replace('*', "$($Demo.Application)$variant")
-        if (Test-Path "function:$name") { break }
-    }
-    if ($Optional -and -not (Test-Path "function:$name")) { return }
-    & $name -Demo $Demo @With
-}
-
 # Starts the nodes, ready for the first release.
 function Start-CutoverFleet {
     param(
@@ -35,14 +24,14 @@ function Initialize-CutoverFleet {
         Write-Done -Demo $Demo "Release $version uses the binaries in $(Get-DemoProgram -Demo $Demo -Version $version)"
     }
     Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
-    $null = Invoke-Driver -Demo $Demo -Function 'Initialize-*Node' -Optional
+    $null = Invoke-Driver -Demo $Demo -Step InitializeNode -Optional
 }
 
 # Creates a release's folder, and returns the parameters for New-AppRelease.
 function Initialize-CutoverRelease {
     param([pscustomobject] $Demo, [version] $Version)
     $tree = (New-Item -ItemType Directory -Path (Join-Path $Demo.Folder "$Version") -Force).FullName
-    $parameters = Invoke-Driver -Demo $Demo -Function 'Get-*Release' -With @{ Version = $Version; Tree = $tree }
+    $parameters = Invoke-Driver -Demo $Demo -Step GetRelease -With @{ Version = $Version; Tree = $tree }
     if ($parameters['Recipe']) { $parameters.MigrationStart = 'Manual' }
     $parameters + @{ Path = $tree; Application = $Demo.Application; Version = $Version; SigningKey = $Demo.SigningKey }
 }
@@ -57,8 +46,8 @@ function New-CutoverRelease {
 function Start-CutoverService {
     param([pscustomobject] $Demo, [psobject] $Release, [int] $Megabytes)
     Publish-DemoRelease -Demo $Demo -Release $Release
-    $null = Invoke-Driver -Demo $Demo -Function 'Initialize-*Service' -Optional
-    $null = Invoke-Driver -Demo $Demo -Function 'Set-*Data' -With @{ Megabytes = $Megabytes }
+    $null = Invoke-Driver -Demo $Demo -Step InitializeService -Optional
+    $null = Invoke-Driver -Demo $Demo -Step SetData -With @{ Megabytes = $Megabytes }
     Write-Done -Demo $Demo "Loaded $Megabytes MB of sample data"
 }
 
@@ -91,7 +80,7 @@ function Get-LastPause {
 
 function Get-CutoverEndpoint {
     param([pscustomobject] $Demo)
-    Invoke-Driver -Demo $Demo -Function 'Get-*Endpoint'
+    Invoke-Driver -Demo $Demo -Step GetEndpoint
 }
 
 # Makes this machine reach a host from the host's subnet, or from another network, as if through a router.

@@ -3,9 +3,9 @@
 # Starts the host's service with the sample data. Returns its unit.
 function Start-HostService {
     param([pscustomobject] $Demo, [int] $Megabytes)
-    $unit = Invoke-Driver -Demo $Demo -Function 'Start-*Host'
-    $null = Invoke-Driver -Demo $Demo -Function 'Set-*Data' -With @{ Megabytes = $Megabytes }
-    $null = Invoke-Driver -Demo $Demo -Function 'Assert-*Host' -With @{ Version = '1.0' }
+    $unit = Invoke-Driver -Demo $Demo -Step StartHost
+    $null = Invoke-Driver -Demo $Demo -Step SetData -With @{ Megabytes = $Megabytes }
+    $null = Invoke-Driver -Demo $Demo -Step AssertHost -With @{ Version = '1.0' }
     Write-Done -Demo $Demo "The host's $($Demo.Title) runs as $unit, with $Megabytes MB of sample data"
     $unit
 }
@@ -54,12 +54,12 @@ function Export-HostService {
 
 function Invoke-DemoHandover {
     param([pscustomobject] $Demo, [string] $Stage, [version] $Version, [scriptblock] $Command)
-    $before = "$(Invoke-Driver -Demo $Demo -Function 'Get-*Inode')"
+    $before = "$(Invoke-Driver -Demo $Demo -Step GetInode)"
     Set-WorkloadStage -Demo $Demo -Name $Stage -Switches 1
-    $output = Invoke-Driver -Demo $Demo -Function 'Invoke-*Handover' -With @{ Command = $Command } 6>&1
+    $output = Invoke-Driver -Demo $Demo -Step InvokeHandover -With @{ Command = $Command } 6>&1
     $output | Write-PlanNote -Demo $Demo
     Complete-DemoStage -Demo $Demo -Stage $Stage -Version $Version
-    $after = "$(Invoke-Driver -Demo $Demo -Function 'Get-*Inode')"
+    $after = "$(Invoke-Driver -Demo $Demo -Step GetInode)"
     if ($after -ne $before) { throw "The $Stage copied the data: its inodes were '$before' and are now '$after'." }
     $handovers = $output | Where-Object { $_ -isnot [Management.Automation.InformationRecord] }
     $pause = [math]::Round(($handovers.Pause | Sort-Object -Bottom 1).TotalMilliseconds, 1)

@@ -2,5 +2,5 @@
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
-Import-Module (Join-Path $PSScriptRoot '../testbed/VersionManager.Testbed.psd1')
-foreach ($part in Get-ChildItem $PSScriptRoot -Recurse -Filter '*.ps1') { . $part.FullName }
+Import-Module (Join-Path $PSScriptRoot '../../module/testbed/VersionManager.Testbed.psd1')
+foreach ($part in Get-ChildItem $PSScriptRoot -Filter '*.ps1') { . $part.FullName }

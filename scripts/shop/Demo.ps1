@@ -4,7 +4,7 @@ function Invoke-ShopDemo {
     param([pscustomobject] $Demo, [int] $Pause = 10)
     if ($Demo.Isolation -ne 'namespace') { throw "The $($Demo.Title) demo needs -Isolation namespace." }
     $evidence = [IO.Path]::GetFullPath((Join-Path (Convert-Path $Demo.Artifacts) 'demo/shop'))
-    $faulty = Join-Path $PSScriptRoot 'faulty'
+    $faulty = Join-Path $PSScriptRoot '../../samples/Shop/faulty'
     try {
         Start-Shop -Demo $Demo -Pause $Pause
         $release = New-ShopRelease -Demo $Demo -Version 2.0 -Changes $faulty

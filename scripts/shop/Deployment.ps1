@@ -23,7 +23,7 @@ function New-ShopRelease {
         [string] $Changes
     )
     $tree = Join-Path $Demo.Folder "$Version"
-    Copy-Item (Join-Path $PSScriptRoot 'app') $tree -Recurse
+    Copy-Item (Join-Path $PSScriptRoot '../../samples/Shop/app') $tree -Recurse
     if ($Changes) { Copy-Item (Join-Path $Changes '*') $tree }
     $parameters = @{
         Start       = '/usr/bin/python3', '-B', 'shop.py'

@@ -9,7 +9,7 @@ function Invoke-WebDemo {
             New-WebRelease -Demo $Demo -Version $_ -WithoutStrategy:$WithoutStrategy
         }
         Publish-WebRelease -Demo $Demo -Release $older
-        $null = Invoke-WebDriver -Demo $Demo -Function 'Initialize-*Service' -Optional
+        $null = Invoke-WebDriver -Demo $Demo -Step InitializeService -Optional
         Start-WebWorkload -Demo $Demo -IntervalMilliseconds $Pause
         Invoke-WebStage -Demo $Demo -Name 'upgrade' -Version 2.0 { Publish-WebRelease -Demo $Demo -Release $newer }
         if ($Faults) { Invoke-WebFault -Demo $Demo -Version 2.0 }
@@ -29,8 +29,8 @@ function Invoke-WebDemo {
         }
         Suspend-Workload -Demo $Demo
         Assert-VersionGone -Demo $Demo -Version 1.0
-        Invoke-WebDriver -Demo $Demo -Function 'Assert-*Service' -Optional
-        Complete-WebWorkload -Demo $Demo -GetItems { Invoke-WebDriver -Demo $Demo -Function 'Get-*Order' }
+        Invoke-WebDriver -Demo $Demo -Step AssertService -Optional
+        Complete-WebWorkload -Demo $Demo -GetItems { Invoke-WebDriver -Demo $Demo -Step GetOrder }
     }
     finally {
         Write-Done -Demo $Demo "The history and the logs are in $(Save-DemoEvidence $Demo "demo/$($Demo.Application)")"

@@ -1,12 +1,5 @@
 # Deploys a web application on a testbed through its driver (see README.md).
 
-# Calls a function of the application's driver. The * in its name stands for the application.
-function Invoke-WebDriver {
-    param([pscustomobject] $Demo, [string] $Function, [hashtable] $With = @{}, [switch] $Optional)
-    $name = $Function.Replace('*', $Demo.Application)
-    if (-not $Optional -or (Test-Path "function:$name")) { & $name -Demo $Demo @With }
-}
-
 function Start-WebFleet {
     param([pscustomobject] $Demo)
     # Preference variables are per module.
@@ -14,13 +7,13 @@ function Start-WebFleet {
     Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
     Start-DemoTestbed -Demo $Demo
     Install-DemoDaemon -Demo $Demo
-    $null = Invoke-WebDriver -Demo $Demo -Function 'Initialize-*Fleet' -Optional
+    $null = Invoke-WebDriver -Demo $Demo -Step InitializeFleet -Optional
 }
 
 function New-WebRelease {
     param([pscustomobject] $Demo, [version] $Version, [switch] $WithoutStrategy)
     $tree = (New-Item -ItemType Directory -Path (Join-Path $Demo.Folder "$Version")).FullName
-    $parameters = Invoke-WebDriver -Demo $Demo -Function 'Get-*Release' -With @{ Version = $Version; Tree = $tree }
+    $parameters = Invoke-WebDriver -Demo $Demo -Step GetRelease -With @{ Version = $Version; Tree = $tree }
     $parameters.Gateway = @{ listen = 'tcp/8080'; upstream = 8000 }
     if (-not $WithoutStrategy) { $parameters.Strategy = 'Single' }
     New-AppRelease $tree $Demo.Application $Version -SigningKey $Demo.SigningKey @parameters

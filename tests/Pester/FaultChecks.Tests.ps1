@@ -1,7 +1,7 @@
 # Which failed requests the fault suite accepts.
 
 BeforeAll {
-    $faults = Import-Module (Join-Path $PSScriptRoot '../../scripts/faults/VersionManager.Faults.psm1') -PassThru
+    $faults = Import-Module (Join-Path $PSScriptRoot '../Faults/VersionManager.Faults.psm1') -PassThru
 
     # Checks a run in which a guest was killed from 5.00 to 5.02 s. The client started 0.1 s before the run's clock.
     function Get-Finding {

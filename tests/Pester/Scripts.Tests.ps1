@@ -3,6 +3,7 @@
 BeforeDiscovery {
     $root = (Resolve-Path (Join-Path $PSScriptRoot '../..')).Path
     $scripts = & git -C $root ls-files '*.ps1' '*.psm1' | ForEach-Object { @{ Name = $_; Path = Join-Path $root $_ } }
+    $entryPoints = $scripts | Where-Object Name -Match '^(build|(scripts|tests|bench)/\w+-\w+)\.ps1$'
     $hasAnalyzer = [bool](Get-Module PSScriptAnalyzer -ListAvailable)
 }
 
@@ -21,7 +22,7 @@ Describe 'PSScriptAnalyzer' -Tag Unit {
     }
 }
 
-Describe '<Name>, which people call' -Tag Unit -ForEach ($scripts | Where-Object Name -Match '^(build|scripts/\w+-\w+)\.ps1$') {
+Describe '<Name>, which people call' -Tag Unit -ForEach $entryPoints {
     It 'says what it is for' {
         (Get-Help $Path).Synopsis | Should -Not -BeNullOrEmpty
     }

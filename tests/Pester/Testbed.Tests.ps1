@@ -23,7 +23,7 @@ Describe 'A slow link' -Tag Recipes {
         }
         & $measure | Should -BeGreaterOrEqual 80
 
-        Import-Module (Join-Path $scripts 'testbed/VersionManager.Testbed.psd1')
+        Import-Module (Join-Path $scripts '../module/testbed/VersionManager.Testbed.psd1')
         Set-TestbedLink -Testbed $testbed -Node n1 -DelayMilliseconds 1
         & $measure | Should -BeLessThan 80
         & (Join-Path $scripts 'Remove-Testbed.ps1') -Name $testbed

@@ -1,11 +1,11 @@
 # The commands of the module VersionManager.Testbed, as far as they need no hosts. Recipes/Testbed.Tests.ps1 has the rest.
 
 BeforeDiscovery {
-    $commands = (Get-ChildItem "$PSScriptRoot/../../scripts/testbed/commands").BaseName
+    $commands = (Get-ChildItem "$PSScriptRoot/../../module/testbed/commands").BaseName
 }
 
 BeforeAll {
-    Import-Module "$PSScriptRoot/../../scripts/testbed/VersionManager.Testbed.psd1"
+    Import-Module "$PSScriptRoot/../../module/testbed/VersionManager.Testbed.psd1"
     $hosts = 'a', 'b' | ForEach-Object { [pscustomobject]@{ Name = "host-$_"; Address = $_ } }
 }
 
@@ -24,7 +24,7 @@ Describe 'The shipped command <_>' -Tag Unit -ForEach $commands {
 
 Describe 'docs/guides/testing-upgrades.md' -Tag Unit {
     It 'shows the shipped example' {
-        $example = Get-Content "$PSScriptRoot/../../scripts/testbed/examples/Upgrade.Tests.ps1" -Raw
+        $example = Get-Content "$PSScriptRoot/../../module/testbed/examples/Upgrade.Tests.ps1" -Raw
         (Get-Content "$PSScriptRoot/../../docs/guides/testing-upgrades.md" -Raw).Contains($example) | Should -BeTrue
     }
 }

@@ -21,7 +21,7 @@ $ErrorActionPreference = 'Stop'
 $scratch = [IO.Directory]::CreateTempSubdirectory('vm-stored-').FullName
 $env:XDG_DATA_HOME = $scratch
 Import-Module "$Build/module/VersionManager/VersionManager.psd1"
-Import-Module "$PSScriptRoot/../../scripts/testbed/VersionManager.Testbed.psd1"
+Import-Module "$PSScriptRoot/../../module/testbed/VersionManager.Testbed.psd1"
 $target = (New-Item -ItemType Directory "$PSScriptRoot/$Name" -Force).FullName
 $hosts = & "$PSScriptRoot/../../scripts/New-Testbed.ps1" -Name "stored-$Name" -Nodes 2
 $hasCutovers = [bool](Get-Command Switch-AppVersion -ErrorAction Ignore)

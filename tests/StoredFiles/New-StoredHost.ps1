@@ -20,7 +20,7 @@ $ErrorActionPreference = 'Stop'
 $scratch = [IO.Directory]::CreateTempSubdirectory('vm-stored-').FullName
 $env:XDG_DATA_HOME = $scratch
 Import-Module "$Build/module/VersionManager/VersionManager.psd1"
-Import-Module "$PSScriptRoot/../../scripts/testbed/VersionManager.Testbed.psd1"
+Import-Module "$PSScriptRoot/../../module/testbed/VersionManager.Testbed.psd1"
 . "$PSScriptRoot/RecipeData.ps1"
 $target = (New-Item -ItemType Directory "$PSScriptRoot/$Name-host" -Force).FullName
 $major = Get-DebianPostgresqlVersion

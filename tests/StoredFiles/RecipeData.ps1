@@ -112,7 +112,7 @@ function New-StoredRelease([string] $Recipe, [string] $Version, [string] $Folder
 # Archives leave out the recipes' program, which has many megabytes. This takes it from a build of their release, which is made
 # once in out/compat.
 function Get-ReleasedProgram([string] $Release) {
-    Import-Module "$PSScriptRoot/../../scripts/compat/VersionManager.Compat.psm1"
+    Import-Module "$PSScriptRoot/../Compat/VersionManager.Compat.psm1"
     "$(Build-Commit -Commit $Release -Cache "$PSScriptRoot/../../out/compat")/vmproxy/vmrecipe"
 }
 

@@ -15,7 +15,7 @@ class HttpClient(OrderClient):
         self._connection.request(method, path, content, headers)
         response = self._connection.getresponse()
         self.server = response.getheader("Vm-Version")
-        # The nginx of scripts/rollout names its version and the time, also in its errors.
+        # The nginx of bench/rollout names its version and the time, also in its errors.
         if served := response.getheader("X-Served"):
             self.server, self.response = served.split()
         text = response.read().decode()

@@ -71,13 +71,6 @@ function Assert-PostgresqlData {
     if ($digest -ne $Demo.Driver.Digest) { throw "The sample data was '$($Demo.Driver.Digest)' and is now '$digest'." }
 }
 
-function Measure-PostgresqlPeer {
-    param([pscustomobject] $Demo, [int] $Megabytes)
-    $programs = '1.0', '2.0' | ForEach-Object { Get-DemoProgram -Demo $Demo -Version $_ }
-    $output = @(Invoke-Tool (Join-Path $PSScriptRoot 'time-pg-upgrade.sh') @programs $Megabytes)
-    @{ Name = 'pg_upgrade --link'; Milliseconds = [double]$output[-1] }
-}
-
 # Runs a file of this folder on every primary.
 function Invoke-PostgresqlScript {
     param([pscustomobject] $Demo, [string] $Name, [string] $Database = 'shop', [string[]] $Variable = @())

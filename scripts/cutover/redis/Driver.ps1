@@ -58,9 +58,3 @@ function Assert-RedisData {
         ForEach-Object { "$($_.SideIndicator -eq '<=' ? 'expected' : 'found') $($_.InputObject)" }
     if ($differences) { throw "The sample data has changed:`n$($differences -join "`n")" }
 }
-
-function Measure-RedisPeer {
-    param([pscustomobject] $Demo, [int] $Megabytes)
-    $servers = '1.0', '2.0' | ForEach-Object { Join-Path (Get-DemoProgram -Demo $Demo -Version $_) 'redis-server' }
-    @{ Name = 'FAILOVER'; Milliseconds = [double](Invoke-DemoPython cutover.redis.failover @servers $Megabytes) }
-}

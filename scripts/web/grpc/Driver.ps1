@@ -17,7 +17,7 @@ function Initialize-GrpcFleet {
 
 function Get-GrpcRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
-    Copy-Item (Join-Path $PSScriptRoot 'server.py') $Tree
+    Copy-Item (Join-Path $PSScriptRoot '../../../samples/Grpc/server.py') $Tree
     @{ Start = '/usr/bin/python3', 'server.py'; User = 'www-data'; HostPort = 'tcp/5432' }
 }
 

@@ -3,7 +3,7 @@
 function Get-NginxRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
     $image = "$Tree-image"
-    $null = Invoke-Tool (Join-Path $PSScriptRoot 'build-image.sh') $image "$Version"
+    $null = Invoke-Tool (Join-Path $PSScriptRoot '../../../samples/Nginx/build-image.sh') $image "$Version"
     # The gateway's upstream port is closed to direct clients unless the release names it.
     @{ Image = $image; Port = 'tcp/8000' }
 }

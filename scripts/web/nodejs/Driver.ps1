@@ -7,7 +7,7 @@ function Initialize-NodejsFleet {
 
 function Get-NodejsRelease {
     param([pscustomobject] $Demo, [version] $Version, [string] $Tree)
-    Copy-Item (Join-Path $PSScriptRoot 'app/*') $Tree -Exclude node_modules
+    Copy-Item (Join-Path $PSScriptRoot '../../../samples/Nodejs/*') $Tree -Exclude node_modules
     $null = Invoke-Tool npm ci --prefix $Tree --ignore-scripts --no-audit --no-fund --prefer-offline
     @{
         # One of npm's symbolic links. A copy of its target would not find its modules.

@@ -3,7 +3,7 @@
 BeforeDiscovery {
     $root = (Resolve-Path (Join-Path $PSScriptRoot '../../..')).Path
     # Older than this check, and has findings.
-    $exempt = 'scripts/testbed/node-init.sh'
+    $exempt = 'module/testbed/node-init.sh'
     $git = '-C', $root, '-c', 'core.quotePath=false'
     $scripts = @(
         & git @git ls-files --cached --others --exclude-standard '*.sh' '*.bash'

@@ -4,7 +4,7 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
     Import-TestedModule
-    Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+    Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
     $hosts = New-VmTestbed "conformance-$PID" -Nodes 2 -Temporary
     $null = $hosts | Connect-VmNode | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
 

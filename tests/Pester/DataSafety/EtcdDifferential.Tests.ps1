@@ -77,7 +77,8 @@ Describe 'etcd compared with a server that is not switched' -Tag DataSafety {
             Switch-Etcd 1.0
             '2.0', '1.0' | ForEach-Object { Restart-Version $_ }
             $reference, $endpoint = Start-Reference $settings
-            $arguments = 'cutover.etcd.differential', "$($demo.Hosts[0].Address):2379", $endpoint, ($Batch % 5 ? 'open' : 'auth')
+            $arguments = 'tests.Differential.etcd.differential', "$($demo.Hosts[0].Address):2379", $endpoint,
+                ($Batch % 5 ? 'open' : 'auth')
             $start = [Diagnostics.ProcessStartInfo]::new("$root/scripts/clients/python.sh")
             $arguments + (1..20).ForEach({ 20 * $Batch + $_ }) | ForEach-Object { $start.ArgumentList.Add($_) }
             $start.RedirectStandardInput = $start.RedirectStandardOutput = $true

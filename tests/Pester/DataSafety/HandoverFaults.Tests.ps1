@@ -2,7 +2,7 @@
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    $suite = Import-Module (Get-RepositoryScript 'faults/VersionManager.Faults.psm1') -PassThru
+    $suite = Import-Module (Get-RepositoryFile 'tests/Faults/VersionManager.Faults.psm1') -PassThru
 
     # Returns what the suite prints, and last whether it passed.
     function Invoke-Seed([string] $Application, [string] $Fault, [int] $Seed) {

@@ -5,7 +5,7 @@ Describe "Debian's mariadb.service" -Tag DataSafety {
     BeforeAll {
         . "$PSScriptRoot/../Recipes/SystemdHost.ps1"
         Start-SystemdHost
-        # The testbed can rename only a folder of its own, and lacks the package's aliases.
+        # This machine's own databases are left out. The testbed lacks the package's aliases.
         $null = Invoke-Host 'rm -rf /var/lib/mysql; install -d -o mysql -g mysql /var/lib/mysql /run/mysqld
             ln -s /lib/systemd/system/mariadb.service /etc/systemd/system/mysql.service; systemctl daemon-reload
             mariadb-install-db --user=mysql --skip-test-db; touch /var/lib/mysql/debian-10.11.flag; systemctl start mariadb'

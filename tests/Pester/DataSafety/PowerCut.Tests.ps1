@@ -2,7 +2,7 @@
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    $manifest = Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1'
+    $manifest = Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1'
     Import-Module $manifest
     $name = "cut-$PID"
     $ext4 = @{ DiskMegabytes = 256; DiskFileSystem = 'ext4'; Temporary = $true }

@@ -11,7 +11,7 @@ Describe 'A cutover of <Application>' -Tag DataSafety -ForEach @(
     @{ Application = 'etcd'; Nodes = 3; Seed = 87; Phase = 'commit' }
 ) {
     It 'keeps every acknowledged write through a power cut in the phase <Phase>' {
-        $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryScript 'Start-FaultSuite.ps1')
+        $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryFile 'tests/Start-FaultSuite.ps1')
 
         $said = & (Join-Path $PSHOME pwsh) @suite -Application $Application -Nodes $Nodes -Fault power-cut -Seed $Seed `
             -Count 1 2>&1 | Out-String

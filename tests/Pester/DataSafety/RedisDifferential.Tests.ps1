@@ -17,7 +17,7 @@ BeforeAll {
     $reference = [Diagnostics.Process]::Start('redis-server', [string[]]($options + -split "--$declared"))
     Wait-Until { Test-Path "$TestDrive/reference" } -Because 'the reference server starts'
     $url = "redis://$($Machine.Address):$($app.Port)"
-    $client = Start-DemoPython 'cutover.redis.differential', $url, "unix://$TestDrive/reference"
+    $client = Start-DemoPython 'tests.Differential.redis.differential', $url, "unix://$TestDrive/reference"
 
     function Send-Client([string] $Request) {
         $client.StandardInput.WriteLine($Request)

@@ -88,7 +88,7 @@ function Get-Url([hashtable] $Server) { "redis://:$([uri]::EscapeDataString($Ser
 
 # The process exits when this one does, or after an error.
 function Send-Python([string] $Request) {
-    if (-not $script:Python -or $script:Python.HasExited) { $script:Python = Start-DemoPython cutover.redis.serve }
+    if (-not $script:Python -or $script:Python.HasExited) { $script:Python = Start-DemoPython tests.Differential.redis.serve }
     $script:Python.StandardInput.WriteLine($Request)
     while ($line = $script:Python.StandardOutput.ReadLine()) { $line }
     if ($null -eq $line) { throw "'$Request' failed. Its error is above." }

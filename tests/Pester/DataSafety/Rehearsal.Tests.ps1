@@ -4,7 +4,7 @@ Describe 'A rehearsal' {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
-        Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+        Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
         . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
         $machine = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "rehearsal-$PID" -Nodes 1 -DiskMegabytes 300
         $node = $machine | Connect-VmNode

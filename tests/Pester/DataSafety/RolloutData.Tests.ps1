@@ -4,7 +4,7 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+    Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
     $hosts = New-VmTestbed "rollouts-$PID" -Nodes 2 -Temporary
     $nodes = ($hosts | Connect-VmNode).Name
     $key = Join-Path $TestDrive operator

@@ -12,7 +12,7 @@ BeforeDiscovery {
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    Import-Module (Get-RepositoryScript 'testbed/VersionManager.Testbed.psd1')
+    Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
     . "$PSScriptRoot/../../StoredFiles/RecipeData.ps1"
 
     function Send-Server([string[]] $Line) { & $server.Send $machine.Address $Line }

@@ -7,14 +7,14 @@ BeforeAll {
     function Invoke-Script {
         param([string] $Name, [string[]] $Arguments, [int] $Status = 0)
         $log = Join-Path $TestDrive 'errors.log'
-        $output = & (Join-Path $PSHOME pwsh) -NoProfile -NonInteractive -File (Get-RepositoryScript $Name) @Arguments 2>$log
+        $output = & (Join-Path $PSHOME pwsh) -NoProfile -NonInteractive -File (Get-RepositoryFile $Name) @Arguments 2>$log
         $LASTEXITCODE | Should -Be $Status -Because (@(Get-Content $log) + $output -join "`n")
         $output
     }
 
     function Assert-CutoverDemo {
         param([string] $Application)
-        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', $Application, '-Pause', 100, '-Json' | ConvertFrom-Json
+        $summary = Invoke-Script 'scripts/Start-Demo.ps1' '-Application', $Application, '-Pause', 100, '-Json' | ConvertFrom-Json
         $summary.Violations | Should -BeNullOrEmpty
         $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
         $servers = ($summary.Stages | Where-Object Stage -Match '^(before|after (forward|back))').Servers
@@ -35,7 +35,7 @@ Describe 'A cutover demo' {
 
     It 'takes the topology <_> through an import, three switches and a failover' -Tag Recipes -ForEach 'standbys', 'patroni' {
         $arguments = '-Application', 'postgresql', '-Topology', $_, '-Json'
-        $summary = Invoke-Script 'Start-Demo.ps1' $arguments | ConvertFrom-Json
+        $summary = Invoke-Script 'scripts/Start-Demo.ps1' $arguments | ConvertFrom-Json
         $summary.Violations | Should -BeNullOrEmpty
         $summary.Handovers.Handover | Should -Be 'import'
         $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
@@ -47,7 +47,8 @@ Describe 'A cutover demo' {
     }
 
     It 'fails with lost writes if the releases have no strategy' -Tag Recipes {
-        $summary = Invoke-Script 'Start-Demo.ps1' '-Application', 'redis', '-WithoutCutover', '-Json' -Status 1 | ConvertFrom-Json
+        $summary = Invoke-Script 'scripts/Start-Demo.ps1' '-Application', 'redis', '-WithoutCutover', '-Json' -Status 1 |
+            ConvertFrom-Json
         $summary.Violations.Kind | Should -Contain 'lost write'
         $summary.Violations.Kind | Should -Contain 'two versions serving'
     }
@@ -56,13 +57,14 @@ Describe 'A cutover demo' {
 Describe 'Cutovers under faults' -Tag Recipes {
     It 'survive the loss of the coordinator in verify, prepare and commit' {
         $arguments = '-Application', 'redis', '-Fault', 'coordinator-killed', '-Seed', 5, '-Count', 3
-        Invoke-Script 'Start-FaultSuite.ps1' $arguments | Should -Contain '3 of 3 runs passed.'
+        Invoke-Script 'tests/Start-FaultSuite.ps1' $arguments | Should -Contain '3 of 3 runs passed.'
     }
 }
 
 Describe 'The pause benchmark' -Tag Recipes {
     It 'reports pauses and held connections' {
-        $null = Invoke-Script 'Start-PauseBenchmark.ps1' '-Part', 'overhead,connections', '-Rounds', 1, '-Results', $TestDrive
+        $arguments = '-Part', 'overhead,connections', '-Rounds', 1, '-Results', $TestDrive
+        $null = Invoke-Script 'bench/Start-PauseBenchmark.ps1' $arguments
         $samples = Get-Content (Join-Path $TestDrive 'pauses.json') | ConvertFrom-Json
         $samples.Case | Should -Be 'no-op hooks, 3 nodes, forward', 'no-op hooks, 3 nodes, back', '10000'
         $samples[0].Figures.pause | Should -BeGreaterThan 0
@@ -71,7 +73,7 @@ Describe 'The pause benchmark' -Tag Recipes {
 
 Describe 'The handover benchmark' -Tag Recipes {
     It 'reports pauses without a failed connection, and throughput' {
-        $null = Invoke-Script 'Start-HandoverBenchmark.ps1' '-Rounds', 1, '-ThroughputRounds', 1, '-Results', $TestDrive
+        $null = Invoke-Script 'bench/Start-HandoverBenchmark.ps1' '-Rounds', 1, '-ThroughputRounds', 1, '-Results', $TestDrive
         $samples = Get-Content (Join-Path $TestDrive 'handovers.json') | ConvertFrom-Json
         $handovers = ($samples | Where-Object Case -Match ', (import|restart|export)$').Figures
         $handovers.refused + $handovers.'other errors' | Should -Be (@(0) * 12)

@@ -6,7 +6,7 @@ BeforeAll {
 
 Describe 'Start-FaultSuite.ps1' -Tag Recipes {
     It 'upgrades a fleet on which the daemon is killed, and ends between two writes' {
-        $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryScript 'Start-FaultSuite.ps1')
+        $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryFile 'tests/Start-FaultSuite.ps1')
         $said = & (Join-Path $PSHOME pwsh) @suite -Seed 1 -Count 2 -Fault 'daemon-killed,crash-at-write' 2>&1
         $LASTEXITCODE | Should -Be 0 -Because ($said -join "`n")
         $said | Should -Contain '2 of 2 runs held.'

@@ -3,7 +3,7 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
-    Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
+    Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
     # A node of its own, because the last test uninstalls the daemon.
     $testbed = "folders-$PID"
     $machine = New-VmTestbed -Name $testbed -Nodes 1 -Temporary

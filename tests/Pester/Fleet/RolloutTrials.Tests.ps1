@@ -5,7 +5,7 @@ BeforeAll {
 
     function Invoke-Trial {
         param([string] $Part, [int] $Nodes)
-        $script = Get-RepositoryScript 'Start-RolloutBenchmark.ps1'
+        $script = Get-RepositoryFile 'bench/Start-RolloutBenchmark.ps1'
         $arguments = '-Part', $Part, '-Nodes', $Nodes, '-Rounds', 1, '-GoodRounds', 1, '-Results', $TestDrive
         $output = & (Join-Path $PSHOME pwsh) -NoProfile -NonInteractive -File $script @arguments 2>&1
         $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")

@@ -67,7 +67,7 @@ function dotnet { 'Already published: this home folder has no NuGet settings.' }
 "@
     $null = Invoke-GuideBlock $guide
     $null = Invoke-VmTestbedCommand $front '/usr/sbin/haproxy -D -f /run/haproxy.cfg'
-    [string[]] $arguments = "$root/scripts/web/aspnet_users.py", "http://$($front.Address)", $password
+    [string[]] $arguments = "$root/tests/Python/aspnet_users.py", "http://$($front.Address)", $password
     $start = [Diagnostics.ProcessStartInfo]::new('/usr/bin/python3', $arguments)
     $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
     $client = [Diagnostics.Process]::Start($start)

@@ -71,7 +71,7 @@ Describe 'A shop under load' -Tag Recipes {
 
     It 'rolls back a release whose rehearsal fails' {
         $changes = New-Item -ItemType Directory "$TestDrive/broken"
-        Copy-Item (Get-RepositoryScript 'shop/app/copy.sh') $changes
+        Copy-Item (Get-RepositoryFile 'samples/Shop/app/copy.sh') $changes
         Set-Content "$changes/copy.sh" '#!/bin/sh', 'echo no such column; exit 1'
         $release = New-ShopRelease -Demo $demo -Version 2.3 -Changes $changes
 

@@ -46,7 +46,7 @@ Describe 'The etcd coordinator' -Tag Recipes {
             }
             $marker = "$TestDrive/$(New-Guid)"
             $state = "$($fleet.Hosts[$Held].Folder)/var/lib/vmproxy/state/versions.json"
-            [string[]] $arguments = (Get-RepositoryScript 'cutover/hold_write.py'), $Phase, $state, $marker
+            [string[]] $arguments = (Get-RepositoryFile 'tests/Faults/hold_write.py'), $Phase, $state, $marker
             $start = [Diagnostics.ProcessStartInfo]::new('python3', $arguments)
             $start.RedirectStandardInput = $start.RedirectStandardOutput = $true
             $gate = [Diagnostics.Process]::Start($start)

@@ -2,7 +2,7 @@
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
+    Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
     Import-TestedModule
     $fleet = Get-TestFleet
     $nodes = $fleet.Nodes

@@ -84,7 +84,7 @@ Describe 'The companion package' -Tag Recipes {
         $installed = "$modules/VersionManager.Testbed/$(Get-ModuleVersion)"
         $null = New-Item $modules, "$runner/temp", "$runner/work/tests" -ItemType Directory
         Copy-Item "$out/modules/Pester" $modules -Recurse
-        $workflow = Get-Content scripts/testbed/examples/upgrade-test.yml -Raw
+        $workflow = Get-Content module/testbed/examples/upgrade-test.yml -Raw
 
         # Runs a step of the shipped workflow as GitHub does. This process is root already, and sudo would change HOME.
         function Invoke-WorkflowStep([string] $Name) {

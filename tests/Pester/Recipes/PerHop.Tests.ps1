@@ -4,7 +4,7 @@
 Describe 'Compare-AppVersion -PerHop' -Tag Recipes {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
+        Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
         Import-TestedModule
         $testbed = "hops-$PID"
         $hosts = @(New-VmTestbed -Name $testbed -Nodes 5 -Temporary)

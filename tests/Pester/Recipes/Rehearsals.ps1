@@ -66,5 +66,5 @@ function Assert-Cutover {
     }
     $pause = Get-LastPause -Demo $Demo -Version $Release.Version
     Write-Done -Demo $Demo "The real pause was $($pause.PauseMs) ms, of which hooks took $($pause.HookMs) ms"
-    $null = Invoke-Driver -Demo $Demo -Function 'Assert-*Data'
+    $null = Invoke-Driver -Demo $Demo -Step AssertData
 }

@@ -4,7 +4,7 @@ BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
     Import-Module (Get-RepositoryScript 'demo/VersionManager.Demo.psm1')
-    Import-Module (Get-RepositoryScript 'rollout/VersionManager.Rollout.psm1')
+    Import-Module (Get-RepositoryFile 'bench/rollout/VersionManager.Rollout.psm1')
 }
 
 Describe 'A rolled-back rollout' -Tag Recipes {

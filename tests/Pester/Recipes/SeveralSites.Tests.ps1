@@ -16,7 +16,7 @@ cat fullchain.pem
     }
 
     $app = New-Item -ItemType Directory "$TestDrive/app"
-    Copy-Item "$root/scripts/web/nodejs/app/package*.json" $app
+    Copy-Item "$root/samples/Nodejs/package*.json" $app
     $null = npm ci --prefix $app --ignore-scripts --no-audit --no-fund --prefer-offline
     $LASTEXITCODE | Should -Be 0
     Set-Content "$app/server.js" @"

@@ -3,7 +3,7 @@
 Describe 'A shadow' -Tag Recipes {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
+        Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
         Import-TestedModule
         $testbed = "shadows-$PID"
         $hosts = @(New-VmTestbed -Name $testbed -Nodes 3 -Temporary)

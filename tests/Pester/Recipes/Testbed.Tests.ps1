@@ -1,7 +1,7 @@
 # The life of a testbed: its name, its removal after failures and killed runs, and its logs. Needs root.
 
 BeforeAll {
-    $manifest = (Resolve-Path "$PSScriptRoot/../../../scripts/testbed/VersionManager.Testbed.psd1").Path
+    $manifest = (Resolve-Path "$PSScriptRoot/../../../module/testbed/VersionManager.Testbed.psd1").Path
     Import-Module $manifest
     $name = "life-$PID"
 

@@ -1,7 +1,7 @@
 # A testbed whose nodes boot with systemd. Each test continues from the one before. Needs root.
 
 BeforeAll {
-    Import-Module "$PSScriptRoot/../../../scripts/testbed/VersionManager.Testbed.psd1"
+    Import-Module "$PSScriptRoot/../../../module/testbed/VersionManager.Testbed.psd1"
     $name = "boot-$PID"
 
     function Get-MachineState {

@@ -2,7 +2,13 @@
 
 $script:repository = [IO.Path]::GetFullPath("$PSScriptRoot/../../..")
 
-# The path of a script of the repository.
+# The path of a file, from its path in the repository.
+function Get-RepositoryFile {
+    param([Parameter(Mandatory)] [string] $Path)
+    Join-Path $script:repository $Path
+}
+
+# The path of a file in scripts/.
 function Get-RepositoryScript {
     param([Parameter(Mandatory)] [string] $Name)
     Join-Path $script:repository "scripts/$Name"

@@ -17,6 +17,7 @@
         'Get-FreePort'
         'Get-NodeState'
         'Expand-ReleasedRecipe'
+        'Get-RepositoryFile'
         'Get-RepositoryScript'
         'Get-SwitchPlan'
         'Get-TakenPort'

@@ -3,7 +3,7 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
 # The shipped helpers. Wait-Until is exported again from here.
-Import-Module (Join-Path $PSScriptRoot '../../../scripts/testbed/VersionManager.Testbed.psd1')
+Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
 
 $parts = 'Repository', 'TestedModule', 'TestFleet', 'TestRelease', 'TestImage', 'FakeNode', 'FakeAnswer', 'FakeList', 'Session',
     'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide', 'Port'

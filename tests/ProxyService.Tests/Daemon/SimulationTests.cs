@@ -5,7 +5,7 @@ namespace VersionManager.ProxyService.Tests.Daemon;
 
 public sealed class SimulationTests
 {
-    // scripts/Start-Simulation.ps1 runs as many seeds as one likes.
+    // tests/Start-Simulation.ps1 runs as many seeds as one likes.
     [Fact]
     public Task Fleets_WhoseOperatorsContradictEachOtherWhileNodesFail_NeverLackAVersionAndAgreeInTheEnd() =>
         SimulateAsync("storm", seeds: 8);
