@@ -18,17 +18,33 @@ internal static class Wait
     ) => UntilAsync(() => Task.FromResult(condition()), otherwise, what);
 
     /// <inheritdoc cref="UntilAsync(Func{bool}, Func{string}?, string)"/>
-    public static async Task UntilAsync(
+    public static Task UntilAsync(
         Func<Task<bool>> condition,
         Func<string>? otherwise = null,
         [CallerArgumentExpression(nameof(condition))] string what = ""
+    ) => PollAsync(condition, Pace, Patience, otherwise, what);
+
+    /// <summary>Waits longer and asks less often, for a condition that starts a process or depends on a real server.</summary>
+    public static Task UntilSlowAsync(
+        Func<Task<bool>> condition,
+        Func<string>? otherwise = null,
+        [CallerArgumentExpression(nameof(condition))] string what = ""
+    ) => PollAsync(condition, 20 * Pace, 3 * Patience, otherwise, what);
+
+    private static async Task PollAsync(
+        Func<Task<bool>> condition,
+        TimeSpan interval,
+        TimeSpan timeout,
+        Func<string>? otherwise,
+        string what
     )
     {
         var waited = Stopwatch.StartNew();
         while (!await condition())
         {
-            Assert.True(waited.Elapsed < Patience, otherwise?.Invoke() ?? $"This never became true: {what}");
-            await Task.Delay(Pace, TestContext.Current.CancellationToken);
+            if (waited.Elapsed >= timeout)
+                Assert.Fail(otherwise?.Invoke() ?? $"This never became true: {what}");
+            await Task.Delay(interval, TestContext.Current.CancellationToken);
         }
     }
 }

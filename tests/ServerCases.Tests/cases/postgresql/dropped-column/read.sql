@@ -1,0 +1,1 @@
+TABLE events ORDER BY n;

@@ -1,0 +1,1 @@
+CREATE SCHEMA vmproxy_cutover;
