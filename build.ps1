@@ -4,16 +4,16 @@
 .DESCRIPTION
     The tasks:
       Build    makes the daemon, the gateway, the recipes' program, the module and the samples in out/
-      Test     builds, then runs the unit tests, the linters and one real upgrade of each kind, or the tests of -Tag
-      Safety   builds, then tests that real servers keep their data (Pester tag DataSafety), or with -Name some files of them;
+      Test     builds, then runs the unit tests, the linters, the main demo and the cases of Debian's servers, or those of -Tag
+      Safety   builds, then runs the other server cases and the scenarios (Pester tag DataSafety), or with -Name some of either;
                -Seed and -Count choose the seeds of the differential tests
+      Timings  ranks the steps, test files and test cases of the last .ci/run by their time
       Coverage builds, then runs the xUnit suites, or those of -Suite and -Class, and reports line and branch coverage by project;
                -Folder lists what is untested in some folders
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
                with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
-      Recipes  builds, then runs the long tests with real programs (Pester tags Recipes and DataSafety), or with -Name some
-               files of them
+      Recipes  builds, then runs what Safety does and the tests that CI leaves out (Pester tag Long), or with -Name some of them
       Faults   builds, then breaks things during upgrades (tests/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (tests/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (tests/Start-Fuzzing.ps1, which takes the other arguments)
@@ -50,7 +50,7 @@
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
         'Compat', 'Safety', 'Recipes', 'Pauses', 'Rollouts', 'Scale', 'Spread', 'Status', 'Install', 'Clean', 'Coverage',
-        'Handovers')]
+        'Handovers', 'Timings')]
     [string] $Task = 'Build',
 
     # Builds the programs as for a package, also for a task that would use a quick build.
@@ -67,6 +67,7 @@ elseif ($Task -in 'Build', 'Demo', 'Test', 'Safety', 'Faults', 'Coverage') { 'Qu
 else { 'Optimized' }
 . (Join-Path $PSScriptRoot 'scripts/build/Steps.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Tests.ps1')
+. (Join-Path $PSScriptRoot 'scripts/build/Timings.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Coverage.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Package.ps1')
 . (Join-Path $PSScriptRoot 'scripts/build/Release.ps1')
@@ -99,13 +100,13 @@ function Invoke-Build {
 
 function Invoke-Test {
     param(
-        # The tests to run: Unit, Integration (real hosts, guests and routers), Demo (one real upgrade of each kind), or
-        # several, separated by commas.
-        [ValidatePattern('^(Unit|Integration|Demo)(,(Unit|Integration|Demo))*$')]
-        [string[]] $Tag = 'Unit,Demo'
+        # The tests to run: Unit, Demo (the main demo), Servers (the cases of Debian's servers), Integration (real hosts, guests
+        # and routers), or several, separated by commas.
+        [ValidatePattern('^((Unit|Demo|Servers|Integration)(,|$))+$')]
+        [string[]] $Tag = 'Unit,Demo,Servers'
     )
     # From a command line, several tags come as one word.
-    $Tag = $Tag -split ','
+    $Tag = $Tag -split ',' -ne ''
     # First, so that the libraries are compiled once, with their analyzers.
     Build-Project 'the tests' VersionManager.slnx
     Invoke-Build
@@ -115,7 +116,7 @@ function Invoke-Test {
     $env:VMPROXY_PATH = Join-Path $out 'vmproxy/vmproxy'
     $suites = @(Get-TaggedSuite $Tag)
     # The long ones first, so that no suite runs alone at the end.
-    $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'Pester.Demo', 'ProxyService.Tests'
+    $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'ProxyService.Tests'
     $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
     Write-TestSummary $results
 }
@@ -135,8 +136,10 @@ function Invoke-Coverage {
         # Uses the last build of the programs and the suites.
         [switch] $NoBuild
     )
+    # The server cases run the recipes' native program, which is not measured.
     $names = foreach ($pattern in $Suite -split ',') {
-        (Get-ChildItem tests -Directory -Filter "$pattern.Tests" -Name) ?? $(throw "No folder in tests/ matches $pattern.Tests.")
+        $found = (Get-ChildItem tests -Directory -Filter "$pattern.Tests" -Name) | Where-Object { $_ -ne 'ServerCases.Tests' }
+        $found ?? $(throw "No folder in tests/ matches $pattern.Tests.")
     }
     $folders = @($Folder -split ',' -ne '' | ForEach-Object { Convert-Path -LiteralPath $_ })
     if (-not $NoBuild) {
@@ -154,22 +157,23 @@ function Invoke-Recipes {
     [CmdletBinding()]
     [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
     param(
-        # The test files to run, without .Tests.ps1: wildcards, separated by commas.
-        [string[]] $Name = '*'
+        # As for Safety.
+        [string[]] $Name = @()
     )
-    $suites = @(Get-FileSuite -Tag Recipes, DataSafety -Name $Name)
     Invoke-Build -Sample cfs, irislog
-    Build-PesterSupport
+    Build-DataTest
+    $suites = @(Get-DataSuite -Tag Long, DataSafety -Name $Name)
     # It emulates a machine.
-    $suites | Where-Object Name -EQ Recipes.DebianUpgrade | ForEach-Object { $_.TimeLimit = '4h' }
+    $suites | Where-Object Name -EQ Long.DebianUpgrade | ForEach-Object { $_.TimeLimit = '4h' }
     Invoke-FileSuite $suites
 }
 
 function Invoke-Safety {
     [CmdletBinding()]
     param(
-        # The test files to run, without .Tests.ps1: wildcards, separated by commas.
-        [string[]] $Name = '*',
+        # What to run, separated by commas: scenarios and classes of server cases, as wildcards without Tests, or case folders,
+        # such as redis/streams.
+        [string[]] $Name = @(),
 
         # The first seed of the seeded tests. This and -Count lift the time limit of a suite.
         [ValidateRange('Positive')]
@@ -182,12 +186,12 @@ function Invoke-Safety {
         # Uses the build of an earlier Test or Safety.
         [switch] $NoBuild
     )
-    $suites = @(Get-FileSuite -Tag DataSafety -Name $Name -Grouped:("$Name" -eq '*' -and -not $Count))
     if ($NoBuild) { Assert-Build }
     else {
         Invoke-Build
-        Build-PesterSupport
+        Build-DataTest
     }
+    $suites = @(Get-DataSuite -Tag DataSafety -Name $Name)
     foreach ($suite in $suites) {
         $suite.Environment.VM_TESTBED_PROGRAMS = Join-Path $out 'vmproxy'
         if ($Seed) { $suite.Environment.VM_SEED = "$Seed" }
@@ -195,6 +199,14 @@ function Invoke-Safety {
         if ($Seed -or $Count) { $suite.TimeLimit = '0' }
     }
     Invoke-FileSuite $suites
+}
+
+function Invoke-Timings {
+    [Diagnostics.CodeAnalysis.SuppressMessage('PSUseSingularNouns', '', Justification = 'Named after the task.')]
+    param()
+    $steps = Join-Path $out 'steps.tsv'
+    if (-not (Test-Path -LiteralPath $steps)) { throw 'There are no timings. Run .ci/run first.' }
+    Get-TimingReport -StepLog $steps -ResultFolder (Join-Path $out 'test-results')
 }
 
 function Invoke-Demo {

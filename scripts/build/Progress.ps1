@@ -23,12 +23,14 @@ function Start-Step {
     $clock
 }
 
-# Reports how long a step took.
+# Reports how long a step took, also in the file that VM_STEP_LOG names.
 function Complete-Step {
     param([string] $Name, [string] $Outcome)
     $label = $Outcome ? "${Name}: $Outcome" : $Name
     Use-RunningStep {
-        [Console]::Error.WriteLine(('{0,7:n1} s  {1}' -f $args[0][$Name].Elapsed.TotalSeconds, $label))
+        $seconds = $args[0][$Name].Elapsed.TotalSeconds
+        [Console]::Error.WriteLine(('{0,7:n1} s  {1}' -f $seconds, $label))
+        if ($env:VM_STEP_LOG) { [IO.File]::AppendAllText($env:VM_STEP_LOG, "$seconds`t$Name`n") }
         $args[0].Remove($Name)
     }
 }

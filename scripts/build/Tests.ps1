@@ -1,100 +1,6 @@
-# Runs and counts the tests for build.ps1. Dot-source it after Steps.ps1; it uses build.ps1's $out.
-# A suite is a program that writes its results as JUnit XML. Its log and results are out/test-results/NAME.log and NAME.xml.
+# Runs and counts the suites of Suites.ps1. Dot-source it after Steps.ps1; it uses build.ps1's $out.
 
-function New-Suite {
-    param([string] $Name, [string] $Program, [string[]] $Arguments)
-    [pscustomobject]@{
-        Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
-        TimeLimit = '30m'; Environment = @{}; Slots = 3
-        Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
-    }
-}
-
-function New-XunitSuite {
-    param([string] $Project, [string[]] $Filter = @(), [string] $Name = $Project)
-    New-Suite -Name $Name -Program "tests/$Project/bin/Release/net10.0/$Project" -Arguments @(
-        $Filter
-        # Tests wait more than they compute, too. One that hangs is named in the log.
-        '-noColor', '-noLogo', '-maxThreads', '4', '-longRunning', '300', '-result-jUnit')
-}
-
-function New-PesterSuite {
-    param([string] $Tag, [string[]] $Path = 'tests/Pester', [string] $Name = "Pester.$Tag")
-    New-Suite -Name $Name -Program (Join-Path $PSHOME pwsh) -Arguments @(
-        '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag
-        $Path
-        '-ResultPath')
-}
-
-# The suites of the test task. The daemon's tests with real routers and guests, or many daemons, are integration tests.
-function Get-TaggedSuite {
-    param([string[]] $Tag)
-    $real = 'Routing.', 'Floods.', 'Guests.', 'Daemon.Simulation', 'Releases.PowerCut', 'State.MissingField' |
-        ForEach-Object { "VersionManager.ProxyService.Tests.$_*" }
-    $Tag | ForEach-Object { New-PesterSuite $_ }
-    if ('Integration' -in $Tag) {
-        New-XunitSuite ProxyService.Tests -Filter ($real | ForEach-Object { '-class', $_ }) -Name ProxyService.Integration
-    }
-    if ('Unit' -in $Tag) {
-        $others = $real | ForEach-Object { '-class-', $_ }
-        Get-ChildItem tests -Directory -Filter '*.Tests' -Name | ForEach-Object { New-XunitSuite $_ -Filter $others }
-    }
-}
-
-# Files of data safety tests that share a process in a full run, because a new one spends ten seconds on compiling. The longest
-# groups are first, so that no suite runs alone at the end. A file that calls Get-TestFleet needs a process of its own.
-$script:SafetyGroups = [ordered]@{
-    RedisTopologies     = 'RedisTopologies'
-    PostgresqlRollbacks = 'Postgresql', 'PostgresqlFaults', 'PostgresqlFullRollback', 'PostgresqlPlanting', 'PostgresqlReverse'
-    PostgresqlClusters  = 'PostgresqlPatroni', 'PostgresqlRehearsal', 'PostgresqlStandbys'
-    MysqlSwitches       = 'MysqlReplicas', 'MysqlVerification'
-    MysqlCopies         = 'DebianRelease', 'MariadbDifferential', 'MariadbHost', 'MysqlDifferential'
-    EtcdSwitches        = 'EtcdCutover', 'EtcdDifferential', 'EtcdGuards', 'EtcdTls'
-    RedisSwitches       = 'Redis', 'RedisComparison', 'RedisConfig', 'RedisCopy', 'RedisDifferential', 'RedisEarlierReleases',
-        'RedisRehearsal', 'RedisVerification'
-    Imports             = 'EtcdHandover', 'EtcdReleased', 'PostgresqlAdoption', 'PostgresqlImport', 'PostgresqlPooler'
-    PostgresqlCopies    = 'PostgresqlCompatibility', 'PostgresqlConfiguration', 'PostgresqlConsumers', 'PostgresqlDifferential',
-        'PostgresqlExtensions'
-    PowerCuts           = 'HandoverFaults', 'PowerCut', 'RecipePowerCuts'
-    Deployments         = 'Conformance', 'Deployment', 'RolloutData'
-    Hosts               = 'HardenedSsh', 'HookServer', 'RedisHandover', 'RedisHosts', 'WebHandover'
-}
-
-# One suite for each file with one of the tags, or for each group: together they would exceed a suite's time limit.
-function Get-FileSuite {
-    param([string[]] $Tag, [string[]] $Name, [switch] $Grouped)
-    $tagged = "-Tag [\w, ']*($($Tag -join '|'))"
-    $files = Get-ChildItem tests/Pester -Recurse -Filter '*.Tests.ps1' |
-        Where-Object { Select-String -LiteralPath $_ -Pattern $tagged -CaseSensitive -Quiet }
-    $selected = foreach ($pattern in $Name -split ',') {
-        $found = $files | Where-Object Name -Like "$pattern.Tests.ps1"
-        if (-not $found) {
-            throw "No test file tagged $($Tag -join ' or ') matches '$pattern'. There are: $($files.Name -replace '\.Tests\.ps1')"
-        }
-        $found
-    }
-    $groups = @($script:SafetyGroups.Keys)
-    $placed = foreach ($file in $selected | Select-Object -Unique) {
-        $title = $file.Name -replace '\.Tests\.ps1'
-        $group = $groups | Where-Object { $file.Directory.Name -eq 'DataSafety' -and $title -in $script:SafetyGroups[$_] }
-        [pscustomobject]@{
-            Path = $file.FullName; Rank = $group ? $groups.IndexOf($group) : $groups.Count
-            Suite = "$($file.Directory.Name).$($Grouped -and $group ? $group : $title)"
-        }
-    }
-    foreach ($suite in $placed | Group-Object Suite | Sort-Object { $_.Group[0].Rank }, Name) {
-        $made = New-PesterSuite -Tag ($Tag -join ',') -Path ($suite.Group.Path | Sort-Object) -Name $suite.Name
-        # These short files and the last groups wait more than they compute.
-        if ($Grouped -and $suite.Group[0].Rank -eq $groups.Count) { $made.Slots = 4 }
-        $made
-    }
-}
-
-# What the Pester tests need besides the product.
-function Build-PesterSupport {
-    Build-Project 'the Pester folder' tests/Pester
-    Build-Project 'the fake nodes' tests/FakeNode
-}
+. (Join-Path $PSScriptRoot 'Suites.ps1')
 
 # Runs suites of real servers, and keeps the results of other suites.
 function Invoke-FileSuite {
@@ -110,15 +16,22 @@ function Get-IdleTime {
     ((-split $total)[4, 5] | Measure-Object -Sum).Sum / 100 / @($cores).Count
 }
 
-# Runs suites in this order. Each starts when fewer than its Slots are running; three usually keep two cores busy.
+# Runs suites in this order, three at a time. Up to two more start while the cores are idle, because many tests mostly wait.
 function Invoke-Suite {
     param([object[]] $Suites)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
     $running = [Collections.Generic.List[object]]::new()
     $idle, $clock = (Get-IdleTime), [Diagnostics.Stopwatch]::StartNew()
+    $sampledIdle, $sampledAt = $idle, 0
     try {
         while ($waiting.Count + $running.Count -gt 0) {
-            while ($waiting.Count -gt 0 -and $running.Count -lt $waiting[0].Slots) {
+            $limit = 3
+            if ($clock.Elapsed.TotalSeconds - $sampledAt -ge 4) {
+                $idleShare = ((Get-IdleTime) - $sampledIdle) / ($clock.Elapsed.TotalSeconds - $sampledAt)
+                if ($idleShare -gt 0.2) { $limit = [math]::Clamp($running.Count + 1, 3, 5) }
+                $sampledIdle, $sampledAt = (Get-IdleTime), $clock.Elapsed.TotalSeconds
+            }
+            while ($waiting.Count -gt 0 -and $running.Count -lt $limit) {
                 $running.Add((Start-Suite $waiting[0]))
                 $waiting.RemoveAt(0)
             }

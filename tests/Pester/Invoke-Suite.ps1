@@ -3,7 +3,7 @@
     Runs the Pester suites, or those with a tag, and writes their results as JUnit XML too.
 .DESCRIPTION
     The tags: Unit (every cmdlet against nodes that are fakes, and every script), Integration (hosts of a testbed), Demo (the main
-    job as a whole), DataSafety (real servers keep their data), Recipes (long tests with real programs, not run in CI).
+    demo), DataSafety (the scenarios), Long (what CI leaves out).
     Needs Pester 6, from out/modules or installed, and what 'build.ps1 Build' makes.
 .EXAMPLE
     ./tests/Pester/Invoke-Suite.ps1 -Tag Unit
@@ -16,7 +16,7 @@ param(
     [string[]] $Path = $PSScriptRoot,
 
     # One or more tags, separated by commas.
-    [ValidatePattern('^((Unit|Integration|Demo|DataSafety|Recipes)(,|$))+$')]
+    [ValidatePattern('^((Unit|Integration|Demo|DataSafety|Long)(,|$))+$')]
     [string[]] $Tag = @(),
 
     # Where the results go, as JUnit XML.
