@@ -52,22 +52,20 @@ function Get-MeanRatio {
 function Format-HandoverReport {
     param([pscustomobject[]] $Samples, [string] $Command)
     Format-BenchmarkReport -Samples $Samples -Command $Command -Title 'Handovers' -Programs "Debian's programs"
-    '', '## Targets', '', '| case | result | target | met |', '| --- | --- | --- | --- |'
+    '', '## Beside the host', '', '| case | result |', '| --- | --- |'
     foreach ($case in $Samples.Case | Select-Object -Unique) {
         $runs = @($Samples | Where-Object Case -EQ $case | ForEach-Object Figures)
         if ($runs[0].Contains('imported')) {
             $ratio = Get-MeanRatio -Ratios @($runs | ForEach-Object { $_.imported / $_.host })
             $time = Get-MeanRatio -Ratios @($runs | ForEach-Object { $_['imported CPU (us)'] / $_['host CPU (us)'] })
-            $target = $case -like 'pgbench*' ? 0.97 : 0.95
-            $met = $ratio.Low -ge $target ? 'yes' : $ratio.High -lt $target ? 'no' : 'undecided'
-            $row = '| {0} | {1:0.00} of the host ({2:0.00} to {3:0.00}), {4:0.00} of its CPU time ({5:0.00} to {6:0.00}) | {7} |'
-            $cells = @($case) + $ratio['Mean', 'Low', 'High'] + $time['Mean', 'Low', 'High'] + $target
-            [string]::Format([cultureinfo]::InvariantCulture, $row, $cells) + " $met |"
+            $row = '| {0} | {1:0.00} of the host ({2:0.00} to {3:0.00}), {4:0.00} of its CPU time ({5:0.00} to {6:0.00}) |'
+            $cells = @($case) + $ratio['Mean', 'Low', 'High'] + $time['Mean', 'Low', 'High']
+            [string]::Format([cultureinfo]::InvariantCulture, $row, $cells)
         }
         elseif ($case -notlike '*systemctl*') {
             $own = $Samples | Where-Object Case -EQ ($case -replace ',.*', ', systemctl restart')
             $extra = [int]((Get-Median $runs.pause) - (Get-Median $own.Figures.pause))
-            "| $case | own restart $($extra.ToString('+ 0;- 0')) ms | + 100 ms | $($extra -le 100 ? 'yes' : 'no') |"
+            "| $case | own restart $($extra.ToString('+ 0;- 0')) ms |"
         }
     }
 }

@@ -31,6 +31,8 @@ function Format-PaperEvaluation {
     param([Collections.IDictionary] $Measured)
     '# The paper''s evaluation, measured again'
     ''
+    '    ./build.sh bench paper'
+    ''
     'This page repeats section 6 of CMU-CS-05-117 with SourceRouter, IrisLog and CFS. Unless noted, guests use `namespace` ' +
     "isolation and figures are medians. All nodes share one machine with $([Environment]::ProcessorCount) processors " +
     "($([Environment]::OSVersion.VersionString)), which slows the larger fleets. The paper used User-mode Linux and a machine " +
