@@ -12,6 +12,9 @@ mount --bind -o ro "$programs" "/run/release/recipe/bin/$HOSTTYPE"
 mount --bind -o ro "$node/versions" /run/vm/versions
 mount --bind "$node/pooler" /run/vm/pooler
 mount --bind -o ro "${0%/*}/../.." /run/tests
+# All versions on the node can write here, as in a shared folder.
+install -d -m 1777 "$node/shared" /run/shared
+mount --bind "$node/shared" /run/shared
 
 # The state folders' mount points must not appear on this machine.
 mount -t overlay -o lowerdir=/var/lib,upperdir=/run/layers/upper,workdir=/run/layers/work overlay /var/lib
