@@ -64,7 +64,7 @@ public sealed class Guest : IAsyncDisposable
             Checkout.OwnPath("Harness/guest-init.sh"),
             Node.Folder,
             Version,
-            Checkout.RecipeProgramFolder,
+            Release.ProgramFolder ?? Checkout.RecipeProgramFolder,
             Release.ReadOnlyRoot ? "ro" : "rw",
             .. Release.State,
         ];

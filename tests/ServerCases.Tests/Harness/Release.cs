@@ -21,6 +21,9 @@ public sealed record Release(string Version, string RecipeFolder)
 
     public bool LoopbackClients { get; init; }
 
+    /// <summary>The folder with its vmrecipe, if that is not the one under test.</summary>
+    public string? ProgramFolder { get; init; }
+
     /// <summary>Whether it runs as a shadow, as in a rehearsal.</summary>
     public bool IsShadow { get; init; }
 
