@@ -38,6 +38,13 @@ public sealed class Cutover(Application application, string from, string to)
     /// <summary>The output of a phase's last run on the first node.</summary>
     public Output this[string phase] => _outputs.Last(run => run.Phase == phase).Output;
 
+    /// <summary>Leaves out a node other than the first, as -Exclude does. No hook runs there.</summary>
+    public void Exclude(string address)
+    {
+        Variables["VM_EXCLUDED"] = address;
+        Variables["VM_MEMBERS"] = string.Join(' ', GuestsOf(from).Select(guest => guest.Node.Address));
+    }
+
     /// <summary>Runs all phases. After a failure it aborts the cutover, and throws.</summary>
     /// <param name="duringCopy">Runs after the pre-copy, while the source still has its clients.</param>
     /// <exception cref="CommandException">A hook has failed.</exception>
@@ -76,9 +83,9 @@ public sealed class Cutover(Application application, string from, string to)
         Output[] outputs = await Task.WhenAll(
             phase switch
             {
-                "deactivate" => application.GuestsOf(from).Select(guest => application.SetRoleAsync(guest, isActive: false)),
-                "activate" => application.GuestsOf(application.ActiveVersion).Select(guest => application.SetRoleAsync(guest, true)),
-                _ => application.GuestsOf(Newer).Select(guest => guest.RunHookAsync(HookOf(phase), VariablesOf(phase))),
+                "deactivate" => GuestsOf(from).Select(guest => application.SetRoleAsync(guest, isActive: false)),
+                "activate" => GuestsOf(application.ActiveVersion).Select(guest => application.SetRoleAsync(guest, true)),
+                _ => GuestsOf(Newer).Select(guest => guest.RunHookAsync(HookOf(phase), VariablesOf(phase))),
             }
         );
         _outputs.Add((phase, outputs[0]));
@@ -106,6 +113,9 @@ public sealed class Cutover(Application application, string from, string to)
         foreach (string phase in (string[])["resume", "cleanup"])
             await Wait.UntilSlowAsync(async () => (await TryRunAsync(phase)).All(run => run.ExitCode == 0), () => this[phase].Text);
     }
+
+    private IEnumerable<Guest> GuestsOf(string version) =>
+        application.GuestsOf(version).Where(guest => guest.Node.Address != Variables["VM_EXCLUDED"]);
 
     private string HookOf(string phase) =>
         phase switch
