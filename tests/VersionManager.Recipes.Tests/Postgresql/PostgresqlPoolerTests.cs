@@ -9,6 +9,8 @@ public sealed class PostgresqlPoolerTests
     private static readonly HostRule Loopback = new(1, "host", ["all"], [], null, "127.0.0.1", "255.0.0.0", "scram-sha-256");
     private static readonly HostRule Office = new(2, "hostssl", [], ["shop"], ["app"], "10.0.0.0", "255.0.0.0", "md5");
     private static readonly HostRule Named = Office with { Address = ".example.com", Netmask = null };
+    private const string Md5 = "md50123456789abcdef0123456789abcdef",
+        Keys = "$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
     private const string Prefix = "hostssl \"shop\" \"app\"",
         Network = "10.0.0.0 255.0.0.0",
         Closed = $"{Prefix} 0.0.0.0/0 reject|{Prefix} ::/0 reject";
@@ -80,17 +82,45 @@ public sealed class PostgresqlPoolerTests
     [Fact]
     public void Users_WithoutAPassword_GetAnUnknownSecret() =>
         Assert.Equal(
-            "\"a\"\"\" \"md5x\"\n\"b\" \"unknown\"\n",
-            new PoolerAccess(Facts([]) with { Roles = [new("a\"", "md5x"), new("b", null), new("c\n\"d", "x")] }).Users("unknown")
+            $"\"a\"\"\" \"{Md5}\"\n\"b\" \"unknown\"\n",
+            new PoolerAccess(Facts([]) with { Roles = [new("a\"", Md5), new("b", null), new("c\n\"d", "x")] }).Users("unknown")
         );
+
+    [Theory]
+    [InlineData("4096", 24, true)]
+    [InlineData("4096", 48, true)]
+    [InlineData("4096", 52, false)]
+    [InlineData("4096", 2080, false)]
+    [InlineData("4096", 0, false)]
+    [InlineData("\n4096", 24, false)]
+    public void Users_SecretThatPgBouncerCannotRead_AffectsOnlyItsRole(string iterations, int saltLength, bool isUsable)
+    {
+        string secret = $"SCRAM-SHA-256${iterations}:{new string('A', saltLength)}{Keys}";
+        var access = new PoolerAccess(Facts([Loopback]) with { Roles = [new("intern", secret), new("postgres", Md5)] });
+
+        Assert.Equal($"\"intern\" \"{(isUsable ? secret : "unknown")}\"\n\"postgres\" \"{Md5}\"\n", access.Users("unknown"));
+        Expect(isUsable ? "" : "PoolerRejectsSecrets", access.Findings());
+    }
+
+    [Fact]
+    public void Users_NameThatQuotingMakesTooLong_ComesLast()
+    {
+        PoolerFacts facts = Facts([]) with { Roles = [new(new string('"', 32), Md5), new("postgres", Md5)] };
+
+        Assert.StartsWith(
+            $"\"postgres\" \"{Md5}\"\n\"former\" \"unknown\"\n",
+            new PoolerAccess(facts, "\"former\" \"x\"\n").Users("unknown"),
+            StringComparison.Ordinal
+        );
+    }
 
     [Fact]
     public void Users_ThatCanNoLongerLogIn_StayWithoutTheirSecret_AndAreNotTrusted()
     {
-        PoolerFacts facts = Facts([Loopback with { Method = "trust" }]) with { Roles = [new("b", "md5b")] };
+        PoolerFacts facts = Facts([Loopback with { Method = "trust" }]) with { Roles = [new("b", Md5)] };
         var access = new PoolerAccess(facts, "\"a \"\"x\" \"md5a\"\n\"b\" \"md5old\"\n");
 
-        Assert.Equal("\"b\" \"md5b\"\n\"a \"\"x\" \"unknown\"\n", access.Users("unknown"));
+        Assert.Equal($"\"b\" \"{Md5}\"\n\"a \"\"x\" \"unknown\"\n", access.Users("unknown"));
         Assert.Equal(access.Users("unknown"), new PoolerAccess(facts, access.Users("unknown")).Users("unknown"));
         Assert.StartsWith("host all \"a \"\"x\" 0.0.0.0/0 reject\n", access.Hba(), StringComparison.Ordinal);
     }

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Net;
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -10,7 +12,7 @@ namespace VersionManager.Recipes.Postgresql.Pooling;
 /// addresses and names, and rejects whoever a rule that it cannot apply may be meant for.</remarks>
 /// <param name="facts">The server's.</param>
 /// <param name="earlierUsers">The current auth_file.</param>
-internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
+internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
 {
     public static readonly Rule PoolerRejects = Rule.Warning(
         "PgBouncer cannot apply the lines {lines} of pg_hba_file_rules, and rejects their clients.",
@@ -32,6 +34,15 @@ internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
         "PgBouncer cannot read the server's TLS key, and rejects all clients.",
         "Use a key without a passphrase."
     );
+    public static readonly Rule PoolerRejectsSecrets = Rule.Warning(
+        "PgBouncer cannot use the stored passwords of the roles {roles}, and rejects their clients.",
+        "Set those passwords again with psql's \\password."
+    );
+
+    // PgBouncer stops reading its auth_file at a longer field, and the users after it get an empty password. These are the limits
+    // before 1.16, which are the lowest.
+    private const int LongestSecret = 159,
+        LongestName = 63;
 
     private static readonly string[] Everywhere = ["0.0.0.0/0", "::/0"];
 
@@ -84,8 +95,13 @@ internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
                 rule.Method != "reject" && (!IsSupported(rule) || rule is { Netmask: null, Address: not ("all" or "localhost") })
             select $"{rule.Line}",
         ];
+        string[] unusable =
+        [
+            .. from role in facts.Roles where role.Secret is not null && !IsUsable(role.Secret) select role.Name,
+        ];
         return
         [
+            .. PoolerRejectsSecrets.When(unusable.Length > 0, string.Join(", ", unusable.Select(RawText.Decode))),
             .. PoolerRejects.When(lines.Length > 0, string.Join(", ", lines)),
             .. PoolerNotAdmitted.When(own is not { Method: not "reject" } || !IsSupported(own)),
             .. PoolerNeedsPasswords.When(trusting.Length > 0, string.Join(", ", trusting)),
@@ -96,12 +112,22 @@ internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
 
     /// <summary>The auth_file.</summary>
     /// <param name="unknown">A secret that nobody knows, for roles that have none. An empty one could be guessed.</param>
-    public string Users(string unknown) =>
-        string.Concat(
-            from role in facts.Roles
+    public string Users(string unknown)
+    {
+        IEnumerable<(string Name, string Secret)> users =
+        [
+            .. from role in facts.Roles
             where IsOneLine(role.Name)
-            select $"{Quote(role.Name)} {Quote(role.Secret ?? unknown)}\n"
-        ) + string.Concat(FormerUsers.Select(name => $"{name} {Quote(unknown)}\n"));
+            select (Quote(role.Name), IsUsable(role.Secret) ? role.Secret! : unknown),
+            .. FormerUsers.Select(name => (name, unknown)),
+        ];
+        // Doubled quotes can make a name too long for an old PgBouncer. Such names come last, where they cut off nobody else.
+        return string.Concat(
+            from user in users
+            orderby user.Name.Length - 2 > LongestName
+            select $"{user.Name} {Quote(user.Secret)}\n"
+        );
+    }
 
     /// <summary>The auth_hba_file. Without the server's TLS, a client that prefers it would silently go without.</summary>
     public string Hba() =>
@@ -200,6 +226,15 @@ internal sealed class PoolerAccess(PoolerFacts facts, string earlierUsers = "")
         rule.Netmask is null
             ? rule.Address is "all" or "localhost" or "samehost" or "samenet"
             : Masked(rule.Address!, rule.Netmask).Equals(Masked("127.0.0.1", rule.Netmask));
+
+    // A role chooses its own secret. PgBouncer takes one that it cannot parse for a password in clear text.
+    private static bool IsUsable(string? secret) => secret is { Length: <= LongestSecret } && HashedSecret().IsMatch(secret);
+
+    [GeneratedRegex(
+        @"\A(md5[0-9a-f]{32}|SCRAM-SHA-256\$[0-9]{1,10}:([A-Za-z0-9+/]{4})*[A-Za-z0-9+/]{2}([A-Za-z0-9+/]{2}|[A-Za-z0-9+/]=|==)"
+            + @"\$[A-Za-z0-9+/]{43}=:[A-Za-z0-9+/]{43}=)\z"
+    )]
+    private static partial Regex HashedSecret();
 
     private static bool IsOneLine(string name) => !name.Any(c => c is '\n' or '\r');
 
