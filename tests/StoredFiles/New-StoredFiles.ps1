@@ -5,6 +5,7 @@
     The application 'store' ends with 1.0 obsolete, 2.0 and 3.0 running, one completed write and one divergence. From 0.2.0 on,
     it also has settings and a repaired write, and 'journal' is a cluster with a rolled-out cutover, a crash and a shadow.
     From 0.3.0 on, 'journal' has a follow hook, 'cache' is an imported Redis with folders, and there is a deployment file.
+    From 0.4.0 on, the cutover has a record of its verification.
     Run it as root in a new pwsh. The private key in fleet.json belongs to the testbed, which is removed.
 .EXAMPLE
     pwsh tests/StoredFiles/New-StoredFiles.ps1 -Build ./out -Name (git rev-parse --short=7 HEAD)
@@ -42,10 +43,12 @@ function Add-Setting {
 
 function New-JournalRelease([string] $Version) {
     $folder = New-Item "$scratch/journal-$Version" -ItemType Directory
-    & install -m 755 "$PSScriptRoot/../Pester/Recipes/journal.sh" "$folder/run.sh"
+    & install -m 755 "$PSScriptRoot/../Pester/DataSafety/Cutover/journal.sh" "$folder/run.sh"
     $hooks = @{}
     foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Activate') { $hooks["${hook}Hook"] = 'run.sh', 'hook' }
     if ($hasImports) { $hooks.FollowHook = '/bin/echo', '{"ready":true,"lagBytes":4096,"message":"streaming"}' }
+    $record = '{"method":"words","objects":1,"items":3,"bytes":12,"coverage":0.5,"notCompared":["cache: temporary"]}'
+    $hooks.VerifyHook = '/bin/echo', "{`"verification`":$record}"
     New-AppRelease $folder journal $Version -Start run.sh, start -Port tcp/7410 -State /data -Environment @{ PORT = 7410 } `
         -Strategy Cutover -Clustered -Label "build $Version" @hooks @signing
 }

@@ -1,4 +1,4 @@
-# Test-AppRelease -Rehearse against fake nodes. DataSafety/Rehearsal.Tests.ps1 runs it on a real one.
+# Test-AppRelease -Rehearse against fake nodes. DataSafety/Cutover/Rehearsal.ps1 runs it on a real one.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')

@@ -1,10 +1,6 @@
 # Data that a guest would lose or hide is reported.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-TestedModule
-    $node = (Get-TestFleet).Nodes[0]
-
     function Publish-Echo([string] $Application, [int] $Port, [hashtable] $With, [string] $Before = '') {
         $files = @{ 'run.sh' = "#!/bin/sh`n$Before`n$(Get-EchoCommand "tcp/$Port")`n" }
         $release = New-TestRelease $Application 1.0 $files ($With + @{ Start = 'run.sh'; Port = "tcp/$Port" })
@@ -12,7 +8,7 @@ BeforeAll {
     }
 }
 
-Describe 'Writes outside the state folders' -Tag DataSafety {
+Describe 'Writes outside the state folders' {
     BeforeAll { Publish-Echo stray 7404 @{ State = '/data'; User = 'root' } -Before 'echo once >/etc/stray.conf' }
 
     It 'are not reported if they are temporary, or made at the start' {
@@ -44,7 +40,7 @@ Describe 'Writes outside the state folders' -Tag DataSafety {
     }
 }
 
-Describe 'A state folder over data of the host' -Tag DataSafety {
+Describe 'A state folder over data of the host' {
     BeforeAll { $null = Invoke-TestNode 0 'data=/var/lib/postgresql/15/shop; mkdir -p $data && echo 15 >$data/PG_VERSION' }
 
     It 'is refused if a recipe is told to use that data' {
@@ -63,7 +59,7 @@ Describe 'A state folder over data of the host' -Tag DataSafety {
     }
 }
 
-Describe 'A missing working folder' -Tag DataSafety {
+Describe 'A missing working folder' {
     It 'is created in a state folder, for the release''s user' {
         Publish-Echo working 7406 @{ State = '/data'; WorkingFolder = '/data/a/b'; User = 'nobody' }
 

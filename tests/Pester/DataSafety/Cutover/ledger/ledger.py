@@ -2,6 +2,7 @@
 """A server that stores each line it gets in SQLite, and its hooks. The setting FAULT makes the migration go wrong."""
 
 import os
+import shutil
 import socketserver
 import sqlite3
 import sys
@@ -33,8 +34,18 @@ def serve() -> None:
     socketserver.ThreadingTCPServer(("", 7300), Writer).serve_forever()
 
 
+def inflate() -> None:
+    """Stops short of a full disk, because a busy machine may delay the daemon for longer than the last megabytes take."""
+    state = os.environ["VM_STATE"]
+    with open(f"{state}/inflated", "wb", buffering=0) as file:
+        while shutil.disk_usage(state).free > 15 << 20:
+            file.write(bytes(1 << 20))
+
+
 def migrate() -> None:
-    if FAULT == "hang":
+    if FAULT == "inflate":
+        inflate()
+    if FAULT in ("hang", "inflate"):
         time.sleep(600)
     database = open_own()
     (last,) = database.execute("SELECT coalesce(max(id), 0) FROM entries").fetchone()
@@ -42,7 +53,7 @@ def migrate() -> None:
     database.execute("BEGIN")
     for number, body in rows:
         if FAULT != "drop" or number % 10 != 1:
-            database.execute("INSERT INTO entries VALUES (?, ?)", (number, body * 1_000_000 if FAULT == "inflate" else body))
+            database.execute("INSERT INTO entries VALUES (?, ?)", (number, body))
     database.execute("COMMIT")
 
 

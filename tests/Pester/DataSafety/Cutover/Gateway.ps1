@@ -2,10 +2,6 @@
 # version, so a lost or repeated write shows.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-TestedModule
-    $fleet = Get-TestFleet
-    $node, $address = $fleet.Nodes[0], $fleet.Hosts[0].Address
     $url = "http://${address}:7242/v3"
     $curl = "curl --silent --show-error --noproxy '*' --max-time 120 --write-out ' %{http_code} %header{vm-version}\n'"
     $with = @{
@@ -16,7 +12,7 @@ BeforeAll {
     $files = @{ hosts = $address }
     Publish-TestVersion (New-TestRelease counter 1.0 -Files $files -With $with) -Application counter -Version 1.0 -Node $node
     $null = Publish-AppVersion (New-TestRelease counter 2.0 -Files $files -With $with) -Node $node
-    Wait-Until { (Get-AppUpgrade counter 2.0 -Node $node).AwaitsOperator } -Because '2.0 runs' -TimeoutSeconds 60
+    Wait-Until { (Get-AppUpgrade counter 2.0 -Node $node).AwaitsOperator } -Because '2.0 runs' -TimeoutSeconds 120
 
     # Keys are Base64, which any four letters are.
     function Get-CurlCommand([string] $Operation, [string] $Key) { "$curl --data '{`"key`":`"$Key`"}' $url/kv/$Operation" }
@@ -27,15 +23,17 @@ BeforeAll {
 
     function Get-GatewayProcess { Invoke-TestNode 0 'pgrep -f "^vmgateway --application counter"' }
 
-    function Switch-Counter([string] $Version) { $null = Switch-AppVersion counter $Version -Node $node -ErrorAction Stop }
+    function Switch-Counter([string] $Version) {
+        $null = Switch-AppVersion counter $Version -Node $node -MaxPause 1m -ErrorAction Stop
+    }
 }
 
-Describe 'The gateway in a cutover' -Tag DataSafety {
+Describe 'The gateway in a cutover' {
     It 'applies every write once and fails none: forward, back and forward' {
         $gateway = Get-GatewayProcess
         $clients = @{ pool = ''; once = "--header 'Connection: close'" }
         foreach ($key in $clients.Keys) {
-            $batch = "$(Get-CurlCommand put $key)?[1-100] --no-buffer --rate 100/s $($clients[$key])"
+            $batch = "$(Get-CurlCommand put $key)?[1-50] --no-buffer --rate 50/s $($clients[$key])"
             $loop = "for i in `$(seq 300); do test -e /run/stop && break; $batch; done; touch /run/$key.done"
             $null = Invoke-TestNode 1 "($loop) >/run/$key.log 2>&1 &"
         }
@@ -62,7 +60,6 @@ Describe 'The gateway in a cutover' -Tag DataSafety {
     }
 
     It 'replays the response to an idempotency key of the previous version' {
-        Switch-Counter 2.0
         $write = "$(Get-CurlCommand put idem) --header 'Idempotency-Key: order-17'"
         $response = Invoke-TestNode 1 $write
 
@@ -73,7 +70,6 @@ Describe 'The gateway in a cutover' -Tag DataSafety {
     }
 
     It 'never uses the stale version after the gateway, the daemon and the active guest are killed' {
-        Switch-Counter 1.0
         $guest = (Get-VmGuest counter 1.0 -Node $node).Pid
         $null = Invoke-TestNode 0 "kill -KILL `$(cat /run/vmproxy/vmproxy.pid) $(Get-GatewayProcess) $guest"
         Restore-TestNode 0

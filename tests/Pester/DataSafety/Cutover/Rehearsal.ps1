@@ -2,13 +2,12 @@
 
 Describe 'A rehearsal' {
     BeforeAll {
-        Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-        Import-TestedModule
-        Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
-        . (Join-Path $PSScriptRoot '../Recipes/Rehearsals.ps1')
-        $machine = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "rehearsal-$PID" -Nodes 1 -DiskMegabytes 300
-        $node = $machine | Connect-VmNode
-        $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+        . "$PSScriptRoot/../Rehearsals.ps1"
+        $machine, $node = $fleet.Hosts[2], (Get-VmNode $nodes[2])
+        Stop-TestNode 2
+        $null = Invoke-Host $machine 'mount -t tmpfs -o X-mount.mkdir,size=300m tmpfs /run/small
+            cp -aT /var/lib/vmproxy /run/small; mount --bind /run/small /var/lib/vmproxy'
+        Restore-TestNode 2
         $older, $newer = '1.0', '2.0' | ForEach-Object {
             Copy-Item "$PSScriptRoot/ledger" "$TestDrive/$_" -Recurse
             $hooks = @{ MigrateHook = 'ledger.py', 'migrate'; VerifyHook = 'ledger.py', 'verify' }
@@ -17,7 +16,7 @@ Describe 'A rehearsal' {
         }
         Publish-TestVersion $older ledger 1.0 -Node $node.Name
 
-        function Set-Fault([string] $Fault) { $null = Set-AppSetting ledger FAULT $Fault -Node $node }
+        function Set-Fault([string] $Fault) { $null = Set-AppSetting ledger FAULT $Fault -Node $node 3>$null }
 
         function Get-RowCount([version] $Version) { [int](Invoke-VmGuest ledger $Version -Node $node ledger.py, count) }
 
@@ -28,11 +27,6 @@ Describe 'A rehearsal' {
             $result.Passed | Should -BeFalse
             $result
         }
-    }
-
-    AfterAll {
-        $node | Disconnect-VmNode
-        & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name "rehearsal-$PID"
     }
 
     BeforeEach {
@@ -55,7 +49,7 @@ Describe 'A rehearsal' {
         Get-ShadowLeftover $machine | Should -BeNullOrEmpty
     }
 
-    It 'takes nodes from the pipeline, and runs checks against the copy' -Tag DataSafety {
+    It 'takes nodes from the pipeline, and runs checks against the copy' {
         $result = $node | Test-AppRelease $newer -Rehearse -ErrorAction Stop -Check {
             Get-RowCount $_.Version | Should -BeGreaterOrEqual ($rows + 100)
             Get-ShadowLeftover $machine | Should -Contain '/var/lib/vmproxy/guests/ledger.shadow'
@@ -67,7 +61,7 @@ Describe 'A rehearsal' {
         $result.AvailableBytes | Should -BeLessThan 270MB
     }
 
-    It 'catches a migration that drops rows' -Tag DataSafety {
+    It 'catches a migration that drops rows' {
         Set-Fault drop
 
         $result = Get-Failure
@@ -76,7 +70,7 @@ Describe 'A rehearsal' {
         $result.Reason | Should -Match 'The copy has \d+ of \d+ rows'
     }
 
-    It 'catches a source that is too large for a copy' -Tag DataSafety {
+    It 'catches a source that is too large for a copy' {
         Invoke-VmGuest ledger 1.0 -Node $node -Command sh, -c, 'fallocate -l 160M $VM_STATE/archive'
         try { $result = Get-Failure }
         finally { Invoke-VmGuest ledger 1.0 -Node $node -Command sh, -c, 'rm $VM_STATE/archive' }
@@ -85,8 +79,7 @@ Describe 'A rehearsal' {
         $result.Reason | Should -Match 'needs about 16\d MB'
     }
 
-    # The daemon has milliseconds to stop the hook, which a busy machine may not give it.
-    It 'catches a migration that inflates the data, before the disk is full' -Tag Recipes {
+    It 'stops a migration that takes the space reserved for real versions' {
         Set-Fault inflate
 
         $result = Get-Failure @{ ShadowMemory = '1G' }
@@ -95,20 +88,20 @@ Describe 'A rehearsal' {
         $result.DiskBytes | Should -BeGreaterThan 200MB
     }
 
-    It 'fails with a check that <Name>' -Tag Recipes -ForEach @(
+    It 'fails with a check that <Name>' -ForEach @(
         @{ Name = 'returns false'; Check = { $false }; Reason = 'Check 1 failed. It returned $false.' }
         @{ Name = 'fails in the guest'; Check = { Invoke-VmGuest ledger 2.0 -Node $_.Node /bin/false }; Reason = 'Check 1 *' }
     ) {
         (Get-Failure @{ Check = $Check }).Reason | Should -BeLike $Reason
     }
 
-    It 'stops a check that takes too long' -Tag Recipes {
+    It 'stops a check that takes too long' {
         $check = { Invoke-VmGuest ledger $_.Version -Node $_.Node /bin/sleep, 600 }
 
         (Get-Failure @{ Check = $check; CheckTimeoutSec = 1 }).Reason | Should -BeLike '*longer than 1 s*'
     }
 
-    It 'ends at Ctrl-C during the copy' -Tag Recipes {
+    It 'ends at Ctrl-C during the copy' {
         Set-Fault hang
         $run = Start-InSession { Test-AppRelease $args[0] -Rehearse -Node $args[1] } -ArgumentList $newer, $node.Name
         Wait-ShadowPhase $node.Name Copy
@@ -119,7 +112,7 @@ Describe 'A rehearsal' {
         Wait-Until { -not (Get-AppShadow -Node $node) } -Because 'the removal does not wait for the lease' -TimeoutSeconds 20
     }
 
-    It 'ends at Ctrl-C during a check' -Tag Recipes {
+    It 'ends at Ctrl-C during a check' {
         $run = Start-InSession -ArgumentList $newer, $node.Name, "$TestDrive/checking" {
             param($path, $node, $marker)
             Test-AppRelease $path -Rehearse -Node $node -Check { $null = New-Item $marker; Start-Sleep 600 }
@@ -132,7 +125,7 @@ Describe 'A rehearsal' {
         Wait-Until { -not (Get-AppShadow -Node $node) } -Because 'the removal does not wait for the lease' -TimeoutSeconds 20
     }
 
-    It 'returns only <Expected> with -Quiet' -Tag Recipes -ForEach @(
+    It 'returns only <Expected> with -Quiet' -ForEach @(
         @{ Fault = 'none'; Expected = $true }
         @{ Fault = 'drop'; Expected = $false }
     ) {
@@ -141,7 +134,7 @@ Describe 'A rehearsal' {
         Test-AppRelease $newer -Rehearse -Node $node -Quiet -ErrorAction Stop | Should -BeExactly $Expected
     }
 
-    It 'refuses a copy of a recipe that does not know shadows' -Tag DataSafety {
+    It 'refuses a copy of a recipe that does not know shadows' {
         $folder = "$TestDrive/outdated"
         Copy-Item $newer $folder -Recurse
         $null = New-Item "$folder/recipe/.vm-recipe" -Force
@@ -152,7 +145,7 @@ Describe 'A rehearsal' {
         $result.Reason | Should -BeLike '*recipe does not support shadows*New-AppRelease*'
     }
 
-    It 'does nothing with -WhatIf' -Tag Recipes {
+    It 'does nothing with -WhatIf' {
         $events = @(Get-AppEvent ledger -Node $node).Count
 
         $run = Invoke-InSession { Test-AppRelease $args[0] -Rehearse -Node $args[1] -WhatIf } -ArgumentList $newer, $node.Name

@@ -1,11 +1,6 @@
 # The cutover cmdlets against real daemons. The tests of each block build on each other.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-TestedModule
-    $fleet = Get-TestFleet
-    $nodes = $fleet.Nodes
-
     function New-Journal([string] $Version, [hashtable] $With = @{}) {
         $release = @{ Start = 'run.sh', 'start'; Port = "tcp/$Port"; State = '/data'; Environment = @{ PORT = $Port } }
         if ($Version -ne '1.0') {
@@ -13,7 +8,7 @@ BeforeAll {
             foreach ($hook in 'Check', 'Migrate', 'Reverse', 'Rejoin', 'Activate') { $release["${hook}Hook"] = 'run.sh', 'hook' }
         }
         foreach ($key in $With.Keys) { $release[$key] = $With[$key] }
-        $files = @{ 'run.sh' = Get-Content "$PSScriptRoot/../Recipes/journal.sh" -Raw }
+        $files = @{ 'run.sh' = $journal }
         New-TestRelease -Application $App -Version $Version -Files $files -With ($release + @{ Clustered = $Clustered })
     }
 
@@ -36,7 +31,7 @@ BeforeAll {
     }
 }
 
-Describe 'Cutovers of <App>' -Tag DataSafety -ForEach @(
+Describe 'Cutovers of <App>' -ForEach @(
     @{ App = 'journal'; Port = 7410; Clustered = $false; Cutovers = 3 }
     @{ App = 'journal-cluster'; Port = 7411; Clustered = $true; Cutovers = 1 }
 ) {
@@ -145,7 +140,7 @@ Describe 'Cutovers of <App>' -Tag DataSafety -ForEach @(
     }
 }
 
-Describe 'The evidence of a cluster' -Tag DataSafety {
+Describe 'The evidence of a cluster' {
     It 'has every member, and Compare-AppVersion -Data finds a changed copy' {
         $App, $Port, $Clustered = 'journal-evidence', 7413, $true
         $with = @{ VerifyHook = 'run.sh', 'compare'; FollowHook = 'run.sh', 'compare' }
