@@ -2,15 +2,6 @@
 # sudo, or else Debian's package, unpacked in their own mounts.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-TestedModule
-
-    function Invoke-AsRoot([object] $Node, [string] $Script) {
-        $options = '-F', '/dev/null', '-i', $Node.KeyFile, '-o', "UserKnownHostsFile=$($Node.KnownHostsPath)"
-        $Script | & ssh @options "root@$($Node.Address)" sh -e
-        if ($LASTEXITCODE) { throw "The script failed on $($Node.Name)." }
-    }
-
     function ConvertTo-Secret([string] $Text) { [Net.NetworkCredential]::new('', $Text).SecurePassword }
 
     function Connect-Operator([object[]] $Node, [securestring] $Password, [string] $User = 'ops') {
@@ -19,14 +10,11 @@ BeforeAll {
     }
 }
 
-Describe 'Nodes with MaxSessions 1 and a sudo password' -Tag DataSafety {
+Describe 'Nodes with MaxSessions 1 and a sudo password' {
     BeforeAll {
         $marker = [guid]::NewGuid().ToString('N')
         $text = " -$marker 'a`" `$b \n %s $([char]0xE9) "
         $password = ConvertTo-Secret $text
-        $hosts = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "ssh-$PID" -Nodes 2
-        # The upload must go through sudo, also where the testbed has brought the programs.
-        $hosts | ForEach-Object { Remove-Item "$($_.Folder)/usr/local/bin/vm*" -ErrorAction Ignore }
         if (-not (Test-Path /usr/bin/sudo)) {
             & env -C $TestDrive apt-get download -qq -o APT::Sandbox::User=root sudo
             $hosts | ForEach-Object { Copy-Item "$TestDrive/sudo_*.deb" "$($_.Folder)/tmp/sudo.deb" }
@@ -34,7 +22,7 @@ Describe 'Nodes with MaxSessions 1 and a sudo password' -Tag DataSafety {
         # On the second node, sudo does not ask before the commands whose input matters.
         $exempt = '', 'ops ALL=(ALL) NOPASSWD: /usr/local/bin/vmproxy, /usr/bin/tee, /usr/bin/sh'
         foreach ($index in 0, 1) {
-            Invoke-AsRoot $hosts[$index] (@'
+            Invoke-Host $hosts[$index] (@'
 if [ -e /tmp/sudo.deb ]; then
     dpkg-deb -x /tmp/sudo.deb /var/lib/sudo-package
     for each in usr/bin usr/libexec; do mount -t overlay -o "lowerdir=/var/lib/sudo-package/$each:/$each" overlay "/$each"; done
@@ -62,10 +50,7 @@ until [ "$(grep -c 'Server listening' /run/sshd.log)" -ge 2 ]; do sleep 0.1; don
         }
     }
 
-    AfterAll {
-        Disconnect-VmNode $hosts.Name -ErrorAction Ignore
-        & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name "ssh-$PID"
-    }
+    AfterAll { Disconnect-VmNode $hosts.Name -ErrorAction Ignore }
 
     It 'reject a wrong password, which later commands do not try again' {
         $failure = { Connect-Operator $hosts (ConvertTo-Secret "wrong $marker") } | Should -Throw -PassThru
@@ -97,6 +82,7 @@ until [ "$(grep -c 'Server listening' /run/sshd.log)" -ge 2 ]; do sleep 0.1; don
     }
 
     It 'install the daemon once the password is given' {
+        $hosts | ForEach-Object { "$($_.Folder)/usr/local/bin/vmproxy" | Should -Not -Exist -Because 'sudo must upload it' }
         $setup = @{ DaemonPath = Get-BuiltFile 'vmproxy/vmproxy'; ErrorAction = 'Stop' }
         $nodes = $hosts | Select-Object Name, Address, KeyFile, KnownHostsPath | Connect-VmNode -UserName ops
         { $nodes | Install-VmNode @setup } | Should -Throw -ErrorId 'PermissionDenied,*'
@@ -130,7 +116,7 @@ until [ "$(grep -c 'Server listening' /run/sshd.log)" -ge 2 ]; do sleep 0.1; don
             & grep -rl 'GET /v1/node' "$($node.Folder)/var/log/sudo-io" | Should -Not -BeNullOrEmpty
 
             & grep -rlF -D skip $marker $node.Folder | Should -BeNullOrEmpty
-            Invoke-AsRoot $node 'cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null || true' |
+            Invoke-Host $node 'cat /proc/[0-9]*/cmdline /proc/[0-9]*/environ 2>/dev/null || true' |
                 Out-String | Should -Not -Match $marker
         }
     }

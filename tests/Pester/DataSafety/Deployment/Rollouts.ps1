@@ -2,10 +2,6 @@
 # records. The tests of each block build on each other.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-TestedModule
-    Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
-    $hosts = New-VmTestbed "rollouts-$PID" -Nodes 2 -Temporary
     $nodes = ($hosts | Connect-VmNode).Name
     $key = Join-Path $TestDrive operator
     & ssh-keygen -q -t ed25519 -N '' -f $key
@@ -31,11 +27,11 @@ BeforeAll {
 }
 
 AfterAll {
+    $null = Uninstall-VmNode $nodes -Force -Confirm:$false -ErrorAction Stop 3>$null 6>$null
     $nodes | Disconnect-VmNode
-    Remove-VmTestbed "rollouts-$PID"
 }
 
-Describe 'A rollout whose first node requires no signatures' -Tag DataSafety {
+Describe 'A rollout whose first node requires no signatures' {
     BeforeAll {
         $unsigned = @{ Node = $nodes; Force = $true; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
         $signed = $unsigned + @{ SigningKey = $key }
@@ -77,7 +73,7 @@ Describe 'A rollout whose first node requires no signatures' -Tag DataSafety {
     }
 }
 
-Describe 'A release with state and no strategy' -Tag DataSafety {
+Describe 'A release with state and no strategy' {
     It 'cannot be kept, and never loses a granted folder' {
         $old, $new = New-EchoPair store tcp/7664 @{ State = '/var/lib/store'; MigrateHook = '/bin/true' }
         $null = Invoke-VmTestbedCommand $hosts[0] 'mkdir /var/lib/kept; echo mine >/var/lib/kept/rows'
@@ -93,7 +89,7 @@ Describe 'A release with state and no strategy' -Tag DataSafety {
     }
 }
 
-Describe 'A rollout of <App>' -Tag DataSafety -ForEach @(
+Describe 'A rollout of <App>' -ForEach @(
     @{ App = 'redis-alone'; Port = 7662; Clustered = $false }
     @{ App = 'redis-clustered'; Port = 7663; Clustered = $true }
 ) {
