@@ -85,7 +85,7 @@ function Get-SourceFact {
         ForEach-Object { $_.Result('error $1') }
 }
 
-# The defaults that users' scripts and clients see, and the options that a recipe's page lists and its code reads.
+# The defaults that users' scripts and clients see, the options that a recipe's page lists and its code reads, and finding ids.
 function Get-RecipeFact([IO.DirectoryInfo] $Recipe) {
     $defaults = Get-Content "$Recipe/recipe.json" -Raw | ConvertFrom-Json
     foreach ($field in 'start', 'user', 'ports', 'state') {
@@ -96,6 +96,9 @@ function Get-RecipeFact([IO.DirectoryInfo] $Recipe) {
     $cells = @(Get-Content "$Root/docs/recipes/$($Recipe.Name).md") -match '^\| `' -replace '^\|([^|]*).*', '$1'
     [regex]::Matches("$cells", '(?<=`)(PGDATA|[A-Z]+_[A-Z_]+)(?=`)').Value | Where-Object { $code -cmatch "\b$_\b" } |
         ForEach-Object { "recipe $($Recipe.Name) option $_" }
+    # A test keeps these pages equal to the declared rules. A rule may move from a recipe to the shared ones.
+    $findings = Get-Content "$Root/docs/recipes/findings/$($Recipe.Name).md", "$Root/docs/recipes/findings/shared.md"
+    $findings -match '^\| `' -replace '^\| `(\w+)`.*', "recipe $($Recipe.Name) finding `$1"
 }
 
 function Find-Type([string] $Name) {

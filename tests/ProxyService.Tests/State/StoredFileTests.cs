@@ -29,6 +29,7 @@ using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Tests.Fakes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Upgrades;
+using VersionManager.ProxyService.Verifications;
 using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
@@ -79,6 +80,8 @@ public sealed class StoredFileTests
             RoundTrip("follow", FollowJson.Default.FollowState);
             RoundTrip("handovers", HandoversJson.Default.HandoversState);
         }
+        if (release is not ("904ad65" or "139efe0" or "5edadbf" or "2638c51"))
+            RoundTrip("verification", EvidenceJson.Default.EvidenceState);
         Assert.Empty(Directory.GetFiles(files["state"]).Except(tested));
 
         void RoundTrip<T>(string name, JsonTypeInfo<T> type)
@@ -231,6 +234,7 @@ public sealed class StoredFileTests
     [InlineData("139efe0", "utf-32")]
     [InlineData("5edadbf", "utf-8")]
     [InlineData("2638c51", "utf-8")]
+    [InlineData("b53150a4", "utf-8")]
     public void EditedFiles_WithByteOrderMarkAndCrLf_AreRead(string release, string encoding)
     {
         using var files = new StoredFiles(release);
