@@ -36,7 +36,7 @@
       Document writes the generated pages and tables in docs from the source
       Format   formats the C# (CSharpier)
       Clean    removes the output of the other tasks
-    Build, Demo, Test, Safety, Faults and Coverage compile the native programs without optimization, unless -Optimized is given.
+    Build, Demo, Test, Safety, Faults and Coverage make a quick build with a managed daemon, unless -Optimized is given.
     With -NoBuild, Safety, Coverage and Package use the last build. Package refuses one that is not optimized.
     ./build.sh installs the Debian packages that a task needs, restores PowerShell, and calls this with the same arguments.
     ./build.sh shell builds and opens an interactive PowerShell with the module loaded.
@@ -61,7 +61,7 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 & (Join-Path $PSScriptRoot 'scripts/build/PlainOutput.ps1')
 $out = Join-Path $PSScriptRoot 'out'
-# How native programs are compiled: see Directory.Build.props. A task that is not listed here never gets a quick build.
+# How programs are compiled: see Directory.Build.props. A task that is not listed here never gets a quick build.
 $script:flavor = if ($Optimized -or $Task -in 'Package', 'Install') { 'Shipped' }
 elseif ($Task -in 'Build', 'Demo', 'Test', 'Safety', 'Faults', 'Coverage') { 'Quick' }
 else { 'Optimized' }
@@ -78,24 +78,26 @@ function Invoke-Build {
         [ValidateSet('cfs', 'irislog')]
         [string[]] $Sample = @(),
 
-        # Programs that the task does not need. They are built only to keep an earlier build of them up to date.
-        [ValidateSet('vmgateway', 'vmrecipe')]
+        # What the task does not need, and therefore does not build.
+        [ValidateSet('vmgateway', 'vmrecipe', 'sourcerouter', 'help')]
         [string[]] $Unneeded = @()
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
-    # The analyzers run when the tests are built.
-    Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
-    # The native compiler leaves cores idle, so the node programs are published together. They must then leave their shared
-    # libraries alone.
-    $alone = @{ Property = '--no-dependencies', '-p:BuildProjectReferences=false', '-p:RunAnalyzers=false' }
-    $skipped = @($Unneeded | Where-Object { -not (Test-Path -LiteralPath (Join-Path $out 'vmproxy' $_)) })
-    Publish-Lane @(
-        (Get-NodeProgram) + (Get-RecipeProgram) | Where-Object File -NotIn $skipped | ForEach-Object { , @($_ + $alone) }
-        $Sample + 'sourcerouter' | ForEach-Object { , @(Get-SampleProgram $_) }
+    $all = @(Get-NodeProgram) + @($Sample + 'sourcerouter' | ForEach-Object { Get-SampleProgram $_ })
+    $programs = @(Select-OutdatedProgram -Program $all -Unneeded $Unneeded)
+    Build-Source @(
+        $programs | Where-Object { $_['ReuseAssembly'] } | ForEach-Object Project
+        'src/VersionManager.Cmdlets'
+        if ('help' -notin $Unneeded) { 'src/VersionManager.HelpBuilder' }
     )
-    Publish-FleetModule
-    if ($skipped) { [Console]::Error.WriteLine("This build lacks $($skipped -join ' and '). './build.sh build' completes it.") }
+    Publish-Concurrently $programs
+    if (-not (Test-Path -LiteralPath (Join-Path $out 'vmproxy/vmproxy'))) { Join-Daemon }
+    if ('help' -notin $Unneeded) { Update-ModuleHelp }
+    Copy-NodeProgram
+    New-ModuleLink
+    $lacking = Get-NodeProgramFile (Get-HostRuntime) | Where-Object { -not (Test-Path -LiteralPath $_) } | Split-Path -Leaf
+    if ($lacking) { [Console]::Error.WriteLine("This build lacks $($lacking -join ' and '). './build.sh build' completes it.") }
 }
 
 function Invoke-Test {
@@ -215,9 +217,14 @@ function Invoke-Demo {
             'django', 'nodejs', 'grpc', 'nginx', 'shop')]
         [string] $Application = 'sourcerouter'
     )
-    $unneeded = $Application -eq 'sourcerouter' ? @('vmgateway', 'vmrecipe') : @()
+    $needed = switch ($Application) {
+        'sourcerouter' { 'sourcerouter' }
+        { $_ -in 'redis', 'postgresql', 'etcd', 'mysql', 'mariadb' } { 'vmrecipe' }
+        default { 'vmgateway' }
+    }
+    $unneeded = 'vmgateway', 'vmrecipe', 'sourcerouter', 'help' -ne $needed
     Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' }) -Unneeded $unneeded
-    if ($flavor -eq 'Quick') { [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.') }
+    if (Test-QuickBuild) { [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.') }
     & (Join-Path $PSScriptRoot 'scripts/Start-Demo.ps1') -Application $Application -Artifacts $out @args
 }
 
@@ -273,7 +280,8 @@ function Invoke-Bench {
         }
         return & (Join-Path $PSScriptRoot 'bench' $benchmark.Script) -Artifacts $out @options
     }
-    Publish-Lane (Get-NodeProgram), @(
+    Invoke-Build -Unneeded vmrecipe, sourcerouter, help
+    Publish-Concurrently @(
         @{ Name = 'the benchmark'; Project = 'bench'; Destination = 'bench' }
         @{ Name = 'bare YARP'; Project = 'bench/BareYarp'; Destination = 'bench' }
     )
@@ -291,23 +299,22 @@ function Invoke-Package {
         [switch] $NoBuild
     )
     $isRelease = -not $HostOnly -and (Initialize-ReleaseToolchain)
-    if ($NoBuild) { Assert-Build } else { Invoke-Build }
+    if ($NoBuild) { Assert-Build } else { Invoke-Build -Unneeded sourcerouter }
     if ($isRelease) {
         foreach ($target in $script:ReleaseTargets) { Publish-ReleaseProgram -Target $target }
     }
-    # A benchmark may have replaced the programs of a quick build, but not the module's copies.
     Copy-NodeProgram
     New-ModulePackage -Destination (Join-Path $out 'package')
     Write-NodeProgramSummary
 }
 
 function Invoke-Install {
-    Invoke-Build
+    Invoke-Build -Unneeded sourcerouter
     Write-Host "The module is installed in $(Install-BuiltModule)."
 }
 
 function Invoke-Document {
-    Build-Project 'the libraries' scripts/build/Libraries.slnx '-p:RunAnalyzers=false'
+    Build-Source src/VersionManager.Cmdlets, src/VersionManager.HelpBuilder
     Write-CmdletHelp -Target (Join-Path $PSScriptRoot 'docs/cmdlets')
     foreach ($project in 'Architecture.Tests', 'VersionManager.Recipes.Tests') {
         Invoke-Step "Writing the pages that $project checks" {

@@ -42,7 +42,7 @@ function Initialize-ReleaseToolchain {
     $true
 }
 
-# Publishes the daemon, the gateway and the recipes' program for one of the targets, and checks them.
+# Publishes the node programs for one of the targets from the assemblies of the last build, and checks them.
 function Publish-ReleaseProgram {
     param([hashtable] $Target)
     $triple = "$($Target.Processor)-linux-gnu"
@@ -56,16 +56,16 @@ function Publish-ReleaseProgram {
         "-p:ObjCopyName=$triple-objcopy"
         "-p:NativeOutputPath=$linked"
     )
-    foreach ($program in @(Get-NodeProgram -Runtime $Target.Runtime) + (Get-RecipeProgram -Runtime $Target.Runtime)) {
+    foreach ($program in Get-NodeProgram -Runtime $Target.Runtime) {
         if (Test-Path -LiteralPath $linked) { Remove-Item -LiteralPath $linked -Recurse }
         $program.Name += " for $($Target.Runtime) with glibc $script:OldestGlibc"
         Publish-Program @program -Property $properties
-    }
-    Remove-Item -LiteralPath $linked -Recurse
-    foreach ($file in Get-NodeProgramFile -Runtime $Target.Runtime) {
+        $file = Join-Path $out $program.Destination $program.File
         $needed = Get-NeededGlibc -Path $file
         if ($needed -gt $script:OldestGlibc) { throw "$file needs glibc $needed, but a release must run on $script:OldestGlibc." }
     }
+    Remove-Item -LiteralPath $linked -Recurse
+    Join-Daemon -Runtime $Target.Runtime
 }
 
 # The newest glibc version among an ELF file's version needs.

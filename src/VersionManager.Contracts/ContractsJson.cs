@@ -7,6 +7,8 @@ namespace VersionManager.Contracts;
 
 /// <summary>The JSON serialization of contracts: camelCase, enumerations by name, without reflection.</summary>
 [JsonSourceGenerationOptions(
+    // The serializer does not use generated writers if the options have a converter, so they would only take time to compile.
+    GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     UseStringEnumConverter = true,
     Converters = [typeof(VersionJsonConverter)],

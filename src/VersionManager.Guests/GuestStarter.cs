@@ -25,6 +25,8 @@ internal sealed class GuestStarter(
     ILogger log
 )
 {
+    private readonly AgentFile _agent = new(options);
+
     /// <inheritdoc cref="GuestManager.BootAsync"/>
     public async Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation)
     {
@@ -64,6 +66,7 @@ internal sealed class GuestStarter(
             guest.HiddenDataWarning = HiddenData.Check(guest);
             await StateSeeder.SeedAsync(guest, user, tools, both.Token);
             guest.Folders.Create(spec.Manifest, user);
+            _agent.Place();
             HostFolders.CreateSocketFolders(guest, user);
             PoolerFolder.Create(guest, user);
             LogFile.Begin(guest.LogPath, options.LogLimit);

@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
 using VersionManager.Contracts.Control;
+using VersionManager.Guests.Launch;
+using VersionManager.Guests.Model;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Coordination;
@@ -17,6 +19,7 @@ internal static class CheckCommand
     private static async Task<int> RunAsync(ServeOptions options, CancellationToken cancellation)
     {
         ServeCommand.Preflight();
+        AgentFile.Read(GuestOptions.OwnFile);
         var tools = new ToolRunner();
         DaemonConfiguration configuration = DaemonConfiguration.Load(options.Config);
         NodeNetwork network = await NodeNetwork.DiscoverAsync(tools, configuration.Among, cancellation);

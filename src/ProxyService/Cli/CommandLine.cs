@@ -18,10 +18,7 @@ internal static class CommandLine
     {
         switch (arguments)
         {
-            // These start guests, fetch releases and change rules, each of which would pay for the parser.
-            // User-mode Linux adds its own words to the arguments of the first process.
-            case ["init", ..]:
-                return InitCommand.Run();
+            // These start guests, fetch releases, change rules and serve cmdlets, each of which would pay for the parser.
             case ["launch", string plan]:
                 return LaunchCommand.Run(plan);
             case ["launch-gateway", string plan]:
@@ -34,6 +31,15 @@ internal static class CommandLine
                 return NftServer.Run();
             case ["sync-shell", .. string[] rest]:
                 return await Guard.RunAsync(() => SyncShellCommand.RunAsync(rest));
+            case ["connect", "--socket", string socket]:
+                return await Guard.RunAsync(() => ConnectAsync(socket, CancellationToken.None));
+            // An earlier daemon that still runs after this file replaced its own mounts this file into guests as their agent.
+            // User-mode Linux adds its own words to the arguments of the first process.
+            case ["init", ..]:
+                return InitCommand.Run();
+            case ["--version"]:
+                Console.WriteLine(DaemonFacts.OwnFullBuild);
+                return 0;
             default:
                 // Signals end the short commands as they end any program; the daemon's host handles them itself.
                 return await Parse(arguments).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = null });
@@ -74,14 +80,14 @@ internal static class CommandLine
         {
             socket,
         };
-        return command.Running(
-            async (parsed, cancellation) =>
-            {
-                using Socket connection = await ControlClient.ConnectAsync(parsed.GetValue(socket)!, cancellation);
-                await StreamBridge.RunAsync(connection, cancellation);
-                return 0;
-            }
-        );
+        return command.Running((parsed, cancellation) => ConnectAsync(parsed.GetValue(socket)!, cancellation));
+    }
+
+    private static async Task<int> ConnectAsync(string socket, CancellationToken cancellation)
+    {
+        using Socket connection = await ControlClient.ConnectAsync(socket, cancellation);
+        await StreamBridge.RunAsync(connection, cancellation);
+        return 0;
     }
 
     private static Command Register(string name, string description)

@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Guests.Protocol;
 
 namespace VersionManager.Guests.Agent;
 
@@ -56,7 +57,7 @@ public static class RegisterCommand
             DaemonAnswer answer = DaemonClient.Send(method, "/v1/ports/" + port, null, RequestTimeout);
             if (answer.Succeeded)
                 return null;
-            Problem? problem = JsonSerializer.Deserialize(answer.Body, ContractsJson.Default.Problem);
+            Problem? problem = JsonSerializer.Deserialize(answer.Body, AgentJson.Default.Problem);
             return problem is null
                 ? $"the daemon answered with status {answer.Status}."
                 : string.Join(' ', problem.Title, problem.Detail).Trim();

@@ -42,9 +42,9 @@ internal static class GuestLayout
         bool isVersion = guest.Spec.Shadow is null && !PoolerName.IsPooler(guest.Application);
         List<LaunchBind> binds =
         [
-            new(options.DaemonPath, Agent, ReadOnly: true),
+            new(AgentFile.PathOf(options), Agent, ReadOnly: true),
             // The usual path, where a start script looks for `vmproxy register`.
-            new(options.DaemonPath, WellKnown.DaemonPath, ReadOnly: true),
+            new(AgentFile.PathOf(options), WellKnown.DaemonPath, ReadOnly: true),
             .. AgentProgram.Needs(manifest),
             // With the slash, a daemon that has lost its records does not adopt a shadow or a pooler as the real version.
             new(guest.Spec.ReleaseTree + (isVersion ? "" : "/"), manifest.Path, ReadOnly: true),

@@ -9,6 +9,9 @@ public sealed record GuestOptions
     /// <summary>The beginning of the names of all guests in namespaces; the node's id and the slot follow.</summary>
     public const string NamePrefix = "vm-";
 
+    /// <summary>The file of this process, even after an upgrade has replaced it.</summary>
+    internal const string OwnFile = "/proc/self/exe";
+
     /// <summary>The node's id, of lower-case letters and digits. It is in the names of what guests share with other nodes of one
     /// machine.</summary>
     public required string NodeId { get; init; }
@@ -19,8 +22,11 @@ public sealed record GuestOptions
     /// <summary>The folder for what does not outlast it.</summary>
     public string RunFolder { get; init; } = "/run/vmproxy";
 
-    /// <summary>The daemon's program, which is the program of every guest's agent too.</summary>
+    /// <summary>The daemon's program, which launches guests.</summary>
     public string DaemonPath { get; init; } = Environment.ProcessPath ?? WellKnown.DaemonPath;
+
+    /// <summary>The daemon's file that contains the guests' agent.</summary>
+    public string AgentSource { get; init; } = OwnFile;
 
     /// <summary>How long a guest may take to boot.</summary>
     public TimeSpan BootTimeout { get; init; } = TimeSpan.FromSeconds(30);

@@ -64,7 +64,7 @@ internal sealed record AgentEnd(string Reason, int ExitCode);
 /// <summary>
 /// How agent and daemon write what they say to each other: the two records above; a command (<c>GET /v1/guest/command</c>), its
 /// progress and output (<c>POST /v1/guest/command/{id}/progress</c> and <c>/output</c>), and its result
-/// (<c>POST /v1/guest/command/{id}</c>).
+/// (<c>POST /v1/guest/command/{id}</c>); and errors, for which <c>ContractsJson</c> would link every contract into the agent.
 /// </summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -77,5 +77,6 @@ internal sealed record AgentEnd(string Reason, int ExitCode);
 [JsonSerializable(typeof(AgentEnd))]
 [JsonSerializable(typeof(CommandProgress))]
 [JsonSerializable(typeof(GuestCommandOutput))]
+[JsonSerializable(typeof(Problem))]
 [JsonSerializable(typeof(Dictionary<string, string>))]
 internal sealed partial class AgentJson : JsonSerializerContext;

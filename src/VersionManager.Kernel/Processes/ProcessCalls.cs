@@ -69,6 +69,7 @@ internal static unsafe partial class ProcessCalls
     /// <summary>Makes <paramref name="folder"/>, a mount point, the root of this mount namespace; the old root is gone.</summary>
     public static void PivotRoot(string folder)
     {
+        ManagedBuild.LoadAssemblies();
         LibC.Check(ChangeFolderNative(folder), "chdir " + folder);
         LibC.Check(PivotRootNative(".", "."), "pivot_root " + folder);
         LibC.Check(UnmountNative(".", MNT_DETACH), "umount of the old root");

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
 using VersionManager.Contracts;
+using VersionManager.Kernel.Native;
 
 namespace VersionManager.Kernel.Tools;
 
@@ -155,6 +156,9 @@ public sealed class ToolRunner
         };
         // The daemon matches messages, so they must be in one language.
         start.Environment["LC_ALL"] = "C";
+        // A managed launcher never exits, but becomes another program. It would leave the runtime's sockets in /tmp.
+        if (ManagedBuild.IsRunning)
+            start.Environment["DOTNET_EnableDiagnostics"] = "0";
         var process = new ToolProcess { StartInfo = start };
         process.Start();
         return process;

@@ -2,9 +2,7 @@ using VersionManager.Kernel.Tools;
 
 namespace VersionManager.ProxyService.Tests.Guests;
 
-/// <summary>
-/// The daemon as nodes have it, one file of machine code: a guest's first process cannot be a program that needs .NET beside it.
-/// </summary>
+/// <summary>The daemon as nodes have it: one file, which contains the guests' native agent.</summary>
 internal static class DaemonBinary
 {
     private static readonly string? Given = Environment.GetEnvironmentVariable("VMPROXY_PATH") is { Length: > 0 } path

@@ -51,6 +51,7 @@ internal sealed class GuestNode : IAsyncDisposable
             DataFolder = Path.Combine(Folder, "state"),
             RunFolder = Path.Combine(Folder, "run"),
             DaemonPath = _daemon,
+            AgentSource = _daemon,
         };
         Tools = NodeTools.In(Network);
         Guests = NewManager(new NodeNetwork(address, 24, null, "eth0", 1500));

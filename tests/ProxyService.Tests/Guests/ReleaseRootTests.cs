@@ -42,6 +42,8 @@ public sealed class ReleaseRootTests
             Cancellation
         );
         Assert.Equal((0, "named\n"), (named.ExitCode, named.Output));
+        await node.ShellAsync(guest, "/run/vm/lib/ld-linux* --library-path /run/vm/lib /usr/local/bin/vmproxy register tcp/7000");
+        Assert.Equal("app", node.Ports.Owners[ManagedPort.Parse("tcp/7000")]);
 
         await node.ShellAsync(guest, "rm -f /tmp/x; echo changed >/tmp/x");
         await node.Guests.StopAsync(guest, TimeSpan.FromSeconds(5), Cancellation);
