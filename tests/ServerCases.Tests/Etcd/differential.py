@@ -1,28 +1,27 @@
 """Sends the same seeded changes to a server that is switched and to one that is not, and compares what clients read.
 
-Usage: tests.Differential.etcd.differential HOST:PORT REFERENCE_HOST:PORT auth|open SEED...
+Usage: differential.py REFERENCE_NAMESPACE NAMESPACE ROOT_PASSWORD SEED...
 
-Each line of input gets one line of JSON:
-    write      starts to write in the background
-    compare    stops writing, and prints the differences by seed; those of the whole server are listed for every seed
-    clear      removes all data, users and roles
+A server is named by the file of its network namespace. Without a password, authentication stays off.
+
+Each line of input is "COMMAND NAMESPACE TEXT", with the switched server's present namespace. TEXT is printed after a success.
+    write      sends more changes
+    compare    exits with the differences, if there are any; each starts with its seed, unless it concerns the whole server
 """
 
 import base64
 import bisect
+import ctypes
 import http.client
 import json
 import random
 import sys
-import threading
-import time
 from typing import Any
 
 Json = dict[str, Any]
 Request = tuple[str, Json]
 PASSWORDS = ["plain", "a \"b\": $(c) \\ \u00e4"]
-ROOT_PASSWORD = 'root "secret" $1'
-RETRY_SECONDS = 180
+CHANGES_PER_WRITE = 6
 HISTORY_SAMPLES = 12
 
 
@@ -35,57 +34,41 @@ EVERYTHING = {"key": encode(b"\0"), "range_end": encode(b"\0")}
 
 
 class Server:
-    def __init__(self, endpoint: str) -> None:
-        self.connection = http.client.HTTPConnection(endpoint, timeout=RETRY_SECONDS)
-        self.password = self.token = ""
-        self.base = 0
+    def __init__(self, namespace: str) -> None:
+        self.token = ""
+        self.connection = http.client.HTTPConnection("127.0.0.1", 2379, timeout=180)
+        self.connect(namespace)
+
+    def connect(self, namespace: str) -> None:
+        """A socket stays in the namespace in which it was created."""
+        self.connection.close()
+        with open(namespace) as file:
+            if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), 0) != 0:
+                raise OSError(ctypes.get_errno(), f"Cannot enter {namespace}")
+        self.connection.connect()
+        self.connection.auto_open = 0
 
     def send(self, method: str, body: Json, token: str = "") -> Json:
-        """Repeats a request whose connection is lost. Every change is idempotent."""
-        deadline = time.monotonic() + RETRY_SECONDS
-        while True:
-            try:
-                self.connection.request("POST", f"/v3beta/{method}", json.dumps(body), {"Authorization": token} if token else {})
-                response = self.connection.getresponse()
-                result: Json = json.loads(response.read())
-                if "corrupt" in result.get("error", ""):
-                    raise RuntimeError(f"A client saw the recipe's alarm: {result}")
-                return result
-            except (OSError, http.client.HTTPException):
-                self.connection.close()
-                if time.monotonic() > deadline:
-                    raise
-                time.sleep(0.05)
+        self.connection.request("POST", f"/v3beta/{method}", json.dumps(body), {"Authorization": token} if token else {})
+        result: Json = json.loads(self.connection.getresponse().read())
+        if "corrupt" in result.get("error", ""):
+            raise RuntimeError(f"A client saw the recipe's alarm: {result}")
+        return result
 
     def call(self, method: str, body: Json) -> Json:
         return self.send(method, body, self.token)
 
     def log_in(self, password: str) -> None:
-        self.password = password
         self.token = self.send("auth/authenticate", {"name": "root", "password": password})["token"]
 
     def revision(self) -> int:
-        return int(self.call("kv/range", NOTHING)["header"]["revision"]) - self.base
+        return int(self.call("kv/range", NOTHING)["header"]["revision"])
 
     def apply(self, request: Request) -> None:
         method, body = request
         if method == "kv/compaction":
-            body = {"revision": self.base + max(1, self.revision() - body["keep"]), "physical": True}
+            body = {"revision": max(1, self.revision() - body["keep"]), "physical": True}
         self.call(method, body)
-
-    def clear(self) -> None:
-        if token := self.send("auth/authenticate", {"name": "root", "password": ROOT_PASSWORD}).get("token"):
-            self.send("auth/disable", {}, token)
-        self.password = self.token = ""
-        for lease in self.call("kv/lease/leases", {}).get("leases", []):
-            self.call("kv/lease/revoke", lease)
-        for user in self.call("auth/user/list", {}).get("users", []):
-            self.call("auth/user/delete", {"name": user})
-        for role in self.call("auth/role/list", {}).get("roles", []):
-            self.call("auth/role/delete", {"role": role})
-        self.call("kv/deleterange", EVERYTHING)
-        self.apply(("kv/compaction", {"keep": 0}))
-        self.base += self.revision()
 
 
 class Workload:
@@ -126,16 +109,13 @@ class Workload:
             return pick(others)
         value = encode(self.random.randbytes(pick([0, 1, 20, 500])))
         put = {"request_put": {"key": encode(pick(self.keys)), "value": value, "lease": pick([0, 0, lease])}}
-        return self.once(pick([put, put, put, {"request_delete_range": keys}]))
+        return self.transaction(pick([put, put, put, {"request_delete_range": keys}]))
 
-    def once(self, *operations: Json) -> Request:
-        """A transaction that does nothing if it is repeated."""
+    def transaction(self, *operations: Json) -> Request:
+        """A transaction that always writes a key."""
         self.count += 1
         key, value = encode(f"{self.prefix}~".encode()), encode(b"%d" % self.count)
-        return "kv/txn", {
-            "compare": [{"key": key, "target": "VALUE", "value": value}],
-            "failure": [*operations, {"request_put": {"key": key, "value": value}}],
-        }
+        return "kv/txn", {"success": [*operations, {"request_put": {"key": key, "value": value}}]}
 
 
 def content(response: Json) -> Json:
@@ -147,11 +127,10 @@ def read(server: Server, workloads: list[Workload]) -> Json:
     last = server.revision()
     seen: Json = {"revision": last, "alarms": content(server.call("maintenance/alarm", {}))}
     oldest = seen["oldest revision"] = bisect.bisect_left(
-        range(last), True, lo=1, key=lambda at: "error" not in server.call("kv/range", {**NOTHING, "revision": server.base + at})
+        range(last), True, lo=1, key=lambda at: "error" not in server.call("kv/range", {**NOTHING, "revision": at})
     )
     for revision in {oldest, *range(last, oldest, -1 - (last - oldest) // HISTORY_SAMPLES)}:
-        for item in server.call("kv/range", {**EVERYTHING, "revision": server.base + revision}).get("kvs", []):
-            item.update({name: int(item[name]) - server.base for name in ("create_revision", "mod_revision")})
+        for item in server.call("kv/range", {**EVERYTHING, "revision": revision}).get("kvs", []):
             seen[f"{base64.b64decode(item['key']).decode('latin-1')} at {revision}"] = item
     seen["leases"] = sorted(lease["ID"] for lease in server.call("kv/lease/leases", {}).get("leases", []))
     seen["anonymous read"] = content(server.send("kv/range", NOTHING))
@@ -162,10 +141,15 @@ def read(server: Server, workloads: list[Workload]) -> Json:
         for lease in workload.leases:
             info = server.call("kv/lease/timetolive", {"ID": lease, "keys": True})
             seen[f"{workload.prefix} lease {lease}"] = [info.get("grantedTTL"), sorted(info.get("keys", []))]
-        if server.password:
+        if server.token:
             token = server.send("auth/authenticate", {"name": f"{workload.prefix}0", "password": workload.password}).get("token")
             seen[f"{workload.prefix} denied keys"] = token and [
                 "error" in server.send("kv/range", {"key": encode(key)}, token) for key in workload.keys
+            ]
+            # etcd checks the permissions of a branch that does not run.
+            seen[f"{workload.prefix} denied writes"] = token and [
+                "error" in server.send("kv/txn", {"failure": [{"request_put": {"key": encode(key)}}]}, token)
+                for key in workload.keys[::3]
             ]
     for count in 10, 100, 200:
         reads = [{"request_range": NOTHING}] * count
@@ -181,12 +165,7 @@ class Run:
     def __init__(self, servers: list[Server], password: str, seeds: list[int]) -> None:
         self.subject, self.reference = servers
         self.workloads = [Workload(seed) for seed in seeds]
-        self.stopping = threading.Event()
-        self.writer: threading.Thread | None = None
-        self.failure: Exception | None = None
         self.expected: Json = {}
-        for server in servers:
-            server.clear()
         requests = [request for workload in self.workloads for request in workload.start()]
         if password:
             requests += [
@@ -205,50 +184,33 @@ class Run:
         self.reference.apply(request)
 
     def write(self) -> None:
-        try:
-            while not self.stopping.is_set():
-                for workload in self.workloads:
-                    request = workload.change()
-                    # One token must last through all switches, and a change of users or roles would invalidate it.
-                    if not (self.subject.token and request[0].startswith("auth/")):
-                        self.apply(request)
-                    time.sleep(0.01)
-            # etcd 3.3 records its position in the log only with a key, and repeats later changes when it restarts.
-            self.apply(self.workloads[0].once())
-        except Exception as error:
-            self.failure = error
+        for workload in self.workloads * CHANGES_PER_WRITE:
+            request = workload.change()
+            # One token must last through all switches, and a change of users or roles would invalidate it.
+            if not (self.subject.token and request[0].startswith("auth/")):
+                self.apply(request)
+        # etcd 3.3 records its position in the log only with a key, and repeats later changes when it restarts.
+        self.apply(self.workloads[0].transaction())
+        self.expected = read(self.reference, self.workloads)
 
-    def start_writing(self) -> None:
-        self.stopping.clear()
-        self.writer = threading.Thread(target=self.write, daemon=True)
-        self.writer.start()
-
-    def compare(self) -> Json:
-        if self.writer:
-            self.stopping.set()
-            self.writer.join()
-            if self.failure:
-                raise self.failure
-            self.writer, self.expected = None, read(self.reference, self.workloads)
-        # A restart leaves an idle connection unanswered.
-        self.subject.connection.close()
+    def compare(self) -> None:
         actual = read(self.subject, self.workloads)
-        names = [name for name in sorted(actual | self.expected) if actual.get(name) != self.expected.get(name)]
-        prefixes = tuple(workload.prefix for workload in self.workloads)
-        return {
-            str(workload.seed): [
-                f"{name!r}: {actual.get(name)!s:.200}, expected {self.expected.get(name)!s:.200}"
-                for name in names if name.startswith(workload.prefix) or not name.startswith(prefixes)
-            ][:5]
-            for workload in self.workloads
-        }
+        differences = [
+            f"{name!r}: {actual.get(name)!s:.200}, expected {self.expected.get(name)!s:.200}"
+            for name in sorted(actual | self.expected) if actual.get(name) != self.expected.get(name)
+        ]
+        if differences:
+            sys.exit("\n".join(differences[:50]))
 
 
-def main(subject: str, reference: str, access: str, *seeds: str) -> None:
-    run = Run([Server(subject), Server(reference)], ROOT_PASSWORD if access == "auth" else "", [int(seed) for seed in seeds])
-    commands = {"write": run.start_writing, "compare": run.compare, "clear": run.subject.clear}
+def main(reference: str, subject: str, password: str, *seeds: str) -> None:
+    run = Run([Server(subject), Server(reference)], password, [int(seed) for seed in seeds])
+    commands = {"write": run.write, "compare": run.compare}
     for line in sys.stdin:
-        print(json.dumps(commands[line.strip()]() or {}), flush=True)
+        command, namespace, text = line.strip().split(" ", 2)
+        run.subject.connect(namespace)
+        commands[command]()
+        print(text, flush=True)
 
 
 if __name__ == "__main__":

@@ -1,0 +1,3 @@
+# shellcheck shell=bash disable=SC2154
+etcdctl del "$scope/deleted"
+etcdctl put "$scope/changed" again

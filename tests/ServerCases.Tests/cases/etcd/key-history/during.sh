@@ -1,0 +1,3 @@
+# shellcheck shell=bash disable=SC2154
+etcdctl del "$scope/changed"
+etcdctl put "$scope/deleted" ""

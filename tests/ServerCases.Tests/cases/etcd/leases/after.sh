@@ -1,0 +1,3 @@
+# shellcheck shell=bash disable=SC2154
+etcdctl lease revoke 2
+etcdctl put --ignore-lease "$scope/kept" again
