@@ -3,7 +3,7 @@
 
 Describe 'A cutover of three etcd members' -Tag DataSafety {
     BeforeAll {
-        . (Join-Path $PSScriptRoot '../Recipes/EtcdFleet.ps1')
+        . (Join-Path $PSScriptRoot '../Long/EtcdFleet.ps1')
         $demo = New-EtcdDemo -Nodes 3
         Start-CutoverFleet -Demo $demo
         Start-CutoverService -Demo $demo -Release (New-CutoverRelease -Demo $demo -Version 1.0) -Megabytes 1

@@ -1,6 +1,6 @@
 # Repeats the conformance test of the etcd recipe with TLS.
 
-Describe 'An etcd member whose release has the certificates, and names them in flags' -Tag Recipes {
+Describe 'An etcd member whose release has the certificates, and names them in flags' -Tag Long {
     BeforeAll {
         . (Join-Path $PSScriptRoot 'EtcdFleet.ps1')
 
