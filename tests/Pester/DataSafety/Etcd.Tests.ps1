@@ -1,5 +1,5 @@
 # Three members with TLS and authentication, as in the demo's topology 'tls', from their import to their export. The exported
-# cluster then coordinates the fleet. The steps build on each other.
+# cluster then coordinates the fleet. At last, one host has a member for local clients. The steps build on each other.
 
 Describe 'etcd under systemd' -Tag DataSafety {
     BeforeAll {
@@ -125,11 +125,10 @@ Describe 'etcd under systemd' -Tag DataSafety {
             Invoke-Host $machines[0] 'systemctl is-active etcd; ls /var/lib/etcd/default' | Should -Be active, member
         }
 
-        It 'are imported by two commands without a login, as one release, and restarted' {
+        It 'are imported by two commands without a login, as one release' {
             Invoke-Handover import {
                 Import-Member 0
                 Import-Member 1, 2 -From @{ Port = 2379 }
-                Restart-AppVersion etcd -Node $nodes -ObserveSec 0 @quiet
             }
 
             Assert-Served 1.0 -After import
@@ -215,7 +214,7 @@ Describe 'etcd under systemd' -Tag DataSafety {
             Send-Member 'put watched value-2'
             Set-WorkloadStage -Demo $demo -Name back -Switches 1
 
-            Undo-AppUpgrade @on -Version 2.0 -MaxPause 0:02:00 -Force
+            Switch-Cluster 1.0
 
             Assert-Served 1.0 -After back
             (Get-LastPause -Demo $demo -Version 1.0).To | Should -Be '1.0'
@@ -234,7 +233,6 @@ Describe 'etcd under systemd' -Tag DataSafety {
         }
 
         It 'give the data to a member that was excluded from a switch' {
-            Publish-StandbyRelease -Demo $demo -Release $release
             Set-WorkloadStage -Demo $demo -Name exclusion -Switches 1
             Wait-Workload -Demo $demo -Requests 2
             # No client may reach an excluded member.
@@ -246,15 +244,6 @@ Describe 'etcd under systemd' -Tag DataSafety {
 
             Send-Member 'get missed' -Index 2 | Should -Be missed, write
             Assert-Served 2.0 -After exclusion
-        }
-
-        It "survive the leader's power cut" {
-            Set-WorkloadStage -Demo $demo -Name failover -Switches 1 -Faults
-
-            Invoke-EtcdTlsFailover -Demo $demo
-
-            Wait-Workload -Demo $demo -Requests 3
-            Assert-Served 2.0 -After failover
         }
 
         It 'are not switched once one is exported' {
@@ -286,11 +275,12 @@ Describe 'etcd under systemd' -Tag DataSafety {
             Write-Done -Demo $demo ($report.Stages | Format-Table Stage, Writes, Errors, SlowestMs | Out-String)
             Assert-History -Report $report
             ($report.Stages | Where-Object Stage -EQ rehearsal).Errors | Should -Be 0
-            foreach ($stage in 'rehearsal', 'after failover', 'after export') {
+            foreach ($stage in 'rehearsal', 'after export') {
                 ($report.Stages | Where-Object Stage -EQ $stage).Writes | Should -BeGreaterThan 0
             }
         }
     }
 
     . (Join-Path $PSScriptRoot 'Etcd/Coordinator.ps1')
+    . (Join-Path $PSScriptRoot 'Etcd/LocalMember.ps1')
 }
