@@ -71,13 +71,20 @@ function Get-CaseSuite {
     $suite
 }
 
+# The bytes of a Pester file, and of the steps in the folder of its name.
+function Get-ScenarioSize {
+    param([IO.FileInfo] $File)
+    $steps = Get-ChildItem -LiteralPath ($File.FullName -replace '\.Tests\.ps1$') -File -ErrorAction Ignore
+    (@($File) + @($steps) | Measure-Object Length -Sum).Sum
+}
+
 # One suite for each Pester file with one of the tags. The largest are first, so that no long one runs alone at the end.
 function Get-FileSuite {
     param([string[]] $Tag)
     $tagged = "-Tag [\w, ']*\b($($Tag -join '|'))\b"
     Get-ChildItem tests/Pester -Recurse -Filter '*.Tests.ps1' |
         Where-Object { Select-String -LiteralPath $_ -Pattern $tagged -CaseSensitive -Quiet } |
-        Sort-Object Length -Descending |
+        Sort-Object { Get-ScenarioSize $_ } -Descending |
         ForEach-Object {
             New-PesterSuite -Tag ($Tag -join ',') -Path $_ -Name "$($_.Directory.Name).$($_.Name -replace '\.Tests\.ps1')"
         }
