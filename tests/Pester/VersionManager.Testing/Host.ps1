@@ -4,7 +4,9 @@
 function Invoke-Host {
     param(
         [Parameter(Mandatory, Position = 0)] [pscustomobject[]] $Node,
-        [Parameter(Mandatory, Position = 1)] [string] $Command
+        [Parameter(Mandatory, Position = 1)] [string] $Command,
+        # Variables to export, in place of the locale.
+        [string] $Environment = 'LC_ALL=C'
     )
-    Invoke-VmTestbedCommand $Node "set -e; cd /; export LC_ALL=C; $Command"
+    Invoke-VmTestbedCommand $Node "set -e; cd /; export $Environment; $Command"
 }
