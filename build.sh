@@ -76,18 +76,14 @@ file /usr/bin/flake8 = flake8
 file /usr/bin/mypy = mypy
 file /usr/lib/python3/dist-packages/redis-stubs = python3-typeshed
 command umoci = umoci
-command nats-server = nats-server
 command curl = curl
 command openssl = openssl
-command java = default-jre-headless
-command serf = serf
-command tmux = tmux
-command ansible-inventory = ansible-core
-command promtool = prometheus
-command in.tftpd = tftpd-hpa
-command tftp = tftp-hpa
-command gmond = ganglia-monitor
-command dnsmasq = dnsmasq-base'
+command java = default-jre-headless'
+integration_needs='file /usr/bin/rq = python3-rq
+file /usr/bin/node = nodejs
+command docker-registry = docker-registry
+command skopeo = skopeo
+command htpasswd = apache2-utils'
 safety_needs='command openssl = openssl
 command pgbackrest = pgbackrest
 file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
@@ -100,10 +96,15 @@ file /usr/share/postgresql/*/extension/pg_track_settings.control = postgresql-15
 command mmdebstrap = mmdebstrap
 command curl = curl
 command xz = xz-utils'
-long_test_needs='file /usr/bin/rq = python3-rq
-command docker-registry = docker-registry
-command skopeo = skopeo
-command htpasswd = apache2-utils
+long_test_needs='command nats-server = nats-server
+command serf = serf
+command tmux = tmux
+command ansible-inventory = ansible-core
+command promtool = prometheus
+command in.tftpd = tftpd-hpa
+command tftp = tftp-hpa
+command gmond = ganglia-monitor
+command dnsmasq = dnsmasq-base
 command gawk = gawk
 command dhtnode = dhtnode
 command rabbitmq-server = rabbitmq-server
@@ -148,7 +149,7 @@ needs() {
         safety) printf '%s\n' "$build_needs" "$node_needs" "$safety_needs" 'file /usr/bin/node = nodejs' ;;
         rollouts) printf '%s\n' "$build_needs" "$node_needs" 'command ansible-playbook = ansible-core' ;;
         paper) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" ;;
-        test | coverage) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" "$vpn_needs" ;;
+        test | coverage) printf '%s\n' "$build_needs" "$node_needs" "$test_needs" ;;
         fuzz) printf '%s\n' "$build_needs" "$fuzz_needs" ;;
         bench) printf '%s\n' "$build_needs" "$node_needs" "$bench_needs" "$web_bench_needs" "$vpn_needs" ;;
     esac
@@ -169,10 +170,10 @@ needs() {
     esac
     case $task in
         demo) web_needs "$arguments" ;;
-        test) web_needs django ;;
+        test) [[ $arguments != *integration* ]] || printf '%s\n' "$integration_needs" ;;
         recipes)
             web_needs 'django nodejs grpc nginx'
-            printf '%s\n' "$test_needs" "$vpn_needs" "$safety_needs" "$long_test_needs"
+            printf '%s\n' "$test_needs" "$integration_needs" "$vpn_needs" "$safety_needs" "$long_test_needs"
             ;;
     esac
 }

@@ -1,4 +1,4 @@
-# The commands of the module VersionManager.Testbed, as far as they need no hosts. Recipes/Testbed.Tests.ps1 has the rest.
+# The commands of the module VersionManager.Testbed, as far as they need no hosts. Testbed.Tests.ps1 has the rest.
 
 BeforeDiscovery {
     $commands = (Get-ChildItem "$PSScriptRoot/../../module/testbed/commands").BaseName
@@ -19,6 +19,15 @@ Describe 'The shipped command <_>' -Tag Unit -ForEach $commands {
             $parameter.description.Text | Should -Not -BeNullOrEmpty -Because $parameter.Name
             $parameter.type.name | Should -Not -Be Object -Because $parameter.Name
         }
+    }
+}
+
+Describe 'The shipped commands' -Tag Unit {
+    It 'are those that were released' {
+        (Get-ChildItem "$PSScriptRoot/../../module/testbed/commands").BaseName | Sort-Object | Should -Be @(
+            'Get-VmTestbed', 'Invoke-VmTestbedCommand', 'Invoke-VmTestClient', 'New-VmTestbed', 'Remove-VmTestbed'
+            'Test-VmCutover', 'Use-VmTestbed', 'Wait-Until'
+        )
     }
 }
 

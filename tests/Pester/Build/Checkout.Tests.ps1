@@ -5,8 +5,8 @@ BeforeAll {
     $pwsh = Join-Path $PSHOME pwsh
 }
 
-Describe 'A built checkout' -Tag Recipes {
-    It 'imports ./VersionManager.psd1 with working cmdlets, views, help and recipes' {
+Describe 'A built checkout' {
+    It 'imports ./VersionManager.psd1 with working cmdlets, views, help and recipes' -Tag Unit {
         $key = Join-Path $TestDrive 'fleet.pem'
         $found = & $pwsh -NoProfile -WorkingDirectory $root -Args $key -Command {
             $ErrorActionPreference = 'Stop'
@@ -26,7 +26,7 @@ Describe 'A built checkout' -Tag Recipes {
         $key | Should -FileContentMatch 'PRIVATE KEY'
     }
 
-    It 'writes no colour codes to a pipe from <Script>' -ForEach @(
+    It 'writes no colour codes to a pipe from <Script>' -Tag Long -ForEach @(
         @{ Script = 'build.sh'; Arguments = @('nonsense'); Expected = 'nonsense' }
         @{ Script = 'build.sh'; Arguments = 'bench', 'nonsense'; Expected = "(?s)no benchmark 'nonsense'.*pauses" }
         @{ Script = 'build.ps1'; Arguments = 'Test', '-Tag', 'nonsense'; Expected = 'nonsense' }
@@ -40,7 +40,7 @@ Describe 'A built checkout' -Tag Recipes {
 }
 
 # NuGet passes NUGET_PACKAGES on as it was typed.
-Describe 'A package folder named <Form> a trailing slash' -Tag Recipes -ForEach @(
+Describe 'A package folder named <Form> a trailing slash' -Tag Long -ForEach @(
     @{ Form = 'with'; Ending = '/' }, @{ Form = 'without'; Ending = '' }
 ) {
     BeforeAll {

@@ -12,7 +12,7 @@ BeforeAll {
     $status = 'dpkg-query --show --showformat ''${db:Status-Status}\n'' afl++'
 }
 
-Describe 'Package installation by build.sh' -Tag Recipes {
+Describe 'Package installation by build.sh' -Tag Long {
     It 'starts and enables nothing, and neither does a later upgrade' {
         Invoke-Sandbox 'build', $status, 'services', 'make_package afl++ dependency 2', 'apt_install afl++', 'services' |
             Should -Be 'installed'

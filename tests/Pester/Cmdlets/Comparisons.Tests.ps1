@@ -1,4 +1,4 @@
-# Compare-AppVersion and the preflight of Invoke-AppUpgrade -Compare. Recipes/Comparisons.Tests.ps1 has real shadows.
+# Compare-AppVersion and the preflight of Invoke-AppUpgrade -Compare. Long/Comparisons.Tests.ps1 has real shadows.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')

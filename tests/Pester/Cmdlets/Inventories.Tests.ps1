@@ -7,12 +7,12 @@ BeforeAll {
     $nodes = Start-FakeNode -Name inv1, inv2, inv3 -NotConnected
     $ssh = @{ ConfigPath = $nodes[0].configPath }
     $file = "$TestDrive/hosts"
+    Set-Content "$TestDrive/known" (Get-Content $nodes.knownHosts)
 }
 
 AfterAll { Stop-FakeNode $nodes }
 
-Describe 'Connect-VmNode' -Tag Recipes {
-    BeforeAll { Set-Content "$TestDrive/known" (Get-Content $nodes.knownHosts) }
+Describe 'Connect-VmNode' -Tag Unit {
     AfterEach { Disconnect-VmNode * }
 
     It 'reads a host list, from a file or the pipeline' {
@@ -35,31 +35,6 @@ Describe 'Connect-VmNode' -Tag Recipes {
         }
     }
 
-    It 'reads an Ansible inventory with nested groups and group variables' {
-        Set-Content $file '[web]', "w[1:2] ansible_port=$($nodes[0].port)", '[prod:children]', 'web', '[prod:vars]',
-            'ansible_host=127.0.0.1', 'ansible_user=root', "ansible_ssh_private_key_file=$($nodes[0].keyFile)"
-
-        $connected = Connect-VmNode -Inventory $file -UserName stranger -KnownHostsPath "$TestDrive/known" @ssh
-
-        $connected.Name | Should -Be w1, w2
-        $connected[0].Tags | Should -Be prod, web
-    }
-
-    It 'reads an Ansible inventory <Source> in <Encoding> with CRLF, and its variable folders' -ForEach @(
-        @{ Source = 'file'; Encoding = 'utf8BOM' }
-        @{ Source = 'folder'; Encoding = 'unicode' }
-    ) {
-        $folder = "$TestDrive/$Source"
-        $null = New-Item -ItemType Directory "$folder/group_vars", "$folder/host_vars"
-        Set-Content "$folder/hosts" "[web]`r`nw1`r`n" -Encoding $Encoding -NoNewline
-        Set-Content "$folder/group_vars/web.yml" "ansible_host: inv2`r`n" -Encoding $Encoding -NoNewline
-        Set-Content "$folder/host_vars/w1.yml" 'ansible_user: root'
-
-        $connected = Connect-VmNode -Inventory ($Source -eq 'file' ? "$folder/hosts" : $folder) -UserName stranger @ssh
-
-        $connected.Name, $connected.SshPort, "$($connected.Tags)" | Should -Be w1, $nodes[1].port, web
-    }
-
     It 'reads exported nodes, from a file or the pipeline' {
         Connect-VmNode inv1 -Tag web, eu @ssh | Export-Csv $file
         $login = $ssh + @{ KeyFilePath = $nodes[0].keyFile; KnownHostsPath = "$TestDrive/known" }
@@ -69,14 +44,6 @@ Describe 'Connect-VmNode' -Tag Recipes {
             $again = & $connect
             $again.Name, $again.SshPort + $again.Tags | Should -Be inv1, $nodes[0].port, web, eu
         }
-    }
-
-    It 'fails if Ansible can read only a part of a folder' {
-        $folder = New-Item -ItemType Directory "$TestDrive/parts"
-        Set-Content "$folder/good" 'inv1'
-        Set-Content "$folder/bad" '[web', 'inv2'
-
-        Assert-OneError InventoryInvalid Connect-VmNode { Connect-VmNode -Inventory $folder @ssh }
     }
 
     It 'connects to nothing if two hosts have one name' {
@@ -116,7 +83,44 @@ Describe 'Connect-VmNode' -Tag Recipes {
     }
 }
 
-Describe 'A fleet with a host that cannot be connected' -Tag Recipes {
+Describe 'Connect-VmNode with Ansible' -Tag Long {
+    AfterEach { Disconnect-VmNode * }
+
+    It 'reads an Ansible inventory with nested groups and group variables' {
+        Set-Content $file '[web]', "w[1:2] ansible_port=$($nodes[0].port)", '[prod:children]', 'web', '[prod:vars]',
+            'ansible_host=127.0.0.1', 'ansible_user=root', "ansible_ssh_private_key_file=$($nodes[0].keyFile)"
+
+        $connected = Connect-VmNode -Inventory $file -UserName stranger -KnownHostsPath "$TestDrive/known" @ssh
+
+        $connected.Name | Should -Be w1, w2
+        $connected[0].Tags | Should -Be prod, web
+    }
+
+    It 'reads an Ansible inventory <Source> in <Encoding> with CRLF, and its variable folders' -ForEach @(
+        @{ Source = 'file'; Encoding = 'utf8BOM' }
+        @{ Source = 'folder'; Encoding = 'unicode' }
+    ) {
+        $folder = "$TestDrive/$Source"
+        $null = New-Item -ItemType Directory "$folder/group_vars", "$folder/host_vars"
+        Set-Content "$folder/hosts" "[web]`r`nw1`r`n" -Encoding $Encoding -NoNewline
+        Set-Content "$folder/group_vars/web.yml" "ansible_host: inv2`r`n" -Encoding $Encoding -NoNewline
+        Set-Content "$folder/host_vars/w1.yml" 'ansible_user: root'
+
+        $connected = Connect-VmNode -Inventory ($Source -eq 'file' ? "$folder/hosts" : $folder) -UserName stranger @ssh
+
+        $connected.Name, $connected.SshPort, "$($connected.Tags)" | Should -Be w1, $nodes[1].port, web
+    }
+
+    It 'fails if Ansible can read only a part of a folder' {
+        $folder = New-Item -ItemType Directory "$TestDrive/parts"
+        Set-Content "$folder/good" 'inv1'
+        Set-Content "$folder/bad" '[web', 'inv2'
+
+        Assert-OneError InventoryInvalid Connect-VmNode { Connect-VmNode -Inventory $folder @ssh }
+    }
+}
+
+Describe 'A fleet with a host that cannot be connected' {
     BeforeAll {
         Set-Content $file 'Name,Host,User,Tags', 'inv1,,,web', 'inv2,,,web', 'inv3,,,db', 'down,inv1,stranger,db'
         $null = Connect-VmNode -Inventory $file @ssh -ErrorAction SilentlyContinue
@@ -130,18 +134,18 @@ Describe 'A fleet with a host that cannot be connected' -Tag Recipes {
     }
     AfterAll { Disconnect-VmNode * }
 
-    It 'is selected by wildcards and tags' {
+    It 'is selected by wildcards and tags' -Tag Unit {
         (Get-AppUpgrade -Node inv3, inv*).Node | Should -Be inv3, inv1, inv2
         (Get-AppUpgrade -Tag w*).Node | Should -Be inv1, inv2
         (Get-VmNode -Tag web).Name | Should -Be inv1, inv2
         Assert-OneError AuthenticationFailed Get-AppUpgrade -Target down { Get-AppUpgrade -Tag db }
     }
 
-    It 'is counted by Show-VmFleet' {
+    It 'is counted by Show-VmFleet' -Tag Unit {
         "$(Show-VmFleet -Once -ErrorAction SilentlyContinue)" | Should -BeLike '*of 4 nodes respond*'
     }
 
-    It 'changes nothing if a selector matches nothing' {
+    It 'changes nothing if a selector matches nothing' -Tag Unit {
         foreach ($selection in @{ Node = 'inv*', 'x*' }, @{ Node = '*'; Tag = 'web', 'typo' }, @{ Node = 'inv1'; Tag = 'db' }) {
             Assert-OneError NoNodeMatches Publish-AppVersion { Publish-AppVersion $folder @selection }
         }
@@ -149,7 +153,7 @@ Describe 'A fleet with a host that cannot be connected' -Tag Recipes {
         Get-FakeRequest $nodes -Changing | Should -BeNullOrEmpty
     }
 
-    It 'counts the host against the failure budget, and plans waves by tag' {
+    It 'counts the host against the failure budget, and plans waves by tag' -Tag Long {
         { Invoke-AppUpgrade $folder } | Should -Throw '*unreachable: 1 of 4*'
 
         $plan = Invoke-InSession -ArgumentList $folder {
@@ -160,7 +164,7 @@ Describe 'A fleet with a host that cannot be connected' -Tag Recipes {
         (Invoke-AppUpgrade $folder -FailureBudget 1 -ObserveSec 0 3>$null 6>$null).State | Should -Be Completed
     }
 
-    It 'outputs in node order although the first node responds last' {
+    It 'outputs in node order although the first node responds last' -Tag Unit {
         Set-FakeAnswer $nodes[0] 'GET /v1/upgrades' (New-HeldAnswer (New-FakeList upgrades @{}))
         $running = Start-InSession { Get-AppUpgrade -ThrottleLimit 2 }
         Wait-Until { Get-FakeRequest $nodes[2] } -Because 'inv2 has finished and made room for inv3'

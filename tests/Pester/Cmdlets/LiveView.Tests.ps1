@@ -17,8 +17,8 @@ BeforeAll {
 
 AfterAll { Stop-FakeNode $nodes }
 
-Describe 'Show-VmFleet' -Tag Recipes {
-    It 'writes one plain snapshot into a pipeline' {
+Describe 'Show-VmFleet' {
+    It 'writes one plain snapshot into a pipeline' -Tag Unit {
         Set-FakeAnswer $nodes[2] 'GET /v1/versions' (New-DroppedAnswer)
 
         $text = Show-VmFleet -Node $nodes.name -ErrorVariable failed -ErrorAction SilentlyContinue | Out-String
@@ -31,7 +31,7 @@ Describe 'Show-VmFleet' -Tag Recipes {
         $context.Name | Should -Be VersionManager
     }
 
-    It 'updates, scrolls and resizes beside a silent node, and restores the terminal' {
+    It 'updates, scrolls and resizes beside a silent node, and restores the terminal' -Tag Long {
         Set-FakeAnswer $nodes[2] 'GET /v1/versions' (New-HeldAnswer '[]')
         Set-Content "$TestDrive/watch.ps1" @"
 Import-Module '$((Get-Module VersionManager).ModuleBase)/VersionManager.psd1'

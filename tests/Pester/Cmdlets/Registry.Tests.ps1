@@ -3,6 +3,8 @@
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     Import-TestedModule
+    # Before the variables change, because the fleet outlives this file.
+    $fleet = Get-TestFleet
     $PSNativeCommandUseErrorActionPreference = $true
     $folder = (New-Item -ItemType Directory "$TestDrive/registry").FullName
     $before = $env:DOCKER_CONFIG, $env:PATH, $env:TMPDIR
@@ -91,7 +93,7 @@ AfterAll {
     $env:DOCKER_CONFIG, $env:PATH, $env:TMPDIR = $before
 }
 
-Describe 'An image from a registry' -Tag Recipes {
+Describe 'An image from a registry' -Tag Integration {
     BeforeEach { Set-Docker @{} }
 
     It 'gives the release of the saved image, and records the digest where older daemons ignore it' {
@@ -183,7 +185,7 @@ Describe 'An image from a registry' -Tag Recipes {
     }
 }
 
-Describe 'A registry with a token service, and storage that breaks each first download' -Tag Recipes {
+Describe 'A registry with a token service, and storage that breaks each first download' -Tag Integration {
     BeforeAll {
         $services = Start-Server "node '$PSScriptRoot/registry-services.mjs' $folder $password"
         $token = @{ realm = "http://$services/token"; service = 'test'; issuer = 'test'; rootcertbundle = "$folder/ca.crt" }
@@ -210,24 +212,14 @@ Describe 'A registry with a token service, and storage that breaks each first do
     }
 }
 
-Describe 'A pulled image on a node' -Tag Recipes {
-    BeforeAll {
-        $PSNativeCommandUseErrorActionPreference = $false
-        $env:TMPDIR = $before[2]
-        $node = & (Get-RepositoryScript 'New-Testbed.ps1') -Name "registry-$PID" -Nodes 1 | Connect-VmNode
-        $null = $node | Install-VmNode
-    }
-
-    AfterAll {
-        $node | Disconnect-VmNode
-        & (Get-RepositoryScript 'Remove-Testbed.ps1') -Name "registry-$PID"
-    }
+Describe 'A pulled image on a node' -Tag Integration {
+    AfterAll { $null = Stop-AppVersion pulled 1.0 -Node $fleet.Nodes[0] -Force -DrainSec 0 }
 
     It 'runs, and shows its digest' {
-        New-AppRelease "$folder/served" shop 1.0 /busybox, httpd, '-f', '-p', 8000 -Port tcp/8000 -Image "$open/shop:1" |
-            Publish-AppVersion -Node $node | Wait-AppUpgrade
+        New-AppRelease "$folder/served" pulled 1.0 /busybox, httpd, '-f', '-p', 7331 -Port tcp/7331 -Image "$open/shop:1" |
+            Publish-AppVersion -Node $fleet.Nodes[0] | Wait-AppUpgrade
 
-        curl -fsS --max-time 30 "http://$($node.IPAddress):8000/platform" | Should -Be amd64
-        ($node | Get-AppVersion shop).Image | Should -Be "$open/shop:1@$digest"
+        curl -fsS --noproxy '*' --max-time 30 "http://$($fleet.Hosts[0].Address):7331/platform" | Should -Be amd64
+        (Get-AppVersion pulled -Node $fleet.Nodes[0]).Image | Should -Be "$open/shop:1@$digest"
     }
 }

@@ -1,4 +1,4 @@
-# Get-AppEvent and Export-VmReport. Recipes/ReportPage.Tests.ps1 opens the page in a browser.
+# Get-AppEvent and Export-VmReport. Long/ReportPage.Tests.ps1 opens the page in a browser.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')

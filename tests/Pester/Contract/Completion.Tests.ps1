@@ -11,6 +11,8 @@ BeforeDiscovery {
             # A new release's version is not known yet, and Get-VmNode has -Node as an alias of -Name.
             $isNew = $command.Name -in 'New-AppRelease', 'Import-AppVersion', 'Invoke-AppUpgrade'
             if ($isNew -and $parameter -eq 'Version') { continue }
+            # It is the folder of a release there.
+            if ($command.Name -eq 'New-AppRelease' -and $parameter -eq 'From') { continue }
             @{ Name = $command.Name; Parameter = $parameter }
         }
     }
@@ -29,7 +31,7 @@ BeforeAll {
 
 AfterAll { Stop-FakeNode $node }
 
-Describe '<Name> -<Parameter>' -Tag Recipes -ForEach $cases {
+Describe '<Name> -<Parameter>' -Tag Unit -ForEach $cases {
     It 'is completed from what is known' {
         $before = @(Get-FakeRequest $node).Count
         $line, $word = switch ($Parameter) {
@@ -44,22 +46,23 @@ Describe '<Name> -<Parameter>' -Tag Recipes -ForEach $cases {
     }
 }
 
-Describe '<Name> -' -Tag Recipes -ForEach $commands {
+Describe '<Name> -' -Tag Unit -ForEach $commands {
     It 'has its parameters completed' {
         Complete "$Name -" | Should -Contain '-Verbose'
     }
 }
 
-Describe 'Completion of versions' -Tag Recipes {
+Describe 'Completion of versions' -Tag Unit {
     It 'keeps to the application that is named' {
         Complete 'Get-AppVersion -Application another -Version ' | Should -Not -Contain '7.1'
     }
 
     It 'opens no connection to a node that is named' {
         # A connection attempt would wait for the name's lookup, and leave an error.
+        $connected = (Get-VmNode).Name
         $Error.Clear()
         $null = Complete 'Get-AppVersion -Node no-such-host.invalid -Application compl'
         $Error | Should -BeNullOrEmpty
-        (Get-VmNode).Name | Should -Be complete1
+        (Get-VmNode).Name | Should -Be $connected
     }
 }

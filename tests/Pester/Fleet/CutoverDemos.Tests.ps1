@@ -1,4 +1,4 @@
-# The cutover demos. The fault scenario and the benchmark share their code, and run with the long tests.
+# The cutover demos, and the fault scenario and benchmarks that share their code.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -24,16 +24,18 @@ BeforeAll {
     }
 }
 
-Describe 'A cutover demo' {
-    It 'imports PostgreSQL, takes it forward, back and forward again, reboots and exports it without a violation' -Tag Demo {
+Describe 'The PostgreSQL demo' -Tag DataSafety {
+    It 'imports the server, takes it forward, back and forward again, reboots and exports it without a violation' {
         $summary = Assert-CutoverDemo postgresql
         $summary.Handovers.Handover | Should -Be 'import', 'export'
         $upgraded = ($summary.Stages | Where-Object Stage -EQ 'after forward again').Servers
         $last = $summary.Stages | Where-Object Stage -Match '^(after .*(reboot|export)|uninstall)'
         $last.Servers | Should -Be (@($upgraded) * 4)
     }
+}
 
-    It 'takes the topology <_> through an import, three switches and a failover' -Tag Recipes -ForEach 'standbys', 'patroni' {
+Describe 'A cutover demo' -Tag Long {
+    It 'takes the topology <_> through an import, three switches and a failover' -ForEach 'standbys', 'patroni' {
         $arguments = '-Application', 'postgresql', '-Topology', $_, '-Json'
         $summary = Invoke-Script 'scripts/Start-Demo.ps1' $arguments | ConvertFrom-Json
         $summary.Violations | Should -BeNullOrEmpty
@@ -42,11 +44,11 @@ Describe 'A cutover demo' {
         ($summary.Stages | Where-Object Stage -EQ 'after failover').Servers | Should -Match '\((n2|shop-2\.0-\w+)\)$'
     }
 
-    It 'takes <_> forward, back and forward again without a violation' -Tag Recipes -ForEach 'redis', 'etcd' {
+    It 'takes <_> forward, back and forward again without a violation' -ForEach 'redis', 'etcd' {
         $null = Assert-CutoverDemo $_
     }
 
-    It 'fails with lost writes if the releases have no strategy' -Tag Recipes {
+    It 'fails with lost writes if the releases have no strategy' {
         $summary = Invoke-Script 'scripts/Start-Demo.ps1' '-Application', 'redis', '-WithoutCutover', '-Json' -Status 1 |
             ConvertFrom-Json
         $summary.Violations.Kind | Should -Contain 'lost write'
@@ -54,14 +56,14 @@ Describe 'A cutover demo' {
     }
 }
 
-Describe 'Cutovers under faults' -Tag Recipes {
+Describe 'Cutovers under faults' -Tag Long {
     It 'survive the loss of the coordinator in verify, prepare and commit' {
         $arguments = '-Application', 'redis', '-Fault', 'coordinator-killed', '-Seed', 5, '-Count', 3
         Invoke-Script 'tests/Start-FaultSuite.ps1' $arguments | Should -Contain '3 of 3 runs passed.'
     }
 }
 
-Describe 'The pause benchmark' -Tag Recipes {
+Describe 'The pause benchmark' -Tag Long {
     It 'reports pauses and held connections' {
         $arguments = '-Part', 'overhead,connections', '-Rounds', 1, '-Results', $TestDrive
         $null = Invoke-Script 'bench/Start-PauseBenchmark.ps1' $arguments
@@ -71,7 +73,7 @@ Describe 'The pause benchmark' -Tag Recipes {
     }
 }
 
-Describe 'The handover benchmark' -Tag Recipes {
+Describe 'The handover benchmark' -Tag Long {
     It 'reports pauses without a failed connection, and throughput' {
         $null = Invoke-Script 'bench/Start-HandoverBenchmark.ps1' '-Rounds', 1, '-ThroughputRounds', 1, '-Results', $TestDrive
         $samples = Get-Content (Join-Path $TestDrive 'handovers.json') | ConvertFrom-Json

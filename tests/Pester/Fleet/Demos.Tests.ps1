@@ -44,7 +44,7 @@ Describe 'Start-Demo.ps1' {
 
     It 'moves three nodes with namespace guests over tcp' -Tag Demo { Assert-Demo namespace tcp }
 
-    It 'moves three nodes with <Isolation> guests over <Transport>' -Tag Recipes -ForEach @(
+    It 'moves three nodes with <Isolation> guests over <Transport>' -Tag Long -ForEach @(
         @{ Isolation = 'namespace'; Transport = 'udp' }
         if ($umlRuns) { @{ Isolation = 'uml'; Transport = 'tcp' } }
     ) {
@@ -52,7 +52,7 @@ Describe 'Start-Demo.ps1' {
     }
 }
 
-Describe 'Start-Demo.ps1 where the processor has AMX' -Tag Demo -Skip:$umlRuns {
+Describe 'Start-Demo.ps1 where the processor has AMX' -Tag Integration -Skip:$umlRuns {
     It 'says at once that it cannot run uml guests, and what can' {
         $said = try { Invoke-Demo -With '-Isolation', 'uml' } catch { "$_" }
         # PowerShell wraps an error's lines, and begins each with a bar.
@@ -60,7 +60,7 @@ Describe 'Start-Demo.ps1 where the processor has AMX' -Tag Demo -Skip:$umlRuns {
     }
 }
 
-Describe 'An application with state' -Tag Recipes {
+Describe 'An application with state' -Tag Long {
     It 'keeps every file of <Name> through power cuts' -ForEach @{ Name = 'CFS' } {
         $summary = Invoke-Demo -With '-Application', 'cfs', '-OffSeconds', '3'
         Assert-NoRequestFailed $summary.Requests

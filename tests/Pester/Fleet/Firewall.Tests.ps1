@@ -1,5 +1,4 @@
-# Other programs on a node flush rules that they do not know: 'systemctl restart nftables' all packet rules, a restart of
-# systemd-networkd the routing rules.
+# A node's own firewall beside the daemon's rules.
 
 BeforeAll {
     Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
@@ -44,7 +43,30 @@ for (my `$n = 0; ; `$n++) {
     }
 }
 
-Describe 'A node whose firewall is flushed' -Tag Recipes {
+Describe 'The firewall rule of docs/guides/several-sites.md' -Tag Integration {
+    AfterAll {
+        $null = Invoke-TestNode 0 'nft delete table inet sites' -AllowFailure
+        $null = Stop-AppVersion walled 1.0 -Node $nodes[0] -DrainSec 0 -Force
+    }
+
+    It "closes a gateway's port to all but the node" {
+        $files = @{ 'run.sh' = "#!/bin/sh`nexec busybox httpd -f -p 7131`n"; 'index.html' = 'served' }
+        $with = @{ Start = 'run.sh'; Strategy = 'Single'; Gateway = @{ listen = 'tcp/8081'; upstream = 7131 } }
+        Publish-TestVersion (New-TestRelease walled 1.0 $files $with) -Application walled -Version 1.0 -Node $nodes[0]
+        $get = "curl -sS -m 30 http://$($fleet.Hosts[0].Address):8081/"
+        Invoke-TestNode 1 $get | Should -Be served
+        $page = Get-Content (Get-RepositoryFile docs/guides/several-sites.md) -Raw
+
+        $null = Invoke-TestNode 0 "echo '$([regex]::Match($page, '(?ms)^table inet sites.*?^}').Value)' | nft -f -"
+
+        { Invoke-TestNode 1 $get } | Should -Throw '*curl: (7)*'
+        Invoke-TestNode 0 'curl -sS -m 30 http://127.0.0.1:8081/' | Should -Be served
+    }
+}
+
+# Other programs on a node flush rules that they do not know: 'systemctl restart nftables' all packet rules, a restart of
+# systemd-networkd the routing rules.
+Describe 'A node whose firewall is flushed' -Tag Long {
     It 'puts its rules back, and serves again at once' {
         Publish-TestVersion -Path (New-TestRelease asker 1.0 -Files @{ 'run.sh' = $script } -With @{
                 Start = 'run.sh'; Port = 'tcp/7130'; State = '/var/lib/asker'

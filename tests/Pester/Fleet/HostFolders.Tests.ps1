@@ -12,8 +12,7 @@ BeforeAll {
     $socket = '/run/kv/redis.sock'
     $data = '/var/lib/kv/main'
 
-    function Invoke-Host([string] $Command) { ((Invoke-VmTestbedCommand $machine $Command) -join "`n").Trim() }
-    function Invoke-RedisCommand([string] $Command) { Invoke-Host "runuser -u daemon -- redis-cli -s $socket $Command" }
+    function Invoke-RedisCommand([string] $Command) { Invoke-Host $machine "runuser -u daemon -- redis-cli -s $socket $Command" }
     function Invoke-Guest([string] $Version, [string] $Command) {
         Invoke-VmGuest kv $Version -Node $node -Command sh, -c, "($Command) 2>&1 || true"
     }
@@ -35,7 +34,7 @@ BeforeAll {
         $null = Publish-AppVersion $path -Node $node -NoStart
     }
 
-    $null = Invoke-Host (@'
+    $null = Invoke-Host $machine (@'
 mkdir -p /var/lib/own/data /var/lib/own/disk /var/lib/own/archive
 mount -t tmpfs none /var/lib/own/disk
 mount -t tmpfs none /var/lib/own/archive
@@ -58,15 +57,16 @@ Describe 'A version with host folders' -Tag Integration {
     It 'does not start while a server of the host has its data' {
         Assert-NoStart '*state is in use*redis-server*'
 
-        Invoke-Host 'ls -A /var/lib/own/data; ls -A /run/kv 2>/dev/null || true' | Should -BeNullOrEmpty
+        Invoke-Host $machine 'ls -A /var/lib/own/data; ls -A /run/kv 2>/dev/null || true' | Should -BeNullOrEmpty
     }
 
     It 'serves that data at the host''s socket once the server has stopped' {
-        $null = Invoke-Host 'p=$(cat /tmp/kv.pid); redis-cli -p 7322 SHUTDOWN SAVE; while [ -e /proc/$p/cwd ]; do sleep 0.1; done'
+        $null = Invoke-Host $machine 'p=$(cat /tmp/kv.pid); redis-cli -p 7322 SHUTDOWN SAVE
+            while [ -e /proc/$p/cwd ]; do sleep 0.1; done'
         $null = Start-Kv 1.0
 
         Invoke-RedisCommand 'GET greeting' | Should -Be hello
-        Invoke-Host 'flock -n /var/lib/own/data true || echo locked' | Should -Be locked
+        Invoke-Host $machine 'flock -n /var/lib/own/data true || echo locked' | Should -Be locked
         (Get-AppVersion kv -Node $node).StatePath[1] | Should -Be /var/lib/own/data
         (Get-AppFolder kv -Node $node | Where-Object HostPath -EQ /var/lib/own/data).Bytes | Should -BeGreaterThan 0
     }
@@ -74,7 +74,7 @@ Describe 'A version with host folders' -Tag Integration {
     It 'writes only to its state, shared and temporary folders' {
         Invoke-Guest 1.0 'touch /var/tmp/lost' | Should -BeLike '*Read-only file system*'
         Invoke-Guest 1.0 'touch /tmp/a /dev/shm/a /var/lib/kv/a /var/lib/kv/archive/a' | Should -BeNullOrEmpty
-        Invoke-Host 'ls /var/lib/own/archive' | Should -Be a
+        Invoke-Host $machine 'ls /var/lib/own/archive' | Should -Be a
     }
 
     It 'gives a new version the disk, a view of the old data, and the socket' {
@@ -85,7 +85,7 @@ Describe 'A version with host folders' -Tag Integration {
         Wait-Until { Invoke-RedisCommand DBSIZE } -Is { $_ -eq '0' } -Because 'the socket follows the new version'
         Invoke-RedisCommand 'SET greeting again' | Should -Be OK
         Invoke-RedisCommand SAVE | Should -Be OK
-        Invoke-Host 'ls /var/lib/own/disk/vmproxy-state/kv/2.0/1' | Should -Be dump.rdb
+        Invoke-Host $machine 'ls /var/lib/own/disk/vmproxy-state/kv/2.0/1' | Should -Be dump.rdb
         Invoke-Guest 2.0 'ls /run/vm/placed/1.0/1' | Should -Be dump.rdb
         Invoke-Guest 2.0 'touch /run/vm/placed/1.0/1/a' | Should -BeLike '*Read-only file system*'
         Invoke-Guest 2.0 'ls -A /var/lib/own/data' | Should -BeNullOrEmpty
@@ -96,17 +96,17 @@ Describe 'A version with host folders' -Tag Integration {
             Should -Throw '*Stop it*'
         Stop-Kv 2.0 -RemoveState
 
-        Invoke-Host 'ls -A /var/lib/own/disk/vmproxy-state/kv' | Should -BeNullOrEmpty
+        Invoke-Host $machine 'ls -A /var/lib/own/disk/vmproxy-state/kv' | Should -BeNullOrEmpty
         Invoke-RedisCommand 'GET greeting' | Should -Be hello
     }
 
     It 'does not start without its data, or without the disk of a shared folder' {
         Stop-Kv 1.0
-        Invoke-Host 'ls -A /run/kv' | Should -BeNullOrEmpty
+        Invoke-Host $machine 'ls -A /run/kv' | Should -BeNullOrEmpty
 
-        $null = Invoke-Host 'mv /var/lib/own/data /var/lib/own/away'
+        $null = Invoke-Host $machine 'mv /var/lib/own/data /var/lib/own/away'
         Assert-NoStart '*/var/lib/own/data is missing*'
-        $null = Invoke-Host 'mv /var/lib/own/away /var/lib/own/data; umount /var/lib/own/archive'
+        $null = Invoke-Host $machine 'mv /var/lib/own/away /var/lib/own/data; umount /var/lib/own/archive'
         Assert-NoStart '*Nothing is mounted at /var/lib/own/archive*'
 
         Get-AppFolder kv -Node $node -WarningAction Ignore | Where-Object Kind -EQ Shared | Remove-AppFolder -Force
@@ -118,7 +118,7 @@ Describe 'A version with host folders' -Tag Integration {
         Uninstall-VmNode $node -Force -WarningVariable warnings -WarningAction SilentlyContinue
 
         "$warnings" | Should -BeLike '*kv 1.0 is kept in /var/lib/own/data*'
-        Invoke-Host 'ls -A /var/lib/own/data' | Should -Be dump.rdb
-        Invoke-Host 'ls -A /run/kv' | Should -BeNullOrEmpty
+        Invoke-Host $machine 'ls -A /var/lib/own/data' | Should -Be dump.rdb
+        Invoke-Host $machine 'ls -A /run/kv' | Should -BeNullOrEmpty
     }
 }

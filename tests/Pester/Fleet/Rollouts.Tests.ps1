@@ -25,7 +25,7 @@ AfterAll {
     Get-AppVersion staged-site -Node $nodes | Where-Object State -NE Obsolete | Stop-AppVersion -Force -DrainSec 0
 }
 
-Describe 'Invoke-AppUpgrade' -Tag Demo {
+Describe 'Invoke-AppUpgrade' -Tag Integration {
     It 'stops a first deployment that fails, and deploys it when run again' {
         $release = New-Site '1.0'
         { Invoke-AppUpgrade $release @quick -Gate { $false } } | Should -Throw -ErrorId 'RolloutFailed,*'
@@ -81,7 +81,7 @@ Describe 'Invoke-AppUpgrade' -Tag Demo {
     }
 }
 
-Describe 'Invoke-FleetUpgrade.ps1' -Tag Demo {
+Describe 'Invoke-FleetUpgrade.ps1' -Tag Integration {
     BeforeAll {
         $rows = $fleet.Hosts | Select-Object Name, Address, UserName, KeyFile, KnownHostsPath, Tag, Port
         $rows[2].Tag = 'early'
@@ -120,7 +120,7 @@ Describe 'Invoke-FleetUpgrade.ps1' -Tag Demo {
     }
 }
 
-Describe 'An upload in flight during a rollout' -Tag Demo {
+Describe 'An upload in flight during a rollout' -Tag Integration {
     BeforeEach {
         $client = [Net.Sockets.TcpClient]::new("$($fleet.Hosts[0].Address)", 7620)
         $client.ReceiveTimeout = 60000

@@ -1,6 +1,6 @@
 # The first node is configured without the requirement; the other two require signed records.
 
-Describe 'Moving traffic on nodes that require signed records' -Tag Recipes {
+Describe 'Moving traffic on nodes that require signed records' -Tag Integration {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-TestedModule
