@@ -69,12 +69,13 @@ AfterAll {
 }
 
 Describe 'A deployment file' {
-    It 'has a whole plan for hosts without the daemon, and applies it' {
+    It 'has a whole plan for hosts without the daemon, and installs it with both keys' {
         $plan = Invoke-Deployment @{ WhatIf = $true }
 
         "$($plan.Errors)$($plan.Lines)" | Should -BeLike "*Install the daemon on $n1, $n2*secret APP_TOKEN*Upload the release*"
         "$($plan.Lines)" | Should -Not -BeLike '*first-secret*'
         Assert-Deployed
+        (Get-VmNode $n1, $n2).Where{ $_.RequiresSignature -and $_.FleetKeys } | Should -HaveCount 2
     }
 
     It 'restores a setting that stops the program, without a failed request' {
