@@ -1,13 +1,12 @@
 """Gives a server and an unswitched reference the same writes, and compares them.
 
-Usage: tests.Differential.redis.differential URL REFERENCE_URL. Each line of input gets one line of JSON:
-    load GROUP SEED...   replaces the data with that of the seeds, under the group's settings
+Usage: tests.Differential.redis.differential REFERENCE_URL. The requests (see session.py) are:
+    load GROUP SEED...   gives both the data of the seeds, under the group's settings
     write                starts writing
-    stop                 stops writing
+    stop                 stops writing, after some more writes and a change of settings
     compare              lists each seed's differences
 """
 
-import json
 import os
 import random
 import sys
@@ -19,6 +18,7 @@ import redis
 
 from cutover.redis.digest import read_keys
 from tests.Differential.redis.operations import SETTINGS, Command, Writer, prefix_of
+from tests.Differential.redis.session import LOCAL_SERVER, serve
 
 COUNTER = "transactions"
 TIMEOUT_SECONDS = 180
@@ -56,21 +56,17 @@ def describe(actual: str, expected: str) -> str:
 
 
 class Pair:
-    def __init__(self, url: str, reference_url: str) -> None:
-        self._urls = url, reference_url
-        self._server, self._reference = connect(url), connect(reference_url)
+    def __init__(self, reference_url: str) -> None:
+        self._urls = LOCAL_SERVER, reference_url
+        self._server, self._reference = map(connect, self._urls)
         self._writers: dict[int, Writer] = {}
         self._random = random.Random()
-        self._count = 0
         self._stopping = threading.Event()
         self._writing: Future[None] | None = None
 
     def load(self, group: int, seeds: list[int]) -> None:
         self._random.seed(group)
         self._writers = {seed: Writer(seed) for seed in seeds}
-        self._count = 0
-        users = [name for name in self._reference.acl_users() if name.startswith("seed")]
-        self._administer(("FLUSHALL",), ("FUNCTION", "FLUSH"), ("ACL", "DELUSER", "none", *users))
         self._administer(*[("CONFIG", "SET", name, self._random.choice(values)) for name, values in SETTINGS.items()])
         self._administer(self._new_password())
         for writer in self._writers.values():
@@ -79,14 +75,18 @@ class Pair:
 
     def start(self) -> None:
         self._stopping.clear()
-        source = redis.ConnectionPool.from_url(self._urls[0], socket_timeout=TIMEOUT_SECONDS).get_connection("MULTI")
-        self._writing = ThreadPoolExecutor(1).submit(self._write, source)
+        # Its connections may lead to the other version.
+        self._server.connection_pool.disconnect()
+        self._writing = ThreadPoolExecutor(1).submit(self._write)
 
-    def stop(self) -> int:
+    def stop(self) -> None:
         self._stopping.set()
         assert self._writing
         self._writing.result()
-        return self._count
+        # However fast the pre-copy was, the final copy has something to do.
+        for _ in range(10):
+            self._write_once()
+        self._administer(self._new_setting(), self._new_password())
 
     def compare(self) -> dict[int, list[str]]:
         settings, reference = map(read_common, self._urls)
@@ -105,31 +105,18 @@ class Pair:
                 differences[seed].append(f"{place}: {describe(*map(repr, both))}")
         return differences
 
-    def _write(self, source: redis.Connection) -> None:
-        is_connected = True
+    def _write(self) -> None:
         while not self._stopping.wait(0.06):
-            self._apply([command for writer in self._writers.values() for command in writer.write()])
-            # Redis forgets such changes when it restarts, so only those that precede the switch can be expected afterwards.
-            if is_connected and self._random.randrange(10) == 0:
-                name = self._random.choice(("maxmemory-policy", "notify-keyspace-events", "slowlog-max-len"))
-                setting: Command = ("CONFIG", "SET", name, self._random.choice(SETTINGS[name]))
-                is_connected = self._change_source(source, self._random.choice((setting, self._new_password())))
-        source.disconnect()
+            self._write_once()
+            if self._random.randrange(10) == 0:
+                self._administer(self._random.choice((self._new_setting(), self._new_password())))
 
-    def _change_source(self, source: redis.Connection, command: Command) -> bool:
-        """Sends a command over a connection from before the switch, and returns whether that is still open."""
-        is_connected = True
-        try:
-            source.send_packed_command(source.pack_commands([("MULTI",), command, ("INCR", COUNTER), ("EXEC",)]))
-            for _ in range(4):
-                source.read_response()
-        except redis.ConnectionError:
-            is_connected = False
-            self.reconnect()
-        if is_connected or int(self._server.get(COUNTER)) > self._count:
-            self._count += 1
-            self._execute(self._reference, [command])
-        return is_connected
+    def _write_once(self) -> None:
+        self._apply([command for writer in self._writers.values() for command in writer.write()])
+
+    def _new_setting(self) -> Command:
+        name = self._random.choice(("maxmemory-policy", "notify-keyspace-events", "slowlog-max-len"))
+        return "CONFIG", "SET", name, self._random.choice(SETTINGS[name])
 
     def _new_password(self) -> Command:
         return "ACL", "SETUSER", "app", "resetpass", f">{self._random.random()}"
@@ -140,62 +127,27 @@ class Pair:
             self._server.execute_command(*command)
 
     def _apply(self, commands: list[Command]) -> None:
-        """Executes a transaction exactly once. After a lost connection, the counter tells whether it ran."""
-        self._count += 1
-        self._execute(self._reference, commands)
-        deadline, is_unknown = time.monotonic() + TIMEOUT_SECONDS, False
-        while True:
-            try:
-                if not is_unknown or int(self._server.get(COUNTER) or 0) != self._count:
-                    self._execute(self._server, commands)
-                return
-            except redis.ConnectionError:
-                is_unknown = True
-                self._wait(deadline)
+        for server in self._reference, self._server:
+            transaction = server.pipeline()
+            for command in commands:
+                transaction.execute_command(*command)
+            # Some commands fail on both servers, such as a RENAME of a missing key.
+            transaction.execute_command("SELECT", 0).incr(COUNTER).execute(raise_on_error=False)
 
-    def _execute(self, server: redis.Redis, commands: list[Command]) -> None:
-        transaction = server.pipeline()
-        for command in commands:
-            transaction.execute_command(*command)
-        # Some commands fail on both servers, such as a RENAME of a missing key.
-        transaction.execute_command("SELECT", 0).incr(COUNTER).execute(raise_on_error=False)
-
-    @staticmethod
-    def _wait(deadline: float) -> None:
-        if time.monotonic() > deadline:
-            raise TimeoutError("The server accepts no connection.")
-        time.sleep(0.05)
-
-    def reconnect(self) -> None:
-        self._server.connection_pool.disconnect()
-        deadline = time.monotonic() + TIMEOUT_SECONDS
-        while True:
-            try:
-                self._server.ping()
-                return
-            except redis.ConnectionError:
-                self._wait(deadline)
-
-
-def main(url: str, reference_url: str) -> None:
-    pair = Pair(url, reference_url)
-    for line in sys.stdin:
-        result: object = None
-        match line.split():
+    def handle(self, words: list[str]) -> object:
+        match words:
             case ["load", group, *seeds]:
-                pair.reconnect()
-                pair.load(int(group), [int(seed) for seed in seeds])
+                self.load(int(group), [int(seed) for seed in seeds])
             case ["write"]:
-                pair.start()
+                self.start()
             case ["stop"]:
-                result = pair.stop()
+                self.stop()
             case ["compare"]:
-                pair.reconnect()
-                result = pair.compare()
+                return self.compare()
             case _:
-                raise ValueError(f"Unknown request: {line}")
-        print(json.dumps(result), flush=True)
+                raise ValueError(f"Unknown request: {words}")
+        return None
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    serve(Pair(sys.argv[1]).handle)

@@ -1,24 +1,20 @@
 """Data, write load and planted differences for the verifier's test.
 
-Usage: tests.Differential.redis.planting URL. Each line of input gets one line of JSON:
+Usage: tests.Differential.redis.planting. The requests (see session.py) are:
     load SEED...   replaces the data with a key for each seed, and returns the commands that plant each seed's difference
     write SEED     starts a write load on other keys, and returns once it runs
     stop           stops it, and returns the number of its transactions
     check          returns the seeds whose key is no longer as it was loaded
 """
 
-import json
 import random
-import sys
 import threading
-import time
 from concurrent.futures import Future, ThreadPoolExecutor
-
-import redis
 
 from tests.Differential.redis.differential import TIMEOUT_SECONDS, connect
 from cutover.redis.digest import read_keys
 from tests.Differential.redis.operations import Command, Writer
+from tests.Differential.redis.session import LOCAL_SERVER, serve
 
 TYPES = ("string", "list", "set", "hash", "zset", "stream")
 FAULTS = ("missing key", "extra key", "changed element", "missing element", "extra element", "expiry", "special")
@@ -127,9 +123,8 @@ def churn(generator: random.Random) -> list[Command]:
 
 
 class Driver:
-    def __init__(self, url: str) -> None:
-        self._url = url
-        self._server = connect(url)
+    def __init__(self) -> None:
+        self._server = connect(LOCAL_SERVER)
         # The library cannot parse the response to XAUTOCLAIM JUSTID unless it has built the command.
         self._server.set_response_callback("XAUTOCLAIM", list)
         self._loaded: dict[int, list[object]] = {}
@@ -144,7 +139,6 @@ class Driver:
         commands += [("XGROUP", "CREATE", "busy:stream", "g", 0, "MKSTREAM")]
         for planting in plantings.values():
             commands += [("SELECT", planting.database), *planting.create()]
-        self._server.connection_pool.disconnect()
         self._execute(commands, raise_on_error=True)
         self._loaded = {seed: self._read(seed) for seed in seeds}
         return {
@@ -172,7 +166,7 @@ class Driver:
         return self._writing.result()
 
     def _read(self, seed: int) -> list[object]:
-        return [list(read_keys(connect(self._url, database), f"planted:{seed}")) for database in DATABASES]
+        return [list(read_keys(connect(LOCAL_SERVER, database), f"planted:{seed}")) for database in DATABASES]
 
     def _execute(self, commands: list[Command], raise_on_error: bool) -> None:
         transaction = self._server.pipeline()
@@ -183,32 +177,24 @@ class Driver:
     def _write(self, seed: int) -> int:
         generator, writer, count = random.Random(seed), Writer(seed % 8), 0
         while not self._stopping.wait(0.01):
-            try:
-                self._execute(writer.write() + churn(generator), raise_on_error=False)
-                count += 1
-                self._running.set()
-            except (redis.ConnectionError, redis.WatchError):
-                time.sleep(0.05)
+            self._execute(writer.write() + churn(generator), raise_on_error=False)
+            count += 1
+            self._running.set()
         return count
 
-
-def main(url: str) -> None:
-    driver = Driver(url)
-    for line in sys.stdin:
-        result: object = None
-        match line.split():
+    def handle(self, words: list[str]) -> object:
+        match words:
             case ["load", *seeds]:
-                result = driver.load([int(seed) for seed in seeds])
+                return self.load([int(seed) for seed in seeds])
             case ["write", seed]:
-                driver.start(int(seed))
+                self.start(int(seed))
+                return None
             case ["stop"]:
-                result = driver.stop()
+                return self.stop()
             case ["check"]:
-                result = driver.check()
-            case _:
-                raise ValueError(f"Unknown request: {line}")
-        print(json.dumps(result), flush=True)
+                return self.check()
+        raise ValueError(f"Unknown request: {words}")
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    serve(Driver().handle)

@@ -1,27 +1,26 @@
 """Runs 'sample' and 'digest' for tests, which would otherwise spend most of their time starting Python.
 
-Each line of input has one of these names and its arguments. An empty line ends the output of each.
+A request (see session.py) has one of these names and its arguments, and returns the lines of its output.
 """
 
-import gc
-import sys
+import io
+from contextlib import redirect_stdout
 
 from cutover.redis import digest, sample
+from tests.Differential.redis.session import serve
 
 
-def main() -> None:
-    for line in sys.stdin:
-        match line.split():
+def handle(words: list[str]) -> list[str]:
+    with redirect_stdout(io.StringIO()) as output:
+        match words:
             case ["sample", *arguments]:
                 sample.main(*arguments)
             case ["digest", *arguments]:
                 digest.main(*arguments)
             case _:
-                sys.exit("A request must start with 'sample' or 'digest'.")
-        # Closes the request's connections.
-        gc.collect()
-        print(flush=True)
+                raise ValueError(f"Unknown request: {words}")
+    return output.getvalue().splitlines()
 
 
 if __name__ == "__main__":
-    main()
+    serve(handle)

@@ -7,7 +7,6 @@ Copy-Item "$PSScriptRoot/../../../module/recipes/redis" $script:Recipe -Recurse
 $null = New-Item -ItemType SymbolicLink "$script:Recipe/bin/$(uname -m)/vmrecipe" -Target (Get-BuiltFile vmproxy/vmrecipe) -Force
 $script:Processes = [Collections.Generic.List[Diagnostics.Process]]::new()
 $script:Programs = @{}
-$script:Python = $null
 $script:AwkwardSecret = 'a "b\c'' $(d) &' + "`u{e9}"
 
 # Describes a server. Release 1.0 is Debian's Redis, 2.0 is Valkey, and 3.0 is Redis 8.
@@ -86,17 +85,9 @@ function Get-Info([hashtable] $Server, [string] $Field) { @(Send-Command $Server
 
 function Get-Url([hashtable] $Server) { "redis://:$([uri]::EscapeDataString($Server.Password))@127.0.0.1:$($Server.Port)" }
 
-# The process exits when this one does, or after an error.
-function Send-Python([string] $Request) {
-    if (-not $script:Python -or $script:Python.HasExited) { $script:Python = Start-DemoPython tests.Differential.redis.serve }
-    $script:Python.StandardInput.WriteLine($Request)
-    while ($line = $script:Python.StandardOutput.ReadLine()) { $line }
-    if ($null -eq $line) { throw "'$Request' failed. Its error is above." }
-}
+function Add-SampleData([hashtable] $Server) { Invoke-DemoPython cutover.redis.sample (Get-Url $Server) 1 }
 
-function Add-SampleData([hashtable] $Server) { Send-Python "sample $(Get-Url $Server) 1" }
-
-function Get-Digest([hashtable] $Server, [string] $Prefix) { Send-Python "digest $(Get-Url $Server) $Prefix" }
+function Get-Digest([hashtable] $Server, [string] $Prefix) { Invoke-DemoPython cutover.redis.digest (Get-Url $Server) $Prefix }
 
 # Returns a script's output, or throws its last line.
 function Invoke-Script([string] $Name, [hashtable] $Environment) {

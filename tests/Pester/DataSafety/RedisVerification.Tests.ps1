@@ -20,7 +20,7 @@ BeforeAll {
     Publish-Cache $app 1.0 'appendfsync everysec'
     Publish-Cache $app 2.0 'appendfsync everysec' @{ PauseHook = $plant }
     $state = @{ Active = '1.0' }
-    $client = Start-DemoPython 'tests.Differential.redis.planting', "redis://$($Machine.Address):$($app.Port)"
+    $client = Start-DemoPython 'tests.Differential.redis.planting_fleet', "redis://$($Machine.Address):$($app.Port)"
 
     function Send-Client([string] $Request) {
         $client.StandardInput.WriteLine($Request)
