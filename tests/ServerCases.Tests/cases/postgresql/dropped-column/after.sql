@@ -1,2 +1,1 @@
-UPDATE events SET body = body || '+' WHERE n % 10 = 1;
-DELETE FROM events WHERE n = (SELECT max(n) FROM events);
+\ir during.sql

@@ -1,0 +1,1 @@
+UPDATE deferred SET id = 3 - id, name = name || id;

@@ -1,0 +1,1 @@
+SELECT relowner::regrole FROM pg_class WHERE oid = 'owned'::regclass;

@@ -1,0 +1,3 @@
+CREATE TABLE parent (n int NOT NULL);
+CREATE TABLE child () INHERITS (parent);
+ALTER TABLE child ALTER n DROP NOT NULL;

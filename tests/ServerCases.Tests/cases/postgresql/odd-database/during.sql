@@ -1,0 +1,2 @@
+\ir connect.sql
+INSERT INTO words DEFAULT VALUES;

@@ -1,0 +1,3 @@
+\ir connect.sql
+\encoding UTF8
+\ir ../rows.sql

@@ -1,0 +1,1 @@
+UPDATE published SET n = n + 1;

@@ -1,0 +1,1 @@
+INSERT INTO words SELECT chr(233) || count(*) FROM words;

@@ -1,0 +1,3 @@
+CREATE TABLE orders (id int PRIMARY KEY);
+CREATE TRIGGER audit BEFORE UPDATE ON orders FOR EACH ROW EXECUTE FUNCTION suppress_redundant_updates_trigger();
+ALTER TABLE orders ENABLE ALWAYS TRIGGER audit;

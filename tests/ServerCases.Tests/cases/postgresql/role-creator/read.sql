@@ -1,0 +1,1 @@
+SELECT rolcreaterole FROM pg_roles WHERE rolname = 'provisioner';

@@ -1,0 +1,3 @@
+\ir ../rows.sql
+SET ROLE shop;
+SELECT id FROM orders;

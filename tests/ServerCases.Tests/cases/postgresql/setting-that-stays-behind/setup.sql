@@ -1,0 +1,1 @@
+ALTER SYSTEM SET bonjour_name = 'db';

@@ -1,0 +1,1 @@
+ALTER SYSTEM RESET bonjour_name;

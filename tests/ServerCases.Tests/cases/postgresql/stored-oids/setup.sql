@@ -1,0 +1,2 @@
+CREATE TABLE events ();
+CREATE TABLE audit AS SELECT 'events'::regclass::oid AS subject;

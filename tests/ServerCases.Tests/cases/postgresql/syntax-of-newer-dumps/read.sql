@@ -1,0 +1,2 @@
+\ir ../rows.sql
+SELECT span(1, 2), * FROM serialized;

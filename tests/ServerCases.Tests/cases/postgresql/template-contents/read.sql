@@ -1,0 +1,2 @@
+\connect template1
+TABLE seeded;

@@ -1,0 +1,3 @@
+\connect template1
+CREATE TABLE seeded AS SELECT 1 AS id;
+REVOKE CREATE ON SCHEMA public FROM PUBLIC;

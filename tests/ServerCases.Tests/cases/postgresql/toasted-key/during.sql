@@ -1,0 +1,1 @@
+UPDATE visits SET hits = hits + 1;

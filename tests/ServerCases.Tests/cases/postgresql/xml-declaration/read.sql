@@ -1,0 +1,1 @@
+SELECT id, xpath('name(/*)', body) FROM documents ORDER BY id;

@@ -1,0 +1,2 @@
+CREATE TABLE documents (id serial PRIMARY KEY, body xml);
+\ir during.sql
