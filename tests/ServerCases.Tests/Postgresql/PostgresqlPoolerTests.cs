@@ -1,0 +1,104 @@
+using System.Text.RegularExpressions;
+
+namespace VersionManager.ServerCases.Postgresql;
+
+/// <summary>The recipe's PgBouncer has the server's roles, access rules and TLS certificate.</summary>
+public sealed class PostgresqlPoolerTests : IAsyncLifetime
+{
+    private const string Certificate = "/etc/ssl/certs/ssl-cert-snakeoil.pem";
+
+    private readonly Application _application = new();
+
+    private Guest Server => _application.Active;
+
+    private PostgresqlPooler Pooler => new(Server);
+
+    public async ValueTask InitializeAsync()
+    {
+        await _application.StartAsync(ReleaseOf("1.0"));
+        await Server.SqlAsync(Psql.Include("PostgresqlPooler/roles.sql"));
+        await Pooler.StartAsync();
+    }
+
+    public ValueTask DisposeAsync() => _application.DisposeAsync();
+
+    [Fact]
+    public async Task Login_UnderTheServersRules_AdmitsNobodyElse()
+    {
+        Assert.Equal("a \"b", await Pooler.LogInAsync("a \"b"));
+        Assert.Equal("member", await Pooler.LogInAsync("member"));
+        Assert.Equal("shop", await Pooler.LogInAsync("shop", $"sslmode=verify-ca sslrootcert={Certificate}"));
+        Assert.Matches("rejected|no authentication method", await Pooler.LogInAsync("member", "sslmode=disable"));
+        Assert.Matches("authentication failed", await Pooler.LogInAsync("shop", "password=wrong"));
+        Assert.Matches("authentication failed", await Pooler.LogInAsync("expired"));
+        Assert.Matches("rejected", await Pooler.LogInAsync("directory"));
+        Assert.Matches("not allowed", await Pooler.LogInAsync("postgres", "dbname=pgbouncer"));
+    }
+
+    [Fact]
+    public async Task Login_AfterChangesOfRoles_FollowsThem()
+    {
+        await Server.SqlAsync(
+            "\\getenv password POSTGRES_PASSWORD\nCREATE ROLE late LOGIN PASSWORD :'password'; GRANT blocked TO member"
+        );
+
+        await WaitForLoginAsync("late", "^late$");
+        await WaitForLoginAsync("member", "rejected");
+    }
+
+    [Fact]
+    public async Task Login_WhileAHostsslRuleCannotMatch_StillFollowsTheRules()
+    {
+        await Server.SqlAsync("ALTER SYSTEM SET ssl = off; SELECT pg_reload_conf()");
+        await WaitForLoginAsync("shop", "support SSL", "sslmode=require");
+
+        await Server.SqlAsync("GRANT blocked TO shop");
+        await WaitForLoginAsync("shop", "rejected");
+        await Server.SqlAsync("REVOKE blocked FROM shop");
+        await WaitForLoginAsync("shop", "^shop$", "sslmode=disable");
+    }
+
+    [Fact]
+    public async Task RenameDatabase_FromWhichTheRecipeReadsTheRoles_Succeeds()
+    {
+        const string Rename = "ALTER DATABASE postgres RENAME TO other; SELECT datname FROM pg_database WHERE datname = 'other'";
+
+        Assert.Equal(["other"], await Server.SqlAsync(Rename, "shop"));
+    }
+
+    [Fact]
+    public async Task Check_WithARuleThatPgBouncerCannotApply_Warns()
+    {
+        await _application.StartAsync(ReleaseOf("2.0"));
+
+        Output check = (await _application.CheckAsync("2.0")).Require("check");
+
+        Assert.Contains("PoolerRejects", check.Findings.Select(finding => finding.Id));
+    }
+
+    private static Release ReleaseOf(string version) =>
+        Psql.Release(version, Servers.DebianPostgresql)
+            .WithLines(
+                "postgresql.conf",
+                "ssl = on",
+                $"ssl_cert_file = '{Certificate}'",
+                "ssl_key_file = '/etc/ssl/private/ssl-cert-snakeoil.key'"
+            )
+            .WithLines(
+                "pg_hba.conf",
+                "host all +blocked all reject",
+                "host all directory all ident",
+                "host all all 127.0.0.1/32 scram-sha-256",
+                "host shop shop all md5",
+                "hostssl all all all scram-sha-256"
+            );
+
+    private async Task WaitForLoginAsync(string user, string pattern, string options = "")
+    {
+        string last = "";
+        await Wait.UntilSlowAsync(
+            async () => Regex.IsMatch(last = await Pooler.LogInAsync(user, options), pattern),
+            () => $"The login of {user} does not give '{pattern}', but: {last}"
+        );
+    }
+}
