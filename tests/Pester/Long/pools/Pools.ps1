@@ -1,4 +1,4 @@
-# Connection pools with their default settings and no retries. Dot-source it after ../postgresql/Helpers.ps1.
+# Connection pools with their default settings and no retries. It uses the caller's $demo.
 # Each program gets a name and libpq's variables, and inserts numbers until its input ends. It prints each number that was
 # acknowledged, or "error" and a message.
 
@@ -12,8 +12,9 @@ $poolCommands = @{
 
 # Runs the steps while each client writes through PgBouncer and beside it. Returns their errors; fails if a write is lost.
 function Invoke-UnderPools {
-    param([string[]] $Client, [scriptblock[]] $Step)
-    $pools = foreach ($kind in $Client) {
+    param([scriptblock[]] $Step)
+    $server = @{ Demo = $demo; Node = $demo.Hosts[0] }
+    $pools = foreach ($kind in $poolCommands.Keys) {
         foreach ($port in 6432, 5432) {
             $name = "$kind-$port"
             $start = [Diagnostics.ProcessStartInfo]::new($poolCommands[$kind][0], [string[]]($poolCommands[$kind][1..9] + $name))
@@ -30,9 +31,10 @@ function Invoke-UnderPools {
     try {
         foreach ($each in @({}) + $Step) {
             $null = & $each
-            $before = Invoke-Sql 'SELECT coalesce(max(id), 0) FROM lists'
+            $before = Invoke-PostgresqlQuery @server -Query 'SELECT coalesce(max(id), 0) FROM lists'
             Wait-Condition -Demo $demo -What 'every pool writes' -Condition {
-                @(Invoke-Sql "SELECT key FROM lists WHERE id > $before GROUP BY key HAVING count(*) > 20").Count -eq $pools.Count
+                $writing = "SELECT key FROM lists WHERE id > $before GROUP BY key HAVING count(*) > 20"
+                @(Invoke-PostgresqlQuery @server -Query $writing).Count -eq $pools.Count
             }
         }
     }
@@ -44,15 +46,10 @@ function Invoke-UnderPools {
     foreach ($pool in $pools) {
         $lines = $pool.Output.Result -split "`n" -ne ''
         $errors[$pool.Name] = @($lines -like 'error *')
-        $stored = @(Invoke-Sql "SELECT value FROM lists WHERE key = '$($pool.Name)'")
+        $stored = @(Invoke-PostgresqlQuery @server -Query "SELECT value FROM lists WHERE key = '$($pool.Name)'")
         $distinct = [Collections.Generic.HashSet[string]]::new([string[]]$stored)
         $distinct.Count | Should -Be $stored.Count
         @($lines -notlike 'error *').Where({ -not $distinct.Contains($_) }) | Should -BeNullOrEmpty
     }
     $errors
 }
-
-# A switch, a rollback and a restart.
-$poolSteps = { Switch-Postgresql 2.0 },
-{ Undo-AppUpgrade postgresql 2.0 -Node $demo.VmNodes -MaxPause 0:03:00 -Force -ErrorAction Stop -WarningAction Ignore },
-{ Restart-AppVersion postgresql -Node $demo.VmNodes -ObserveSec 0 -Confirm:$false -ErrorAction Stop }
