@@ -20,8 +20,11 @@ function Close-ClusterDemo {
     finally { Close-Demo -Demo $demo }
 }
 
-function Invoke-Sql([string[]] $Query, [pscustomobject[]] $At = $demo.Driver.Primary) {
-    foreach ($node in $At) { Invoke-PostgresqlQuery -Demo $demo -Node $node -Query $Query }
+# The superuser at a host's address, for Invoke-Sql.
+function Get-Client([pscustomobject] $At = $demo.Driver.Primary) {
+    $password = $demo.Driver.Password.Replace("'", "'\''")
+    $psql = "$($demo.Driver.Programs['2.0'])/psql -XAtq -v ON_ERROR_STOP=1 -h $($At.Address) -p 5432 -U postgres shop"
+    @{ Command = "PGCONNECT_TIMEOUT=60 PGPASSWORD='$password' $psql" }
 }
 
 # The recorded clients run only during the step, in which each may lose its connection once.

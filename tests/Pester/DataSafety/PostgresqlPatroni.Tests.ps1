@@ -1,4 +1,4 @@
-# A Patroni cluster behind HAProxy is imported, restarted, upgraded, rolled back and exported. The tests build on each other.
+# A Patroni cluster behind HAProxy is imported, restarted, upgraded, rolled back and exported.
 
 Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafety {
     BeforeAll {
@@ -17,10 +17,10 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
 
         # The write does not wait: success means that the leader is the same.
         function Assert-Serving([version] $Version) {
-            Invoke-Sql "INSERT INTO lists (key, value) VALUES ('step', 1)"
+            Invoke-Sql (Get-Client) "INSERT INTO lists (key, value) VALUES ('step', 1)"
             $written.Steps++
             Assert-PostgresqlStandbysHost -Demo $demo -Version $Version
-            Invoke-Sql 'SHOW max_connections', 'SHOW wal_level', "SELECT count(*) FROM lists WHERE key = 'step'" |
+            Invoke-Sql (Get-Client) 'SHOW max_connections', 'SHOW wal_level', "SELECT count(*) FROM lists WHERE key = 'step'" |
                 Should -Be 120, logical, $written.Steps
         }
 
@@ -56,7 +56,7 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
     It 'is imported' {
         $null = $nodes | Import-AppVersion @import -Port 5432 6>$null
         Assert-Serving 1.0
-        Invoke-VmTestbedCommand $hosts 'grep -c -m 1 "has taken over" /var/lib/postgresql/shop/postgresql.conf' | Should -Be 1, 1
+        Invoke-Host $hosts 'grep -c -m 1 "has taken over" /var/lib/postgresql/shop/postgresql.conf' | Should -Be 1, 1
         Get-ChildItem $import.Path -File | Select-String replicator-password | Should -BeNullOrEmpty
     }
 
@@ -68,7 +68,7 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
     It 'returns to its units' {
         $null = $nodes | Export-AppVersion @on 6>$null
         Assert-Serving 1.0
-        Invoke-VmTestbedCommand $hosts 'systemctl show -P KillSignal patroni' | Should -Be 15, 15
+        Invoke-Host $hosts 'systemctl show -P KillSignal patroni' | Should -Be 15, 15
     }
 
     It 'is imported again, in place and under clients' {
@@ -85,13 +85,15 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
     It 'is upgraded under clients, with its dynamic configuration' {
         Publish-StandbyRelease -Demo $demo -Release (New-ReleaseAfterImport -Demo $demo)
         $edit = 'patronictl -c /etc/patroni/config.yml edit-config --force -q -p temp_buffers=11MB'
-        $null = Invoke-VmTestbedCommand $hosts[0] $edit
+        $null = Invoke-Host $hosts[0] $edit
         Start-PostgresqlStandbysLoad -Demo $demo -Option '--rate=5'
-        Wait-Condition -Demo $demo -What 'the edit applies' -Condition { (Invoke-Sql 'SHOW temp_buffers') -eq '11MB' }
+        Wait-Condition -Demo $demo -What 'the edit applies' -Condition {
+            (Invoke-Sql (Get-Client) 'SHOW temp_buffers') -eq '11MB'
+        }
 
         Switch-Cluster forward 2.0
 
-        Invoke-Sql 'SHOW temp_buffers' | Should -Be '11MB'
+        Invoke-Sql (Get-Client) 'SHOW temp_buffers' | Should -Be '11MB'
     }
 
     It 'is rolled back under clients, with each transaction of pgbench' {
@@ -101,7 +103,7 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
     }
 
     It 'is upgraded again' {
-        Invoke-Sql 'DROP TABLE pgbench_accounts'
+        Invoke-Sql (Get-Client) 'DROP TABLE pgbench_accounts'
         Switch-Cluster 'forward again' 2.0
         Wait-RollbackReady
     }
@@ -110,7 +112,9 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
         $answer = Invoke-Http 8008 switchover '--data', '{"leader":"n1","candidate":"n2"}'
 
         $demo.Hosts, $demo.Driver.Primary, $demo.Driver.Replication = $hosts[1, 0], $hosts[1], 'n1 streaming sync'
-        Wait-Condition -Demo $demo -What "n2 leads ($answer)" -Condition { (Invoke-Sql 'SELECT pg_is_in_recovery()') -eq 'f' }
+        Wait-Condition -Demo $demo -What "n2 leads ($answer)" -Condition {
+            (Invoke-Sql (Get-Client) 'SELECT pg_is_in_recovery()') -eq 'f'
+        }
         Assert-Serving 2.0
     }
 
@@ -118,7 +122,7 @@ Describe 'A leader and a synchronous standby that Patroni manages' -Tag DataSafe
         $null = $nodes | Export-AppVersion @on 6>$null
 
         Assert-Serving 2.0
-        Invoke-VmTestbedCommand $hosts "systemctl is-enabled patroni-$(Get-DebianPostgresqlVersion)-postgresql" |
+        Invoke-Host $hosts "systemctl is-enabled patroni-$(Get-DebianPostgresqlVersion)-postgresql" |
             Should -Be enabled, enabled
     }
 
