@@ -76,6 +76,19 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
         Assert.Contains("PoolerRejects", check.Findings.Select(finding => finding.Id));
     }
 
+    // The server's guest may write the other files again while the daemon deletes them.
+    [Fact]
+    public async Task Secrets_AfterThePoolerIsTurnedOff_AreDeleted()
+    {
+        string folder = $"{Server.Node.Folder}/pooler";
+        string[] secrets = [$"{folder}/users", $"{folder}/server.key"];
+        Assert.All(secrets, path => Assert.True(File.Exists(path)));
+
+        File.Delete($"{folder}/pgbouncer.ini");
+
+        await Wait.UntilAsync(() => !secrets.Any(File.Exists));
+    }
+
     private static Release ReleaseOf(string version) =>
         Psql.Release(version, Servers.DebianPostgresql)
             .WithLines(

@@ -22,6 +22,7 @@ internal sealed class PoolerSync(Options options)
     private readonly string _unknown = "md5" + RandomNumberGenerator.GetHexString(32, lowercase: true);
     private Session? _session;
     private Finding[] _reported = [];
+    private readonly HashSet<string> _written = [];
     private bool _needsReload;
 
     // A restart that failed has left the poolers paused, and no hook follows.
@@ -39,6 +40,8 @@ internal sealed class PoolerSync(Options options)
                     _needsOthersResumed = false;
                     new Pooler(options).Send("RESUME");
                 }
+                if (!File.Exists(PoolerFiles.Configuration))
+                    DeleteWritten();
                 if (!File.Exists(PoolerFiles.Configuration) || Fence.IsRaised(options))
                     Disconnect(isActive: false);
                 else if (Fence.IsConfigured(options) && Lifecycle.IsReady(options.Data))
@@ -84,8 +87,17 @@ internal sealed class PoolerSync(Options options)
     {
         if (File.Exists(path) && Files.ReadOrEmpty(path) == text)
             return;
+        _written.Add(path);
         Files.Replace(path, text, isDurable: false);
         _needsReload |= reloads;
+    }
+
+    // The daemon empties the folder when it turns the pooler off. An update that was running then has written the secrets again.
+    private void DeleteWritten()
+    {
+        foreach (string path in _written)
+            File.Delete(path);
+        _written.Clear();
     }
 
     private void Disconnect(bool isActive)
