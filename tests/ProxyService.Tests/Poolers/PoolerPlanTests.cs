@@ -4,7 +4,7 @@ using VersionManager.ProxyService.Poolers;
 
 namespace VersionManager.ProxyService.Tests.Poolers;
 
-/// <summary>tests/Pester/DataSafety/PostgresqlPooler.Tests.ps1 runs a real one.</summary>
+/// <summary>tests/Pester/DataSafety/PostgresqlHost/Upgrades.ps1 runs a real one.</summary>
 public sealed class PoolerPlanTests
 {
     private static readonly ReleaseManifest Offering = new()

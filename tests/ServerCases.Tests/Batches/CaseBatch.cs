@@ -104,7 +104,10 @@ public abstract class CaseBatch : IAsyncLifetime
         {
             foreach (ServerCase each in cases)
             {
-                Output[] outputs = await Task.WhenAll(RunStepAsync(control.Active, each, step), RunStepAsync(application.Active, each, step));
+                Output[] outputs = await Task.WhenAll(
+                    RunStepAsync(control.Active, each, step),
+                    RunStepAsync(application.Active, each, step)
+                );
                 if (FindDifference(step, outputs[0], outputs[1]) is string problem)
                     _problems[each.Name].Add($"{step} {moment}: {problem}");
             }
@@ -136,11 +139,15 @@ public abstract class CaseBatch : IAsyncLifetime
     {
         foreach (ServerCase each in cases)
         {
-            _problems[each.Name].AddRange(
-                from expected in each.Findings
-                where !check.Findings.Any(found => found.Id == expected.Id && found.Message.Contains(expected.Text, StringComparison.Ordinal))
-                select $"The check did not report {expected.Id} with '{expected.Text}', but: {check.Text}"
-            );
+            _problems[each.Name]
+                .AddRange(
+                    from expected in each.Findings
+                    where
+                        !check.Findings.Any(found =>
+                            found.Id == expected.Id && found.Message.Contains(expected.Text, StringComparison.Ordinal)
+                        )
+                    select $"The check did not report {expected.Id} with '{expected.Text}', but: {check.Text}"
+                );
         }
     }
 

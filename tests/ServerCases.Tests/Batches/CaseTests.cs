@@ -12,5 +12,6 @@ public abstract class CaseTests<TBatch>(TBatch batch) : IClassFixture<TBatch>
     [MemberData(nameof(Names))]
     public void Case(string name) => batch.AssertPassed(name);
 
-    private static TheoryData<string> Find(TBatch batch) => [.. ServerCase.Find(batch.Recipe, batch.Name).Select(each => each.Name)];
+    private static TheoryData<string> Find(TBatch batch) =>
+        [.. ServerCase.Find(batch.Recipe, batch.Name).Select(each => each.Name)];
 }

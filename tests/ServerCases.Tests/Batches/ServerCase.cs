@@ -11,7 +11,13 @@ public sealed class ServerCase
         Name = Path.GetFileName(folder);
         string[] lines = [.. File.ReadLines($"{folder}/expect").Where(line => line is not ("" or ['#', ..]))];
         IsSwitched = lines.Contains("same");
-        Findings = [.. from line in lines where line != "same" let words = line.Split(' ', 2) select (words[0], words.ElementAtOrDefault(1) ?? "")];
+        Findings =
+        [
+            .. from line in lines
+            where line != "same"
+            let words = line.Split(' ', 2)
+            select (words[0], words.ElementAtOrDefault(1) ?? ""),
+        ];
         if (IsSwitched ? Script("read") is null : Findings.Length == 0)
             throw new InvalidDataException($"{folder} checks nothing. It needs a finding's id, or 'same' and a read script.");
     }

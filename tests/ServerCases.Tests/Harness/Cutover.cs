@@ -111,7 +111,10 @@ public sealed class Cutover(Application application, string from, string to)
         if (_outputs.Any(run => run.Phase == "deactivate"))
             await RunAsync("activate");
         foreach (string phase in (string[])["resume", "cleanup"])
-            await Wait.UntilSlowAsync(async () => (await TryRunAsync(phase)).All(run => run.ExitCode == 0), () => this[phase].Text);
+            await Wait.UntilSlowAsync(
+                async () => (await TryRunAsync(phase)).All(run => run.ExitCode == 0),
+                () => this[phase].Text
+            );
     }
 
     private IEnumerable<Guest> GuestsOf(string version) =>

@@ -77,7 +77,10 @@ public sealed class Guest : IAsyncDisposable
     /// <exception cref="CommandException">The start command has exited.</exception>
     public async Task WaitUntilHealthyAsync()
     {
-        await Wait.UntilSlowAsync(async () => !IsRunning || (await RunHookAsync("health")).ExitCode == 0, () => $"Unhealthy: {Log}");
+        await Wait.UntilSlowAsync(
+            async () => !IsRunning || (await RunHookAsync("health")).ExitCode == 0,
+            () => $"Unhealthy: {Log}"
+        );
         if (!IsRunning)
             throw new CommandException("start", await _server!.FinishAsync());
     }
@@ -115,13 +118,21 @@ public sealed class Guest : IAsyncDisposable
             .. command,
         ]);
         start.Environment.Clear();
-        foreach ((string name, string value) in Variables(account[5]).Concat(_settings).Concat(variables ?? new Dictionary<string, string>()))
+        foreach (
+            (string name, string value) in Variables(account[5])
+                .Concat(_settings)
+                .Concat(variables ?? new Dictionary<string, string>())
+        )
             start.Environment[name] = value;
         return new RunningCommand(start);
     }
 
     /// <summary>Runs a command to its end, and returns its result even if it has failed.</summary>
-    public async Task<Output> TryRunAsync(string[] command, string input = "", IReadOnlyDictionary<string, string>? variables = null)
+    public async Task<Output> TryRunAsync(
+        string[] command,
+        string input = "",
+        IReadOnlyDictionary<string, string>? variables = null
+    )
     {
         await using RunningCommand running = Start(command, variables);
         return await running.FinishAsync(input);
@@ -129,8 +140,11 @@ public sealed class Guest : IAsyncDisposable
 
     /// <summary>Runs a command, and returns the lines of its output.</summary>
     /// <exception cref="CommandException">It has failed.</exception>
-    public async Task<string[]> RunAsync(string[] command, string input = "", IReadOnlyDictionary<string, string>? variables = null) =>
-        (await TryRunAsync(command, input, variables)).Require(command[0]).Lines;
+    public async Task<string[]> RunAsync(
+        string[] command,
+        string input = "",
+        IReadOnlyDictionary<string, string>? variables = null
+    ) => (await TryRunAsync(command, input, variables)).Require(command[0]).Lines;
 
     /// <summary>Runs a hook, and returns its result even if it has failed. One that the release lacks succeeds.</summary>
     public async Task<Output> RunHookAsync(string hook, IReadOnlyDictionary<string, string>? variables = null) =>
@@ -143,7 +157,8 @@ public sealed class Guest : IAsyncDisposable
     }
 
     // Unlike dash, bash passes on variables whose names are not identifiers.
-    private static ProcessStartInfo WithErrors(string[] command) => new("/bin/bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command]);
+    private static ProcessStartInfo WithErrors(string[] command) =>
+        new("/bin/bash", ["-c", "exec \"$@\" 2>&1", "bash", .. command]);
 
     private Dictionary<string, string> Variables(string home)
     {

@@ -39,7 +39,11 @@ public sealed class GuestNetwork : IDisposable
         const string Options = "address 02:00:00:00:00:01";
         Namespace.Ip($"link add other {Options} type veth peer name other {Options} netns {other.Namespace.Name}".Split(' '));
         foreach (GuestNetwork end in (GuestNetwork[])[this, other])
-            Tool.Run("ip", ["-n", end.Namespace.Name, "-batch", "-"], "link set other arp off up\nroute add 169.254.77.0/29 dev other\n");
+            Tool.Run(
+                "ip",
+                ["-n", end.Namespace.Name, "-batch", "-"],
+                "link set other arp off up\nroute add 169.254.77.0/29 dev other\n"
+            );
         (_other, other._other) = (other, this);
     }
 

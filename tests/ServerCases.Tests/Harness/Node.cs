@@ -21,7 +21,9 @@ public sealed class Node(string address) : IDisposable
         string tree = $"{Folder}/releases/{release.Version}";
         Directory.CreateDirectory(tree);
         Tool.Run("cp", "-rT", release.RecipeFolder, $"{tree}/recipe");
-        Directory.CreateDirectory($"{tree}/recipe/bin/{(RuntimeInformation.OSArchitecture == Architecture.X64 ? "x86_64" : "aarch64")}");
+        Directory.CreateDirectory(
+            $"{tree}/recipe/bin/{(RuntimeInformation.OSArchitecture == Architecture.X64 ? "x86_64" : "aarch64")}"
+        );
         foreach ((string name, string text) in release.Files)
         {
             string path = Path.Join(tree, name);
