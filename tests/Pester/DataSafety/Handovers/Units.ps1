@@ -1,9 +1,6 @@
 # nginx, which stores uploads, moves between systemd units and guests behind a gateway. A client connects for each upload.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
-    Import-TestedModule
     $testbed = "web-$PID"
     $machine = New-VmTestbed $testbed -Nodes 1 -Systemd -Temporary
     $node = $machine | Connect-VmNode
@@ -19,8 +16,6 @@ http {
     server { listen 8080; root /var/lib/wiki; dav_methods PUT; }
 }
 '@
-
-    function Invoke-Node([string] $Command) { (Invoke-VmTestbedCommand $machine $Command) -join "`n" }
 
     # The start script stores its argument and a secret. It fails outside a guest while the data has a file "broken".
     function New-Release([string] $Version, [hashtable] $With = @{}) {
@@ -46,21 +41,22 @@ http {
 
     # Waits for more uploads, and returns the unit or guest that has the only server.
     function Get-Place {
-        $count = [int](Invoke-Node 'wc -l </var/lib/uploads')
-        Wait-Until { [int](Invoke-Node 'wc -l </var/lib/uploads') -gt $count + 2 } -TimeoutSeconds 60 -Because 'uploads go on'
-        Invoke-Node 'for p in $(pgrep -f "^nginx: master"); do
+        $uploaded = { [int](Invoke-Host $machine 'wc -l </var/lib/uploads') }
+        $count = & $uploaded
+        Wait-Until { (& $uploaded) -gt $count + 2 } -TimeoutSeconds 60 -Because 'uploads go on'
+        Invoke-Host $machine 'for p in $(pgrep -f "^nginx: master"); do
             grep -om1 "wiki[-.0-9]*service" /proc/$p/cgroup || echo guest; done'
     }
 
     $unit = '[Service]', 'User=www-data', 'PrivateTmp=yes', 'Environment=TOKEN=x "MODE=a SECRET=b"', 'UMask=007',
         'TasksMax=77', 'ExecStop=/usr/bin/curl -fsSm 20 -T /etc/hostname http://127.0.0.1:8080/stopped',
         'ExecStart=/usr/sbin/nginx -e stderr -c /etc/wiki.conf', 'KillSignal=SIGQUIT', 'KillMode=mixed' -join "`n"
-    $null = Invoke-Node "cat >/etc/wiki.conf <<'END'`n$configuration`nEND
+    $null = Invoke-Host $machine "cat >/etc/wiki.conf <<'END'`n$configuration`nEND
         cat >/etc/systemd/system/wiki.service <<'END'`n$unit`nEND
         install -d -o www-data /var/lib/wiki /var/lib/disk; systemctl start wiki
         curl -fsS --retry 30 --retry-delay 1 --retry-connrefused -T /etc/hostname $url/first"
-    $client = "until [ -e /tmp/done ]; do i=`$((i+1)); curl -fsSm 120 -X PUT -d `$i $url/n`$i && echo n`$i; sleep 0.05; done"
-    $null = Invoke-Node "echo '$client' >/tmp/client
+    $client = "until [ -e /tmp/done ]; do i=`$((i+1)); curl -fsSm 120 -X PUT -d `$i $url/n`$i && echo n`$i; sleep 0.1; done"
+    $null = Invoke-Host $machine "echo '$client' >/tmp/client
         systemd-run -q --unit client -p StandardOutput=file:/var/lib/uploads sh /tmp/client"
     Set-AppSetting wiki TOKEN -Secret ([Net.NetworkCredential]::new('', $text).SecurePassword) @on
 }
@@ -70,7 +66,7 @@ AfterAll {
     Remove-VmTestbed $testbed
 }
 
-Describe 'A web server without a recipe' -Tag DataSafety {
+Describe 'A web server without a recipe' {
     It 'has the settings of its unit named that the release lacks, without their values' {
         Import-AppVersion -Path (New-Release 0.8 @{ User = 'nobody' }) -Unit wiki @on -WhatIf -WarningVariable warnings 3>$null
 
@@ -80,16 +76,17 @@ Describe 'A web server without a recipe' -Tag DataSafety {
     }
 
     It 'is refused before the pause while another unit writes to its data' {
-        $null = Invoke-Node 'systemd-run -q --unit other -p Type=exec -p StandardOutput=file:/var/lib/wiki/other sleep 600'
+        $null = Invoke-Host $machine 'systemd-run -q --unit other -p Type=exec \
+            -p StandardOutput=file:/var/lib/wiki/other sleep 600'
         try {
             { Import-AppVersion -Path (New-Release 0.7) -Unit wiki @on -WhatIf 3>$null } |
                 Should -Throw -ErrorId 'HandoverBlocked,*' -ExpectedMessage '*(sleep) writes to /var/lib/wiki/other*'
         }
-        finally { $null = Invoke-Node 'systemctl stop other; rm /var/lib/wiki/other' }
+        finally { $null = Invoke-Host $machine 'systemctl stop other; rm /var/lib/wiki/other' }
     }
 
     It 'is refused before the pause if a socket unit has one of its ports' {
-        $null = Invoke-Node 'systemd-run -q --unit mapper --socket-property ListenStream=4369 true'
+        $null = Invoke-Host $machine 'systemd-run -q --unit mapper --socket-property ListenStream=4369 true'
 
         { Import-AppVersion -Path (New-Release 0.6 @{ Port = 'tcp/4369' }) -Unit wiki @on -WhatIf 3>$null } |
             Should -Throw -ErrorId 'HandoverBlocked,*' -ExpectedMessage '*tcp/4369 belongs to mapper.socket*'
@@ -105,9 +102,9 @@ Describe 'A web server without a recipe' -Tag DataSafety {
 
     It 'is imported, and its unit stays down' {
         $null = Import-AppVersion -Path (New-Release 1.0) -Unit wiki @on -Force 3>$null
-        $null = Invoke-Node 'systemctl start wiki'
+        $null = Invoke-Host $machine 'systemctl start wiki'
 
-        Invoke-Node 'ls /var/lib/wiki' | Should -Match stopped -Because 'its stop command reaches the held port'
+        Invoke-Host $machine 'ls /var/lib/wiki' | Should -Contain stopped -Because 'its stop command reaches the held port'
         Get-Place | Should -Be guest
     }
 
@@ -116,33 +113,34 @@ Describe 'A web server without a recipe' -Tag DataSafety {
         $null = Publish-AppVersion (New-Release 2.0 @{ MigrationStart = 'Manual' }) @on | Wait-AppUpgrade -ErrorAction Stop
         $null = Switch-AppVersion wiki 2.0 -MaxPause 0:01:00 @on 3>$null
         Wait-Until { (Get-AppTraffic wiki @on).Cutover.State -ne 'Running' } -Because 'the switch is cleaned up'
-        Invoke-Node 'journalctl -u vmproxy' | Should -Match 'migrate hook: Copied\.'
+        Invoke-Host $machine 'journalctl -u vmproxy' | Out-String | Should -Match 'migrate hook: Copied\.'
         $null = Stop-AppVersion wiki 1.0 @on -Force 3>$null
         $null = Invoke-VmGuest wiki 2.0 @on -Command touch, /var/lib/wiki/broken
 
         { Export-AppVersion wiki @on -TimeoutSec 3 -Force 3>$null } | Should -Throw -ErrorId 'HandoverFailed,*'
         Get-Place | Should -Be guest
-        Invoke-Node 'find /etc/systemd/system /etc/default /usr/local/lib -name "wiki-2*"' | Should -BeNullOrEmpty
+        Invoke-Host $machine 'find /etc/systemd/system /etc/default /usr/local/lib -name "wiki-2*"' | Should -BeNullOrEmpty
     }
 
     It 'is exported to a new unit, with its arguments and secrets unchanged' {
-        $null = Invoke-Node 'rm /var/lib/wiki-2.0/broken /var/lib/wiki-2.0/given'
+        $null = Invoke-Host $machine 'rm /var/lib/wiki-2.0/broken /var/lib/wiki-2.0/given'
 
         (Export-AppVersion wiki @on -Force 3>$null).Unit | Should -Be wiki-2.0.service
         Get-Place | Should -Be wiki-2.0.service
-        Invoke-Node "curl -fsS $url/given" | Should -BeExactly "$text|$text"
-        Invoke-Node 'stat -c %a /etc/default/wiki-2.0' | Should -Be 600
-        Invoke-Node 'systemctl show -p TasksMax wiki-2.0' | Should -Be TasksMax=77
+        (Invoke-Host $machine "curl -fsS $url/given") -join "`n" | Should -BeExactly "$text|$text"
+        Invoke-Host $machine 'stat -c %a /etc/default/wiki-2.0' | Should -Be 600
+        Invoke-Host $machine 'systemctl show -p TasksMax wiki-2.0' | Should -Be TasksMax=77
     }
 
     It 'has failed no upload, and has all of them after an uninstall and a reboot' {
-        $null = Invoke-Node 'touch /tmp/done; while systemctl is-active -q client; do sleep 0.1; done'
+        $null = Invoke-Host $machine 'touch /tmp/done; while systemctl is-active -q client; do sleep 0.1; done'
         $null = Uninstall-VmNode @on -Force 3>$null 6>$null
         Restart-TestbedNode -Testbed $testbed -Node n1
 
-        $uploads = (Invoke-Node 'cat /var/lib/uploads') -split "`n"
+        $uploads = Invoke-Host $machine 'cat /var/lib/uploads'
         $uploads -notmatch '^n\d+$' | Should -BeNullOrEmpty
-        Invoke-Node "curl -fs --retry 30 --retry-delay 1 --retry-connrefused $url/$($uploads[-1])" | Should -Be $uploads.Count
-        Invoke-Node 'ls /var/lib/wiki-2.0 | grep -c "^n"' | Should -Be $uploads.Count
+        Invoke-Host $machine "curl -fs --retry 30 --retry-delay 1 --retry-connrefused $url/$($uploads[-1])" |
+            Should -Be $uploads.Count
+        Invoke-Host $machine 'ls /var/lib/wiki-2.0 | grep -c "^n"' | Should -Be $uploads.Count
     }
 }
