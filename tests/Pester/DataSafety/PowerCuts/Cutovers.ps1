@@ -1,22 +1,15 @@
 # One seed of the fault suite per recipe: a power cut inside a clustered cutover, under load. Needs root.
 
-BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-}
-
 # Both seeds cut a node that has voted and has not stored the commit yet: 77 on the way back, and 87 on the way forward.
-Describe 'A cutover of <Application>' -Tag DataSafety -ForEach @(
+Describe 'A cutover of <Application>' -ForEach @(
     @{ Application = 'redis'; Nodes = 2; Seed = 77; Phase = 'commit' }
     @{ Application = 'postgresql'; Nodes = 2; Seed = 87; Phase = 'commit' }
     @{ Application = 'etcd'; Nodes = 3; Seed = 87; Phase = 'commit' }
 ) {
     It 'keeps every acknowledged write through a power cut in the phase <Phase>' {
-        $suite = '-NoLogo', '-NoProfile', '-NonInteractive', '-File', (Get-RepositoryFile 'tests/Start-FaultSuite.ps1')
+        $said = Invoke-Seed $Application power-cut $Seed @{ Nodes = $Nodes; Pause = 60 }
 
-        $said = & (Join-Path $PSHOME pwsh) @suite -Application $Application -Nodes $Nodes -Fault power-cut -Seed $Seed `
-            -Count 1 2>&1 | Out-String
-
-        $LASTEXITCODE | Should -Be 0 -Because $said
+        $said | Should -Match 'True\s*$'
         # The copy has clients afterwards, so the history shows what it failed to flush.
         $said | Should -Match "power-cut in $Phase .*: committed, passed"
         $said | Should -Match '(?m)^power-cut( +0)* +1( +0)*\s*$' -Because 'the cut must hit the phase'

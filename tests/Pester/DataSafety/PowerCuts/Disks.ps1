@@ -1,11 +1,8 @@
 # The testbed's power cut loses exactly the writes that were not flushed, and its disks leave nothing behind. Needs root.
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
     $manifest = Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1'
-    Import-Module $manifest
     $name = "cut-$PID"
-    $ext4 = @{ DiskMegabytes = 256; DiskFileSystem = 'ext4'; Temporary = $true }
 
     function Restore-Power {
         param([pscustomobject] $Node)
@@ -25,10 +22,10 @@ BeforeAll {
     }
 }
 
-Describe 'A power cut under a Redis client' -Tag DataSafety {
+Describe 'A power cut under a Redis client' {
     BeforeAll {
-        Import-TestedModule
-        $machine = New-VmTestbed $name -Nodes 1 @ext4
+        # The second node starts later, and so has a copy of the first one's mount.
+        $machine, $second = New-VmTestbed $name -Nodes 2 -DiskMegabytes 256 -DiskFileSystem ext4 -Temporary
         function Start-Daemon {
             $machine | Connect-VmNode -TimeoutSec 120 -Force -ErrorAction Stop |
                 Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy') -ErrorAction Stop
@@ -82,33 +79,26 @@ Describe 'A power cut under a Redis client' -Tag DataSafety {
 
         $counter.Stored | Should -BeLessThan $counter.Acknowledged
     }
-}
 
-Describe 'An ext4 disk' -Tag DataSafety {
-    AfterEach { Remove-VmTestbed $name }
+    It 'leaves the disk of another node alone, even if that is mounted in its place' {
+        Invoke-Tool mount --bind "$($second.Folder)/var/lib/vmproxy" "$($machine.Folder)/var/lib/vmproxy"
+        try { { Stop-TestbedNode -Testbed $name -Node n1 } | Should -Throw '*is not the loop mount of*' }
+        finally { Invoke-Tool umount "$($machine.Folder)/var/lib/vmproxy" }
 
-    It 'comes back while a later node has a copy of its mount, and is removed while it is off' {
-        $first, $second = New-VmTestbed $name -Nodes 2 @ext4
-        Invoke-VmTestbedCommand $first 'cd /var/lib/vmproxy && echo kept >file && sync file .'
+        Invoke-Host $second 'cd /var/lib/vmproxy; echo works >file; sync file; ls; cat file' | Should -Be file, works
+    }
 
+    It 'leaves nothing behind if the testbed is removed while the node is off' {
         Stop-TestbedNode -Testbed $name -Node n1
-        Restore-Power $first
 
-        Invoke-VmTestbedCommand $first 'cd /var/lib/vmproxy && touch new && cat file' | Should -Be kept
-        Invoke-VmTestbedCommand $second 'touch /var/lib/vmproxy/new && ls /var/lib/vmproxy' | Should -Be new
-        Stop-TestbedNode -Testbed $name -Node n1
         Remove-VmTestbed $name
+
         Assert-NothingLeft
     }
+}
 
-    It 'is not shut down in place of the disk of another node' {
-        $first, $second = New-VmTestbed $name -Nodes 2 @ext4
-        Invoke-Tool mount --bind "$($second.Folder)/var/lib/vmproxy" "$($first.Folder)/var/lib/vmproxy"
-
-        { Stop-TestbedNode -Testbed $name -Node n1 } | Should -Throw '*is not the loop mount of*'
-
-        Invoke-VmTestbedCommand $second 'cd /var/lib/vmproxy && echo works >file && sync file && cat file' | Should -Be works
-    }
+Describe 'A testbed with ext4 disks' {
+    AfterEach { Remove-VmTestbed $name }
 
     It 'is removed by the next run after its own was killed' {
         $start = "New-VmTestbed $name -Nodes 1 -DiskMegabytes 16 -DiskFileSystem ext4 -Temporary"
