@@ -47,15 +47,15 @@ install -d -o mysql -g mysql /var/lib/mysql
         NUMBER = 1; LITERAL = "'$password'"; PROGRAMS = Get-ProgramFolder mysql 1.0; CONFIG = "$($servers.mysql.Files.Values)"
     }
     foreach ($recipe in $servers.Keys) {
-        $server = $servers[$recipe]
-        & $server.Send $machine.Address $server.Fill
+        Invoke-StoredClient $recipe $machine.Address fill
         Import-AppVersion $recipe 1.0 -Recipe $recipe -Unit $units[$recipe] -Node $node -Path "$scratch/$recipe" -Force
-        & $server.Send $machine.Address $server.Read | Set-Content "$target/$recipe.txt"
+        Invoke-StoredClient $recipe $machine.Address read | Set-Content "$target/$recipe.txt"
     }
     $null = Invoke-VmTestbedCommand $machine @'
 set -e; cd /
 systemctl stop vmproxy vmproxy-guests
 tar --create --sparse --sort=name --file /tmp/host.tar --exclude vmrecipe --exclude 'vmproxy*.service' \
+    --exclude var/lib/vmproxy/recipes \
     etc/systemd/system etc/redis etc/postgresql etc/default/etcd etc/mysql-demo.cnf \
     var/lib/redis var/lib/postgresql* var/lib/etcd var/lib/mysql var/lib/vmproxy
 '@

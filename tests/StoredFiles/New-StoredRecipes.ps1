@@ -32,10 +32,10 @@ try {
         if ($server['Prepare']) { $null = Invoke-VmTestbedCommand $machine $server.Prepare }
         Set-StoredSetting $recipe $node
         $null = New-StoredRelease $recipe 1.0 "$scratch/$recipe/release" | Publish-AppVersion -Node $node | Wait-AppUpgrade
-        & $server.Send $machine.Address $server.Fill
+        Invoke-StoredClient $recipe $machine.Address fill
         $null = New-StoredRelease $recipe 2.0 "$scratch/$recipe/next" | Publish-AppVersion -Node $node | Wait-AppUpgrade
         foreach ($version in '2.0', '1.0') { $null = $node | Switch-AppVersion $recipe $version -MaxPause 0:01:00 }
-        & $server.Send $machine.Address $server.Read | Set-Content "$target/$recipe.txt"
+        Invoke-StoredClient $recipe $machine.Address read | Set-Content "$target/$recipe.txt"
         foreach ($version in '2.0', '1.0') { $null = $node | Stop-AppVersion $recipe $version -DrainSec 0 -Force }
 
         $null = Invoke-VmTestbedCommand $machine "cp -a /var/lib/vmproxy/guests/$recipe/1.0/state /tmp/state"

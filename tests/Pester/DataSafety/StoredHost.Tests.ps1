@@ -1,13 +1,14 @@
 # A host whose servers an earlier build has imported (tests/StoredFiles) gets this daemon, and this build restarts or switches
 # them, and exports them. The tests build on each other.
 #
-# CI cannot build the earlier recipe program, so there the guests run this build's. The units, configuration, data and import
-# records that an export works on are still the earlier build's.
+# A native build of the earlier recipe program takes too long for CI, so there the guests run this build's. The units,
+# configuration, data and import records are still the earlier build's. ServerCases.Tests/Compatibility runs the earlier program.
 
 BeforeDiscovery {
     $hosts = Get-Item "$PSScriptRoot/../../StoredFiles/*-host" | ForEach-Object {
         @{ Release = $_.Name -replace '-host'; Folder = $_.FullName }
     }
+    $newest = 'b53150a4'
     $recipes = 'etcd', 'mysql', 'postgresql', 'redis'
 }
 
@@ -35,10 +36,9 @@ $tests = {
         }
 
         function Assert-Served([string] $Recipe, [string[]] $Marks) {
-            $server = $servers[$Recipe]
-            $null = & $server.Send $machine.Address ($server.Mark -f $Marks[-1])
-            & $server.Send $machine.Address $server.Marks | Should -BeExactly $Marks
-            & $server.Send $machine.Address $server.Read | Should -BeExactly (Get-Content "$Folder/$Recipe.txt")
+            $null = Invoke-StoredClient $Recipe $machine.Address mark, $Marks[-1]
+            Invoke-StoredClient $Recipe $machine.Address marks | Should -BeExactly $Marks
+            Invoke-StoredClient $Recipe $machine.Address read | Should -BeExactly (Get-Content "$Folder/$Recipe.txt")
         }
     }
 
@@ -104,8 +104,10 @@ $tests = {
 
 foreach ($each in $hosts) {
     $title = 'The host that <Release> has imported, with <Guests> recipe program and <Exported> to export'
-    Describe $title -Tag DataSafety -ForEach ($each + @{ Guests = 'the current'; Exported = '1.0' }) -Fixture $tests
     foreach ($version in '1.0', '2.0') {
-        Describe $title -Tag Recipes -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
+        if ($version -eq '1.0' -or $each.Release -eq $newest) {
+            Describe $title -Tag DataSafety -ForEach ($each + @{ Guests = 'the current'; Exported = $version }) -Fixture $tests
+        }
+        Describe $title -Tag Long -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
     }
 }

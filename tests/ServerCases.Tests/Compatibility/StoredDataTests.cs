@@ -1,0 +1,34 @@
+namespace VersionManager.ServerCases.Compatibility;
+
+/// <summary>The releases before the newest one, as far as they can be tested without building them.</summary>
+public sealed class StoredDataTests
+{
+    [Theory]
+    [InlineData("2638c51", "etcd")]
+    [InlineData("2638c51", "mysql")]
+    [InlineData("2638c51", "postgresql")]
+    [InlineData("2638c51", "redis")]
+    public async Task DataFolder_OpenedByTheCurrentRecipe_IsServed(string release, string recipe)
+    {
+        await using var server = new StoredServer(release, recipe);
+
+        await server.StartCurrentRecipeAsync();
+
+        await server.AssertServedAsync("started");
+    }
+
+    // The recipes of 0.2.0 are only scripts.
+    [Theory]
+    [InlineData("5edadbf", "etcd")]
+    [InlineData("5edadbf", "postgresql")]
+    [InlineData("5edadbf", "redis")]
+    public async Task Release_SwitchedAndRolledBack_KeepsItsData(string release, string recipe)
+    {
+        await using var server = new StoredServer(release, recipe);
+
+        await server.StartReleasedRecipeAsync();
+
+        await server.AssertServedAsync("started");
+        await server.AssertSwitchesAndRollsBackAsync();
+    }
+}
