@@ -8,7 +8,7 @@ CREATE INDEX CONCURRENTLY blocked ON articles (body);
 \set ON_ERROR_STOP on
 SELECT 1 / (ARRAY[:'created', :'dropped', :'LAST_ERROR_MESSAGE'] = array_agg(tag || message))::int
 FROM unnest('{CREATE TABLE,DROP TABLE,CREATE INDEX}'::text[]) tag,
-    text(' is blocked while VersionManager copies database shop') message;
+    text(' is blocked while VersionManager copies database postgres') message;
 
 REFRESH MATERIALIZED VIEW counted;
 REFRESH MATERIALIZED VIEW CONCURRENTLY counted;

@@ -3,7 +3,7 @@ CREATE TABLE seeds (name text PRIMARY KEY);
 CREATE TABLE hot AS SELECT 0 AS n;
 CREATE TABLE ledger (n int);
 
-CREATE PROCEDURE write(pick int) LANGUAGE plpgsql AS $$
+CREATE FUNCTION write(pick int) RETURNS int LANGUAGE plpgsql AS $$
 DECLARE seed text := (SELECT name FROM seeds OFFSET pick % greatest(1, (SELECT count(*) FROM seeds)) LIMIT 1);
 BEGIN
     BEGIN
@@ -12,6 +12,7 @@ BEGIN
     END;
     INSERT INTO ledger VALUES (pick);
     UPDATE hot SET n = n + 1;
+    RETURN 1;
 END $$;
 
 -- The predicate of an index that can be given an extra entry.
