@@ -1,0 +1,1 @@
+INSERT orders () VALUES ();

@@ -1,0 +1,1 @@
+CREATE TABLE t (n float AUTO_INCREMENT KEY);

@@ -1,0 +1,2 @@
+INSERT places (p, at) VALUES (POINT(1, 1), NULL);
+INSERT counted () VALUES ();

@@ -1,0 +1,3 @@
+BEGIN;
+INSERT counted () VALUES ();
+ROLLBACK;

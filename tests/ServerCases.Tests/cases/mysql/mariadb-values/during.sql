@@ -1,0 +1,1 @@
+UPDATE kinds SET hidden = hidden + 1;

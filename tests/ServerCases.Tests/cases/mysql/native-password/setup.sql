@@ -1,0 +1,1 @@
+CREATE USER legacy IDENTIFIED WITH mysql_native_password BY RANDOM PASSWORD;

@@ -1,0 +1,4 @@
+INSERT orders () VALUES ();
+BEGIN;
+INSERT orders () VALUES (), ();
+ROLLBACK;

@@ -1,0 +1,1 @@
+INSERT tickets (n) VALUES (NEXTVAL(cached));

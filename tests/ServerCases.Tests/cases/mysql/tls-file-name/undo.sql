@@ -1,0 +1,1 @@
+SET GLOBAL ssl_ca = 'ca.pem';
