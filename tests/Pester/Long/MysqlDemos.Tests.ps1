@@ -1,8 +1,8 @@
-# The mysql recipe on one node. The demo repeats the steps of MysqlVerification under a heavier load.
+# The steps of the MySQL and MariaDB scenarios again: in the demos, under a heavier load, and Test-VmCutover with MySQL.
 
 BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
 
-Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
+Describe 'The mysql recipe' -Tag Long -Skip:$noMysql {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-Module (Join-Path $PSScriptRoot '../../../scripts/cutover/VersionManager.Cutover.psm1')
@@ -12,11 +12,15 @@ Describe 'The mysql recipe' -Tag Recipes -Skip:$noMysql {
 
     AfterAll { $env:PATH, $env:MYSQL_PWD = $path, $null }
 
-    It 'imports 8.0, switches three times, reboots and exports 8.4 without a violation' {
-        $demo = (Get-RepositoryScript 'Start-Demo.ps1'), '-Application', 'mysql', '-Json'
+    It 'passes the demo <Options> without a violation' -ForEach @(
+        @{ Options = '-Application', 'mysql'; Handovers = 'import', 'export' }
+        @{ Options = '-Application', 'mysql', '-Topology', 'replicas', '-Nodes', '3'; Handovers = 'import' }
+        @{ Options = '-Application', 'mariadb', '-Topology', 'replicas', '-Nodes', '3'; Handovers = 'import' }
+    ) {
+        $demo = @(Get-RepositoryScript 'Start-Demo.ps1') + $Options + '-Json'
         $output = & (Join-Path $PSHOME pwsh) -NoProfile -NonInteractive -File @demo 2>"$TestDrive/errors"
         $LASTEXITCODE | Should -Be 0 -Because (@(Get-Content "$TestDrive/errors") + $output -join "`n")
-        ($output | ConvertFrom-Json).Handovers.Handover | Should -Be 'import', 'export'
+        ($output | ConvertFrom-Json).Handovers.Handover | Should -Be $Handovers
     }
 
     It 'passes Test-VmCutover' {
