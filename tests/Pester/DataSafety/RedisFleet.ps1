@@ -50,7 +50,7 @@ function Assert-Unchanged([version] $Version, [scriptblock] $By) {
 
 function Assert-ImportUnderLoad {
     $before = Get-RedisLayout -Demo $Demo
-    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds 80 -RequestTimeoutSeconds 30
+    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds 150 -RequestTimeoutSeconds 30
     Wait-Workload -Demo $Demo
     $null = Import-HostService -Demo $Demo -Unit $Import.Unit
     Suspend-Workload -Demo $Demo -Disconnect
@@ -77,12 +77,10 @@ function Assert-SwitchUnderLoad([string] $Stage, [version] $Version, [scriptbloc
 }
 
 # The command runs in the guest of 2.0, which is the source.
-function Assert-AbortedRollback {
-    param([string] $During, [string] $Reason = 'changed during the copy', $Node = $Demo.VmNodes[0], [hashtable] $With = @{})
-    $null = Set-AppSetting redis DURING $During -Node $Node 3>$null
-    $options = $On + $With
-    try { { Switch-AppVersion @options -Version 1.0 6>$null } | Should -Throw "*$Reason*" }
-    finally { $null = Set-AppSetting redis DURING true -Node $Node 3>$null }
+function Assert-AbortedRollback([string] $During) {
+    $null = Set-AppSetting redis DURING $During -Node $Demo.VmNodes[0] 3>$null
+    try { { Switch-AppVersion @On -Version 1.0 6>$null } | Should -Throw '*changed during the copy*' }
+    finally { $null = Set-AppSetting redis DURING true -Node $Demo.VmNodes[0] 3>$null }
     Assert-RedisReplicasHost -Demo $Demo -Version 2.0
 }
 

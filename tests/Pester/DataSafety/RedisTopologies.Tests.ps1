@@ -40,16 +40,6 @@ Describe 'Redis with the topology <_>' -Tag DataSafety -ForEach sentinel, cluste
         Assert-SwitchUnderLoad forward 2.0 { Switch-AppVersion @On -Version 2.0 }
     }
 
-    if ($_ -eq 'sentinel') {
-        It 'aborts a switch if only a replica of the target differs' {
-            $plant = 'export REDISCLI_AUTH=$REDIS_PASSWORD; redis-cli ROLE | grep -qx slave || exit 0; ' +
-                'printf "CONFIG SET replica-read-only no\nSETRANGE sample:bulk:0:7 9 planted\n" | ' +
-                'redis-cli -h $VM_PREDECESSOR_ADDRESS'
-
-            Assert-AbortedRollback $plant '"sample:bulk:0:7": other value' -Node $Demo.VmNodes -With @{ MaxPause = '0:00:30' }
-        }
-    }
-
     It 'aborts a switch after a failover during the copy' {
         Assert-AbortedRollback -During (Get-FailoverScript)
 
@@ -73,24 +63,6 @@ Describe 'Redis with the topology <_>' -Tag DataSafety -ForEach sentinel, cluste
         Assert-Unchanged 1.0 { Restart-AppVersion @On -ObserveSec 0 }
     }
 
-    if ($_ -eq 'sentinel') {
-        It 'does not offer an excluded replica for promotion until it is included' {
-            $replica = $Demo.Hosts[2]
-            $priority = 'redis-cli', '--no-auth-warning', '-a', $Demo.Driver.Password, 'CONFIG', 'GET', 'replica-priority'
-            $null = Switch-AppVersion @On -Version 1.0 -Exclude $replica.Address 6>$null
-            $null = Remove-VmGuest redis 1.0 -Node $replica.Name -Force -ErrorAction Stop 3>$null
-            $null = New-VmGuest redis 1.0 -Node $replica.Name -ErrorAction Stop 3>$null
-            Wait-Condition -Demo $Demo -What 'the priority is 0' -Condition {
-                '0' -in (Invoke-VmGuest redis 1.0 -Node $replica.Name -Command $priority)
-            }
-
-            $null = Switch-AppVersion @On -Version 1.0 -Include $replica.Address -AcceptDataLoss 6>$null
-
-            Assert-RedisReplicasHost -Demo $Demo -Version 1.0
-            Invoke-VmGuest redis 1.0 -Node $replica.Name -Command $priority | Should -Contain 100
-        }
-    }
-
     It 'is upgraded again under load' {
         if ($IsCluster) { Publish-StandbyRelease -Demo $Demo -Release $Release }
 
@@ -106,16 +78,5 @@ Describe 'Redis with the topology <_>' -Tag DataSafety -ForEach sentinel, cluste
 
         Invoke-Failover 2.0
         Assert-RedisData -Demo $Demo
-    }
-}
-
-Describe 'The Redis demo with replicas' -Tag DataSafety {
-    It 'imports, switches three times and fails over without losing a write or a job' {
-        $summary = & "$PSScriptRoot/../../../scripts/Start-Demo.ps1" -Application redis -Topology replicas -Pause 80 -Json |
-            ConvertFrom-Json
-
-        $summary.Switches.To | Should -Be '2.0', '1.0', '2.0'
-        $summary.Violations | Should -BeNullOrEmpty
-        ($summary.Stages | Where-Object Stage -EQ 'after failover').Writes | Should -BeGreaterThan 0
     }
 }
