@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Security.Cryptography;
 
 namespace VersionManager.ServerCases.Etcd;
@@ -14,13 +13,7 @@ public sealed class EtcdDifferentialTests
     private const string Password = "root \"secret\": $(c) \\\u00e4 ";
 
     /// <summary>The first seed of each batch that has one of the seeds of VM_SEED and VM_SEED_COUNT.</summary>
-    public static TheoryData<int> Batches =>
-        [
-            .. Enumerable
-                .Range(ReadNumber("VM_SEED", 1), ReadNumber("VM_SEED_COUNT", BatchSize))
-                .Select(seed => seed - ((seed - 1) % BatchSize))
-                .Distinct(),
-        ];
+    public static TheoryData<int> Batches => [.. SeedRange.Of(BatchSize).Select(seed => seed - ((seed - 1) % BatchSize)).Distinct()];
 
     [Theory]
     [MemberData(nameof(Batches))]
@@ -63,11 +56,6 @@ public sealed class EtcdDifferentialTests
             Assert.False(client.HasExited, client.Text);
         }
     }
-
-    private static int ReadNumber(string variable, int fallback) =>
-        Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text
-            ? int.Parse(text, CultureInfo.InvariantCulture)
-            : fallback;
 
     private static Release CreateRelease(Random random)
     {

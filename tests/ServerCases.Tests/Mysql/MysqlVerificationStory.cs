@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace VersionManager.ServerCases.Mysql;
 
 /// <summary>
@@ -14,7 +12,7 @@ public sealed class MysqlVerificationStory : MysqlStory
     private const string FloatDefault =
         "BEGIN; INSERT busy.parents () VALUES (); SELECT rate + 0e0 FROM busy.parents WHERE name IS NULL; ROLLBACK";
 
-    public static int[] Seeds { get; } = [.. Enumerable.Range(Setting("VM_SEED", 1), Setting("VM_SEED_COUNT", 5))];
+    public static int[] Seeds { get; } = SeedRange.Of(5);
 
     public static int BatchOf(int seed) => (seed - 1) / SeedsPerSwitch;
 
@@ -31,9 +29,6 @@ public sealed class MysqlVerificationStory : MysqlStory
         foreach (IGrouping<int, int> batch in Seeds.GroupBy(BatchOf))
             await RepairAsync(batch.Key, [.. batch.Select(Planting.Of)]);
     }
-
-    private static int Setting(string name, int otherwise) =>
-        Environment.GetEnvironmentVariable(name) is [_, ..] text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
 
     // The target takes the source's transaction for applied, as after a fault of replication.
     private static async Task SkipAsync(Guest source, Guest target, string statements)

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 
 namespace VersionManager.ServerCases.Redis;
 
@@ -11,16 +10,13 @@ public sealed class SeedGroups<T>(int defaultCount, int size, Func<int, int[], T
 {
     private readonly ConcurrentDictionary<int, Lazy<Task<T>>> _runs = [];
 
-    public int[] Seeds { get; } = [.. Enumerable.Range(Read("VM_SEED") ?? 1, Read("VM_SEED_COUNT") ?? defaultCount)];
+    public int[] Seeds { get; } = SeedRange.Of(defaultCount);
 
     /// <summary>The first seed of each group.</summary>
     public IEnumerable<int> FirstSeeds => Seeds.DistinctBy(GroupOf);
 
     public Task<T> ResultOfAsync(int seed) =>
         _runs.GetOrAdd(GroupOf(seed), group => new(() => run(group, [.. Seeds.Where(each => GroupOf(each) == group)]))).Value;
-
-    private static int? Read(string name) =>
-        Environment.GetEnvironmentVariable(name) is [_, ..] text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
 
     private int GroupOf(int seed) => (seed - 1) / size;
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace VersionManager.ServerCases.Postgresql;
+namespace VersionManager.ServerCases.Harness;
 
 /// <summary>The seeds of a test. VM_SEED is the first, and VM_SEED_COUNT their number.</summary>
 public static class SeedRange
