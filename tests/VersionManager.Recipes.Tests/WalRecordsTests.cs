@@ -3,7 +3,7 @@ using VersionManager.Recipes.Postgresql.Verifying;
 
 namespace VersionManager.Recipes.Tests;
 
-// PostgresqlPlanting.Tests.ps1 covers the WAL of real servers.
+// PostgresqlPlantingTests covers the WAL of real servers.
 public sealed class WalRecordsTests
 {
     private const byte Heap = 10,

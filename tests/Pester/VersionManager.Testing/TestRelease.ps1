@@ -51,19 +51,3 @@ function Publish-TestVersion {
         }
     }
 }
-
-<#
-.SYNOPSIS
-    Copies a recipe of 0.2.0 into a release folder, and returns the parameters of New-AppRelease that -Recipe stood for.
-#>
-function Expand-ReleasedRecipe {
-    param([Parameter(Mandatory)] [string] $Name, [Parameter(Mandatory)] [string] $Folder)
-    $archive = Join-Path $script:repository "tests/StoredFiles/5edadbf-recipes/$Name.tar.xz"
-    $null = New-Item -ItemType Directory $Folder -Force
-    & tar -xf $archive -C $Folder --strip-components 1 --exclude .vm-recipe release/recipe
-    if ($LASTEXITCODE -ne 0) { throw "Cannot read the recipe in $archive." }
-    $release = & tar -xOf $archive release/release.json | ConvertFrom-Json -AsHashtable
-    $with = @{ Start = $release.start; User = $release.user; Port = $release.ports; State = $release.state; Strategy = 'Cutover' }
-    foreach ($hook in $release.hooks.Keys) { $with["${hook}Hook"] = $release.hooks[$hook] }
-    $with
-}

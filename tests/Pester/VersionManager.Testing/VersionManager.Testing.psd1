@@ -16,7 +16,6 @@
         'Get-FakeRequest'
         'Get-FreePort'
         'Get-NodeState'
-        'Expand-ReleasedRecipe'
         'Get-RepositoryFile'
         'Get-RepositoryScript'
         'Get-SwitchPlan'

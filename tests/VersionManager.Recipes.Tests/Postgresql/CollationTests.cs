@@ -108,7 +108,7 @@ public sealed class CollationTests
         Assert.Contains("unrecorded", Text(null, Debian13, hasRoot: true));
     }
 
-    // PostgresqlFullRollback.Tests.ps1 provokes these.
+    // PostgresqlSortOrderTests provokes these.
     [Fact]
     public void Problems_NameTheirObjects()
     {

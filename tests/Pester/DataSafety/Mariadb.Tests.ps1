@@ -1,0 +1,235 @@
+# Debian 12's MariaDB as apt installs it, under clients: its import, a switch to Debian 13's and back, its package's scripts, and
+# the export of a later version to the same unit. The host then serves for Test-VmCutover.
+
+Describe "Debian's mariadb.service" -Tag DataSafety {
+    BeforeAll {
+        Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+        Import-Module (Get-RepositoryFile module/testbed/VersionManager.Testbed.psd1)
+        Import-Module (Get-RepositoryScript clients/VersionManager.Clients.psm1)
+        Import-TestedModule
+        $null = curl --silent --fail --head --max-time 20 http://deb.debian.org/debian/dists/trixie/InRelease
+        $isOffline = $LASTEXITCODE -ne 0
+        $machine = New-VmTestbed -Name "mariadb-$PID" -Nodes 1 -Systemd -Temporary
+        $node = $machine | Connect-VmNode
+        $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+        $on = @{ Node = $node; Force = $true; ErrorAction = 'Stop'; WarningAction = 'SilentlyContinue' }
+        # A testbed reaches no other host, so apt goes through SSH.
+        $tunnel = Start-Process ssh -PassThru '-qN', '-R', 1080, '-i', $machine.KeyFile,
+            '-o', "UserKnownHostsFile=$($machine.KnownHostsPath)", "root@$($machine.Address)"
+        # The testbed lacks the package's aliases, and a container image keeps packages from starting their services.
+        $null = Invoke-Host $machine @'
+rm -f /etc/apt/sources.list.d/*
+echo 'deb http://deb.debian.org/debian bookworm main' >/etc/apt/sources.list
+echo 'deb http://127.0.0.1:1/vendor bookworm main' >/etc/apt/sources.list.d/vendor.list
+echo 'Acquire::Retries "0"; Acquire::http::Proxy::deb.debian.org "socks5h://127.0.0.1:1080";' >/etc/apt/apt.conf.d/proxy
+ln -s /lib/systemd/system/mariadb.service /etc/systemd/system/mysql.service
+[ ! -e /usr/sbin/policy-rc.d ] || mount --bind /bin/true /usr/sbin/policy-rc.d
+sed -i 's/^bind-address.*/bind-address = 0.0.0.0/' /etc/mysql/mariadb.conf.d/50-server.cnf
+mkdir /var/lib/disk
+systemctl daemon-reload
+systemctl start mariadb
+'@
+        $root = @{ Node = $machine; Command = 'mariadb -N --default-character-set=utf8mb4' }
+        $web = @{ Node = $machine; Command = 'runuser -u www-data -- mariadb -N' }
+        $null = Invoke-Sql $root "CREATE USER shop IDENTIFIED BY 'secret'",
+            (Get-Content (Get-RepositoryScript cutover/mysql/schema.sql) -Raw),
+            "CREATE TABLE words (word text, FULLTEXT (word)) ENGINE MyISAM SELECT _utf8mb4 x'4772c3b6c39f65' AS word",
+            "CREATE TABLE users (id int KEY, token binary(3) NOT NULL DEFAULT '', raw varbinary(9) DEFAULT x'ff00',
+                kind enum('a') DEFAULT 'a') CHARSET binary",
+            'CREATE SCHEMA app; CREATE TABLE app.t (n int PRIMARY KEY); SET GLOBAL max_connections = 222',
+            "GRANT ALL ON app.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
+        $schemas = Invoke-Sql $root 'SHOW DATABASES'
+        $settings = "SELECT CONCAT_WS(' ', @@collation_server, @@max_connections, @@log_bin + 0)"
+        $demo = [pscustomobject]@{ Application = 'mysql'; Folder = "$TestDrive"; Client = $null; TimeoutSeconds = 120 }
+
+        function Skip-Offline { if ($isOffline) { Set-ItResult -Skipped -Because "Debian 13's packages cannot be reached" } }
+
+        # The first line is the server's series.
+        function Get-Server {
+            (Invoke-Sql $root "USE shop; SELECT SUBSTRING_INDEX(@@version, '.', 2); SELECT @@collation_server, @@sql_mode;
+                SHOW CREATE TABLE lists; SELECT HEX(word) FROM words") -replace 'AUTO_INCREMENT=\d+ '
+        }
+        $before = Get-Server
+
+        # Runs a command that replaces the server while the clients work. They are suspended between such stages.
+        function Invoke-Stage([string] $Name, [scriptblock] $Command) {
+            Set-WorkloadStage $demo "before $Name"
+            Wait-Workload $demo -Requests 22
+            Set-WorkloadStage $demo $Name -Switches 1
+            & $Command
+            Set-WorkloadStage $demo "after $Name"
+            Wait-Workload $demo -Requests 22
+            Suspend-Workload $demo
+        }
+
+        function Wait-Cleanup {
+            Wait-Until { (Get-AppTraffic db -Node $node).Cutover.State -ne 'Running' } -TimeoutSeconds 120 `
+                -Because 'the switch is cleaned up'
+        }
+
+        function Invoke-PackageUpgrade {
+            $null = Invoke-Host $machine 'export DEBIAN_FRONTEND=noninteractive; scripts=/var/lib/dpkg/info/mariadb-server
+                { $scripts.preinst upgrade 1:10.11.1; $scripts.postinst configure 1:10.11.1; } 2>&1'
+        }
+    }
+
+    AfterAll {
+        $env:MYSQL_PWD = $null
+        if ($demo.Client) { $demo.Client.Process.Kill() }
+        if ($tunnel) { $tunnel.Kill() }
+        $node | Disconnect-VmNode
+        Remove-VmTestbed -Name "mariadb-$PID"
+    }
+
+    It 'is imported by its alias, and its clients log in at the socket as before' {
+        $endpoint = @{ address = $machine.Address; port = 3306; store = 'n1'; options = @{ password = 'secret' } }
+        Start-Workload $demo $endpoint -IntervalMilliseconds 50
+        Wait-Workload $demo -Requests 22
+        $warnings = Invoke-Stage import {
+            $null = Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/db" @on -WarningVariable said 6>$null
+            $said
+        }
+
+        "$warnings" | Should -BeLike '*BinaryLogStarts*'
+        Invoke-Sql $web 'INSERT app.t VALUES (1); CREATE FUNCTION app.f () RETURNS int RETURN 1', $settings |
+            Should -Be 'utf8mb4_general_ci 222 1'
+    }
+
+    It "keeps running through the package's scripts, which start no second server" {
+        $servers = Invoke-Host $machine 'pgrep -x mariadbd'
+
+        Invoke-PackageUpgrade
+
+        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
+        Invoke-Sql $web 'INSERT app.t VALUES (2); SELECT * FROM app.t' | Should -Be 1, 2
+    }
+
+    It 'gets no release of a Debian suite that does not exist' {
+        Assert-OneError DistributionFailed New-AppRelease {
+            New-AppRelease "$TestDrive/db-2" db 2.0 -From "$TestDrive/db" -Distribution trixy -BuildNode $node
+        }
+
+        "$TestDrive/db-2" | Should -Not -Exist
+    }
+
+    It "gets a release of Debian 13's server, without being touched" {
+        Skip-Offline
+        $release = New-AppRelease "$TestDrive/db-2" db 2.0 -From "$TestDrive/db" -Distribution trixie -BuildNode $node `
+            -MigrationStart Manual -ErrorAction Stop -WarningVariable warnings 3>$null
+
+        "$warnings" | Should -BeLike '*left out: vendor.list*'
+        Get-Content "$TestDrive/db-2/my.cnf" | Should -Be (Get-Content "$TestDrive/db/my.cnf")
+        Invoke-Host $machine 'find /var/lib/vmproxy -maxdepth 1 -name "distribution.*"' | Should -BeNullOrEmpty
+        Get-Server | Should -Be $before
+        $null = $release | Publish-AppVersion -Node $node | Wait-AppUpgrade -ErrorAction Stop 6>$null
+    }
+
+    It "switches to Debian 13's server with a physical copy" {
+        Skip-Offline
+        $messages = Invoke-Stage switch { Switch-AppVersion db 2.0 -MaxPause 0:03:00 @on -WarningVariable said 6>&1; $said }
+
+        # Only the plan of a physical copy says so.
+        "$messages" | Should -BeLike '*At the end, commits wait briefly*'
+        "$messages" | Should -Not -BeLike '*CopyIsLogical*'
+        Get-Server | Should -Be (@('11.8') + ($before | Select-Object -Skip 1))
+    }
+
+    It 'is not exported while the host has the older package' {
+        Skip-Offline
+        { Export-AppVersion db @on } | Should -Throw '*version 11.8*HostVersionDiffers*'
+    }
+
+    It 'goes back by replication' {
+        Skip-Offline
+        Wait-Until { (Get-AppTraffic db -Node $node).RollbackReady } -TimeoutSeconds 180 -Because '10.11 follows'
+        $messages = Invoke-Stage back { Switch-AppVersion db 1.0 -MaxPause 0:03:00 @on 6>&1 }
+
+        "$messages" | Should -BeLike '*catches up by replication*'
+        Get-Server | Should -Be $before
+    }
+
+    It "is rolled back with a full copy into the package's own data directory" {
+        Skip-Offline
+        Wait-Cleanup
+        $null = Invoke-Stage 'second switch' { Switch-AppVersion db 2.0 -MaxPause 0:03:00 @on 6>$null }
+        Wait-Cleanup
+        $null = Set-AppSetting db MYSQL_FULL_COPY yes -Node $node 3>$null
+        try { $null = Invoke-Stage 'full rollback' { Undo-AppUpgrade db 2.0 -MaxPause 0:03:00 @on 6>$null } }
+        finally { $null = Remove-AppSetting db MYSQL_FULL_COPY -Node $node -Force 3>$null }
+
+        Get-Server | Should -Be $before
+        # The package has made this folder. In a testbed, it is in the lower layer of an overlay.
+        Invoke-Host $machine 'cd /var/lib/mysql; ls .vmproxy/replaced/mysql/global_priv.frm shop/lists.ibd' | Should -HaveCount 2
+        Invoke-Sql $web 'SELECT * FROM app.t' | Should -Be 1, 2
+    }
+
+    It 'lists the sessions that a switch will close' {
+        $null = Set-AppFolder db Disk /var/lib/disk -Node $node
+        Copy-Item "$TestDrive/db" "$TestDrive/db-3" -Recurse
+        $null = New-AppRelease "$TestDrive/db-3" db 3.0 -Recipe mysql -MigrationStart Manual -Force |
+            Publish-AppVersion -Node $node | Wait-AppUpgrade -TimeoutSeconds 180 -ErrorAction Stop 6>$null
+        $null = Invoke-Host $machine 'systemd-run --quiet --uid www-data mariadb -e "SELECT SLEEP(600)"'
+        $sleepers = "SELECT id FROM information_schema.processlist WHERE user = 'www-data'"
+        Wait-Until { Invoke-Sql $root $sleepers } -Because 'it sleeps'
+
+        $plan = Get-SwitchPlan db 3.0 $node
+
+        $plan | Should -Match 'will be closed:[\s\S]*\b1 from local \(mysql, user www-data\)'
+        $plan | Should -Match 'will be closed:[\s\S]*\b\d from 10\.77\.\d+\.254 \((\w+, )?user shop\)'
+    }
+
+    It 'gets a later version back, with its data and settings, and keeps the old data aside' {
+        $null = Invoke-Stage 'third switch' { Switch-AppVersion db 3.0 -MaxPause 0:03:00 @on 6>$null }
+        Wait-Cleanup
+        # As Debian 13's file does.
+        $null = Invoke-Host $machine "sed -i '/^character-set-server\|^collation-server/d' /etc/mysql/*.conf.d/50-server.cnf"
+        $null = Invoke-Sql $root 'INSERT app.t VALUES (3)'
+
+        $warnings = Invoke-Stage export { $null = Export-AppVersion db @on -WarningVariable said 6>$null; $said }
+
+        $warnings | Should -BeNullOrEmpty
+        Invoke-Host $machine 'systemctl is-active mariadb; systemctl is-enabled mariadb' | Should -Be 'active', 'enabled'
+        Invoke-Sql $web $settings, 'SELECT @@datadir; SELECT * FROM app.t' |
+            Should -Be 'utf8mb4_general_ci 222 0', '/var/lib/mysql/', 1, 2, 3
+        Invoke-Sql $root "SHOW DATABASES; SELECT user FROM mysql.user WHERE user = 'vmproxy'" | Should -Be $schemas
+        Invoke-Host $machine 'cd /var/lib; ls mysql/debian-*.flag mysql.1.0/app/t.ibd' |
+            Should -Be 'mysql.1.0/app/t.ibd', 'mysql/debian-10.11.flag'
+    }
+
+    It 'has kept every acknowledged write' {
+        Assert-History (Complete-Workload $demo)
+    }
+
+    It 'then belongs to its package again' {
+        $servers = Invoke-Host $machine 'systemctl show --property MainPID mariadb'
+
+        Invoke-PackageUpgrade
+
+        Invoke-Host $machine 'systemctl show --property MainPID mariadb' | Should -Not -BeIn $servers, 'MainPID=0'
+        Invoke-Sql $web 'SELECT * FROM app.t' | Should -Be 1, 2, 3
+    }
+
+    It 'passes Test-VmCutover' {
+        $null = Invoke-Host $machine 'systemctl stop mariadb'
+        $env:MYSQL_PWD = "$(New-Guid)"
+        $environment = @{ MYSQL_BIN = '/usr/bin'; MYSQL_ROOT_PASSWORD = $env:MYSQL_PWD; MYSQL_NODE_CONFIG = 'skip_name_resolve' }
+        $folders = foreach ($version in '1.0', '2.0') {
+            (New-AppRelease "$TestDrive/hooks-$version" hooks $version -Recipe mysql -Environment $environment).Path
+        }
+        $test = @{
+            Initialize = { param($at) mariadb -h $at -u root -e 'CREATE SCHEMA app; CREATE TABLE app.written (n bigint)' }
+            Write      = { param($at, $number) mariadb -h $at -u root -e "INSERT app.written VALUES ($number)" }
+            Read       = { param($at) mariadb -h $at -u root -NBe 'SELECT n FROM app.written' }
+            Update     = { param($at, $old, $new) mariadb -h $at -u root -e "UPDATE app.written SET n = $new WHERE n = $old" }
+            Delete     = { param($at, $number) mariadb -h $at -u root -e "DELETE FROM app.written WHERE n = $number" }
+        }
+
+        $cases = Test-VmCutover $machine @folders @test -Aborts 1
+
+        $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
+            Should -BeNullOrEmpty
+        $cases | Should -HaveCount 44
+        $cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' } | ForEach-Object Switches |
+            Should -Be 2, 2, 2, 2
+    }
+}
