@@ -13,7 +13,8 @@ public sealed class EtcdDifferentialTests
     private const string Password = "root \"secret\": $(c) \\\u00e4 ";
 
     /// <summary>The first seed of each batch that has one of the seeds of VM_SEED and VM_SEED_COUNT.</summary>
-    public static TheoryData<int> Batches => [.. SeedRange.Of(BatchSize).Select(seed => seed - ((seed - 1) % BatchSize)).Distinct()];
+    public static TheoryData<int> Batches =>
+        [.. SeedRange.Of(BatchSize).Select(seed => seed - ((seed - 1) % BatchSize)).Distinct()];
 
     [Theory]
     [MemberData(nameof(Batches))]
