@@ -113,9 +113,11 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     public void Install(List<Database> databases, string position)
     {
         BaseBackup.Install(servers);
-        servers.Target.Load(Roles.SettingsScript(servers.Source));
+        // pg_upgrade takes the roles from pg_dumpall, which omits ALTER ROLE ALL.
+        servers.Target.Load(Roles.SettingsScript(servers.Source) + servers.Source.Psql().Scripts("export-role-defaults").Run());
         foreach (Database database in databases)
         {
+            DropRecreatedPublicSchema(database);
             servers.Hook.Begin(0.85, $"Checking indexes and statistics of database {database.Name}");
             IndexRepair.AfterCopy(servers, database.Name);
             servers.Target.Loader(database.Name).Set("source_major", servers.Source.Major).Scripts("repair-upgraded").Run();
@@ -128,6 +130,14 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
             if (!database.IsTemplate)
                 replication.Subscribe(database, database.Name, position);
         }
+    }
+
+    // pg_upgrade starts each database from a template that has this schema. Before 15, every role may create objects in it.
+    private void DropRecreatedPublicSchema(Database database)
+    {
+        using Session source = servers.Source.Open(database.Name);
+        if (source.Value<bool>("SELECT to_regnamespace('public') IS NULL"))
+            servers.Target.Load("DROP SCHEMA IF EXISTS public;", database.Name);
     }
 
     private string? FindObstacle()
