@@ -15,6 +15,7 @@ BeforeDiscovery {
 $tests = {
     BeforeAll {
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
+        Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
         Import-TestedModule
         . "$PSScriptRoot/../../StoredFiles/RecipeData.ps1"
         if (Get-Command micromamba -ErrorAction Ignore) { $null = Get-ProgramFolder mysql 1.0 }
@@ -27,8 +28,8 @@ $tests = {
         foreach ($each in Get-Item "$($machine.Folder)/var/lib/vmproxy/releases/*/1.0") {
             Restore-StoredProgram $program "$each/release.json" "$each/tree"
         }
-        $node = $machine | Connect-VmNode
-        $null = $node | Install-VmNode -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+        $node = ($machine | Connect-VmNode).Name
+        $null = Install-VmNode -Node $node -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
 
         function Skip-Unavailable([string] $Recipe) {
             if ($Recipe -ne 'mysql' -or (Get-Command micromamba -ErrorAction Ignore)) { return }
@@ -81,6 +82,24 @@ $tests = {
             $recipe = $_
             Wait-Until { (Get-AppTraffic $recipe -Node $node).Cutover.State -ne 'Running' } -TimeoutSeconds 120 `
                 -Because 'the switch is cleaned up'
+        }
+
+        Context 'after a reboot' {
+            BeforeAll {
+                $node | Disconnect-VmNode
+                Restart-TestbedNode -Testbed "stored-$PID" -Node n1
+                $null = $machine | Connect-VmNode -TimeoutSec 60
+            }
+
+            It 'serves <_> from the switched version' -ForEach $recipes {
+                Skip-Unavailable $_
+                $recipe = $_
+                $null = Wait-Until { Get-AppVersion $recipe -Node $node -ErrorAction Ignore 3>$null } -TimeoutSeconds 180 `
+                    -Is { @($_ | Where-Object State -EQ Running).Count -eq 2 } -Because "both versions of $recipe start"
+
+                Invoke-StoredClient $recipe $machine.Address marks | Should -BeExactly started, moved
+                (Get-AppTraffic $recipe -Node $node 3>$null).Active | Should -Be '2.0'
+            }
         }
     }
 

@@ -24,7 +24,7 @@ BeforeAll {
     }
 }
 
-Describe 'The PostgreSQL demo' -Tag DataSafety {
+Describe 'The PostgreSQL demo' -Tag Long {
     It 'imports the server, takes it forward, back and forward again, reboots and exports it without a violation' {
         $summary = Assert-CutoverDemo postgresql
         $summary.Handovers.Handover | Should -Be 'import', 'export'
