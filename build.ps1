@@ -165,6 +165,7 @@ function Invoke-Recipes {
     Invoke-Build -Sample cfs, irislog
     Build-DataTest
     $suites = @(Get-DataSuite -Tag Long, DataSafety -Name $Name)
+    $suites | ForEach-Object { $_.Environment.VM_ALL_PHASES = '1' }
     # It emulates a machine.
     $suites | Where-Object Name -EQ Long.DebianUpgrade | ForEach-Object { $_.TimeLimit = '4h' }
     Invoke-FileSuite $suites

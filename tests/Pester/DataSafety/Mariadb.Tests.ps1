@@ -223,12 +223,14 @@ systemctl start mariadb
             Update     = { param($at, $old, $new) mariadb -h $at -u root -e "UPDATE app.written SET n = $new WHERE n = $old" }
             Delete     = { param($at, $number) mariadb -h $at -u root -e "DELETE FROM app.written WHERE n = $number" }
         }
+        $all = 'check', 'precopy', 'deactivate', 'final', 'verify', 'activate', 'cleanup'
+        $phases = @($env:VM_ALL_PHASES ? $all : 'final')
 
-        $cases = Test-VmCutover $machine @folders @test -Aborts 1
+        $cases = Test-VmCutover $machine @folders @test -Phase $phases -Aborts 1
 
         $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
             Should -BeNullOrEmpty
-        $cases | Should -HaveCount 44
+        $cases | Should -HaveCount (2 + 6 * $phases.Count)
         $cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' } | ForEach-Object Switches |
             Should -Be 2, 2, 2, 2
     }

@@ -26,13 +26,13 @@ It 'passes Test-VmCutover' {
         Delete     = { param($at, $number) psql -Xq -h $at -c "DELETE FROM written WHERE n = $number" }
     }
     # The pre-copy has the hook of the final copy. Without a pooler, the hooks pause and resume exit at once.
-    $phases = 'check', 'deactivate', 'final', 'activate', 'cleanup'
+    $phases = @($env:VM_ALL_PHASES ? ('check', 'deactivate', 'final', 'activate', 'cleanup') : 'final')
 
     Test-VmCutover $machine @folders @test -Phase $phases -Aborts 1 -MaxPause 3m -OutVariable cases | ForEach-Object { "$_" } |
         Write-Host
 
     $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } | Should -BeNullOrEmpty
-    $cases | Should -HaveCount 32
+    $cases | Should -HaveCount (2 + 6 * $phases.Count)
     $cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' } | ForEach-Object Switches | Should -Be 2, 2, 2, 2
 }
 
