@@ -84,7 +84,8 @@ file /usr/bin/node = nodejs
 command docker-registry = docker-registry
 command skopeo = skopeo
 command htpasswd = apache2-utils'
-safety_needs='command openssl = openssl
+safety_needs='command git = git
+command openssl = openssl
 command pgbackrest = pgbackrest
 file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
 file /usr/share/postgresql/*/extension/pg_cron.control = postgresql-15-cron
