@@ -9,7 +9,7 @@ function Start-MariadbReplicasHost {
     Start-MariadbHost -Demo $Demo -Config ($own | ForEach-Object { $all + $_ })
     Invoke-MysqlQuery -Demo $Demo -Query "CREATE USER replicator IDENTIFIED BY $($Demo.Driver.Literal);
         GRANT REPLICATION SLAVE ON *.* TO replicator"
-    Connect-MariadbReplica -Demo $Demo -Node $Demo.Hosts[1, 2] -Primary $Demo.Hosts[0]
+    Connect-MariadbReplica -Demo $Demo -Node ($Demo.Hosts | Select-Object -Skip 1) -Primary $Demo.Hosts[0]
     Invoke-MysqlQuery -Demo $Demo -Query 'SET GLOBAL rpl_semi_sync_master_enabled = ON'
 }
 
