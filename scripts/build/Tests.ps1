@@ -16,22 +16,15 @@ function Get-IdleTime {
     ((-split $total)[4, 5] | Measure-Object -Sum).Sum / 100 / @($cores).Count
 }
 
-# Runs suites in this order, three at a time. Up to two more start while the cores are idle, because many tests mostly wait.
+# Runs suites in this order, three at a time. More would cost CPU time, because a scenario's clients run for as long as it does.
 function Invoke-Suite {
     param([object[]] $Suites)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
     $running = [Collections.Generic.List[object]]::new()
     $idle, $clock = (Get-IdleTime), [Diagnostics.Stopwatch]::StartNew()
-    $sampledIdle, $sampledAt = $idle, 0
     try {
         while ($waiting.Count + $running.Count -gt 0) {
-            $limit = 3
-            if ($clock.Elapsed.TotalSeconds - $sampledAt -ge 4) {
-                $idleShare = ((Get-IdleTime) - $sampledIdle) / ($clock.Elapsed.TotalSeconds - $sampledAt)
-                if ($idleShare -gt 0.2) { $limit = [math]::Clamp($running.Count + 1, 3, 5) }
-                $sampledIdle, $sampledAt = (Get-IdleTime), $clock.Elapsed.TotalSeconds
-            }
-            while ($waiting.Count -gt 0 -and $running.Count -lt $limit) {
+            while ($waiting.Count -gt 0 -and $running.Count -lt 3) {
                 $running.Add((Start-Suite $waiting[0]))
                 $waiting.RemoveAt(0)
             }
