@@ -273,7 +273,7 @@ It 'is exported from the later version, and serves without the daemon' {
 It 'leaves the stale cluster to pg_dropcluster' {
     $null = Invoke-Host $machine "pg_dropcluster $major main"
 
-    Invoke-Host $machine "ls /var/lib/postgresql/$major" | Should -Not -Contain main
+    Invoke-Host $machine "find /var/lib/postgresql -path $data" | Should -BeNullOrEmpty
     Assert-Serving $newer
     Assert-Acknowledged
 }
