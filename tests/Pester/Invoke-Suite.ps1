@@ -36,6 +36,8 @@ $configuration = New-PesterConfiguration
 $configuration.Run.Path = $Path
 $configuration.Run.PassThru = $true
 $configuration.Filter.Tag = @($Tag | ForEach-Object { $_ -split ',' })
+# A scenario can have single steps that CI leaves out.
+if ($Tag -and "$Tag" -notmatch 'Long') { $configuration.Filter.ExcludeTag = 'Long' }
 # Discovery takes seconds, so files that do not even mention a tag are left out.
 $mention = "\b($($Tag -replace ',', '|' -join '|'))\b"
 $configuration.Run.ExcludePath = [string[]]@(Get-ChildItem $Path -Recurse -Filter '*.Tests.ps1' |

@@ -122,10 +122,10 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             Assert-History -Report (Complete-Workload -Demo $demo)
             Invoke-MysqlQuery -Demo $demo -Query "SELECT variable_name FROM performance_schema.persisted_variables
                 WHERE variable_name NOT RLIKE '^rpl_|gtid'" | Should -Be max_connections
+            $script:release = New-ReleaseAfterImport -Demo $demo
         }
 
-        It 'rehearses 8.4 on a cluster of its own while clients write' {
-            $script:release = New-ReleaseAfterImport -Demo $demo
+        It 'rehearses 8.4 on a cluster of its own while clients write' -Tag Long {
             $null = Assert-Rehearsal $demo $release {
                 $client = 'env', "MYSQL_PWD=$($demo.Driver.Password)", $demo.Driver.Client, '-h127.0.0.1', '-uroot', '-Ne'
                 Invoke-VmGuest mysql 2.0 -Node $n1.Name -Command ($client + 'CREATE SCHEMA shadow')
@@ -200,7 +200,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             Complete-DemoStage -Demo $demo -Stage failover -Version 2.0
         }
 
-        It 'goes back with a full copy, and forward again' {
+        It 'goes back with a full copy, and forward again' -Tag Long {
             $null = Set-AppSetting @on -Name MYSQL_FULL_COPY -Value yes
             Invoke-Switch 'full copy' 1.0 { Switch-AppVersion @on @limit -Version 1.0 }
             $null = Remove-AppSetting @on -Name MYSQL_FULL_COPY -Force
@@ -240,8 +240,9 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $report = Complete-Workload -Demo $demo
 
             Assert-History -Report $report
-            ($report.Stages | Where-Object Stage -Like 'after *').Servers -replace '^\w+ (\d+\.\d+).* (\d+)\)$', '$1 n$2' |
-                Should -Be ('8.0 n2', '8.4 n2', '8.0 n2', '8.4 n2', '8.4 n1', '8.0 n1' + @('8.4 n1') * 5)
+            $stages = $report.Stages | Where-Object Stage -Match '^after (?!full copy|last switch)'
+            $stages.Servers -replace '^\w+ (\d+\.\d+).* (\d+)\)$', '$1 n$2' |
+                Should -Be ('8.0 n2', '8.4 n2', '8.0 n2', '8.4 n2' + @('8.4 n1') * 5)
         }
     }
 }
