@@ -9,7 +9,7 @@ function Start-TestbedNode {
         $null = New-Item -ItemType Directory -Path (Join-Path $nodeFolder 'ssh') -Force
         Invoke-Tool ssh-keygen -q -t ed25519 -N '' -C "$Testbed-$Node" -f (Join-Path $nodeFolder 'ssh/ssh_host_ed25519_key')
         Invoke-Tool cp (Join-Path $folder 'id_ed25519.pub') (Join-Path $nodeFolder 'ssh/authorized_keys')
-        # The project's scenarios and quick demos set this. Install-VmNode then has nothing to upload, which saves seconds per node.
+        # The project's scenarios and quick demos set this. Install-VmNode then has nothing to upload.
         $programs = $env:VM_TESTBED_PROGRAMS
         if ($programs) {
             $files = @("$programs/vmproxy", "$programs/vmgateway" | Where-Object { Test-Path -LiteralPath $_ })

@@ -17,8 +17,7 @@ Describe 'The format of the C#' -Tag Unit {
     }
 
     It 'has no comment past 130 columns' {
-        $long = & git grep --line-number --extended-regexp '^ *//.*$' -- '*.cs' |
-            Where-Object { $_ -replace '^[^:]+:\d+:' | Where-Object Length -GT 130 }
+        $long = & git grep --line-number --extended-regexp -e '^ *//' --and -e '^.{131,}$' -- '*.cs'
         $long | Should -BeNullOrEmpty
     }
 }

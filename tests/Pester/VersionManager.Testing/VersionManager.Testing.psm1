@@ -6,8 +6,8 @@ $ErrorActionPreference = 'Stop'
 Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.Testbed.psd1')
 
 $parts = 'Repository', 'TestedModule', 'TestFleet', 'TestRelease', 'TestImage', 'FakeNode', 'FakeAnswer', 'FakeList', 'Session',
-    'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide', 'Port',
-    'Host', 'Sql'
+    'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide',
+    'Port', 'Host', 'Sql'
 foreach ($part in $parts) {
     . (Join-Path $PSScriptRoot "$part.ps1")
 }

@@ -32,7 +32,7 @@ public sealed class StoredServer(string release, string recipe) : IAsyncDisposab
         return StartAsync(Release.Of(recipe, "1.0"));
     }
 
-    /// <summary>Switches to the current recipe and back. The stored version crashes while it is stale, and again at the end.</summary>
+    /// <summary>Switches to the current recipe and back. The stored version crashes while stale, and at the end.</summary>
     public async Task AssertSwitchesAndRollsBackAsync()
     {
         await _application.StartAsync(Configure(Release.Of(recipe, "2.0")));

@@ -2,7 +2,7 @@ using System.Runtime.ExceptionServices;
 
 namespace VersionManager.ServerCases.Etcd;
 
-/// <summary>Takes three members through a series of cutovers, and records what it sees. Each test asserts on one record.</summary>
+/// <summary>Takes three members through cutovers, and records what it sees. Each test asserts on one record.</summary>
 public abstract class ClusterStory : IAsyncLifetime
 {
     private readonly Dictionary<string, string[]> _records = [];
