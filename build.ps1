@@ -225,11 +225,7 @@ function Invoke-Demo {
     }
     $unneeded = 'vmgateway', 'vmrecipe', 'sourcerouter', 'help' -ne $needed
     Invoke-Build -Sample @($Application | Where-Object { $_ -in 'cfs', 'irislog' }) -Unneeded $unneeded
-    if (Test-QuickBuild) {
-        [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.')
-        # Uploading its large programs would take longer than the upgrade.
-        $env:VM_TESTBED_PROGRAMS = Join-Path $out 'vmproxy'
-    }
+    if (Test-QuickBuild) { [Console]::Error.WriteLine('This build is not optimized. For real figures, add -Optimized.') }
     & (Join-Path $PSScriptRoot 'scripts/Start-Demo.ps1') -Application $Application -Artifacts $out @args
 }
 

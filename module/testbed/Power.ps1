@@ -9,11 +9,10 @@ function Start-TestbedNode {
         $null = New-Item -ItemType Directory -Path (Join-Path $nodeFolder 'ssh') -Force
         Invoke-Tool ssh-keygen -q -t ed25519 -N '' -C "$Testbed-$Node" -f (Join-Path $nodeFolder 'ssh/ssh_host_ed25519_key')
         Invoke-Tool cp (Join-Path $folder 'id_ed25519.pub') (Join-Path $nodeFolder 'ssh/authorized_keys')
-        # The project's scenarios and quick demos set this. Install-VmNode then has nothing to upload.
+        # The project's data safety tests set this. Install-VmNode then has nothing to upload, which saves seconds per node.
         $programs = $env:VM_TESTBED_PROGRAMS
         if ($programs) {
-            $files = @("$programs/vmproxy", "$programs/vmgateway" | Where-Object { Test-Path -LiteralPath $_ })
-            $files += New-Item "$nodeFolder/usr/local/bin" -ItemType Directory -Force
+            $files = "$programs/vmproxy", "$programs/vmgateway", (New-Item "$nodeFolder/usr/local/bin" -ItemType Directory -Force)
             # Install-VmNode replaces a program, and never writes into it.
             ln @files 2>$null
             if ($LASTEXITCODE -ne 0) { Invoke-Tool install @files }
