@@ -164,6 +164,7 @@ public abstract class CaseBatch : IAsyncLifetime
         if (expected.Text == actual.Text)
             return null;
         int same = expected.Lines.Zip(actual.Lines).TakeWhile(pair => pair.First == pair.Second).Count();
-        return $"line {same + 1} is\n  {actual.Lines.ElementAtOrDefault(same)}\ninstead of\n  {expected.Lines.ElementAtOrDefault(same)}";
+        string? found = actual.Lines.ElementAtOrDefault(same);
+        return $"line {same + 1} is\n  {found}\ninstead of\n  {expected.Lines.ElementAtOrDefault(same)}";
     }
 }
