@@ -53,7 +53,8 @@ function Assert-PostgresqlStandbysHost {
         $on = @{ Demo = $Demo; Node = $node }
         $replayed = "SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '$position'"
         Wait-Condition -Demo $Demo -What "$($node.Name) has replayed $position" -Condition {
-            (Invoke-PostgresqlQuery @on -Query $replayed) -eq 't'
+            # A new standby may not have replayed the creation of the demo's database yet.
+            (Invoke-PostgresqlQuery @on -Query $replayed -Database postgres) -eq 't'
         }
         $queries = "SELECT split_part(current_setting('server_version'), ' ', 1)", 'SHOW work_mem',
             (Get-Content (Join-Path $PSScriptRoot 'digest.sql') -Raw)
@@ -100,7 +101,7 @@ function Get-PostgresqlReplication {
 }
 
 function Invoke-PostgresqlQuery {
-    param([pscustomobject] $Demo, [pscustomobject] $Node, [string[]] $Query)
+    param([pscustomobject] $Demo, [pscustomobject] $Node, [string[]] $Query, [string] $Database = 'shop')
     $arguments = @('-XAtq', '--set=ON_ERROR_STOP=1') + ($Query -replace '^', '--command=')
-    Invoke-PostgresqlClient -Demo $Demo -Address $Node.Address -Program psql -ArgumentList $arguments
+    Invoke-PostgresqlClient -Demo $Demo -Address $Node.Address -Database $Database -Program psql -ArgumentList $arguments
 }
