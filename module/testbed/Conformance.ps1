@@ -35,6 +35,26 @@ function Test-HookPhase {
     [bool]$owner.hooks[@($script:hookPhases[$Phase])[$isForward ? 0 : -1]]
 }
 
+# Returns the switches of a test in order. Way is 0 for forward and 1 for back. One without a Fault only changes the version.
+function Get-CutoverCase {
+    param([string[]] $Phase, [scriptblock] $HasHook, [Nullable[int]] $Seed)
+    $faults = 'KilledHalfway', 'KilledAtEnd', 'Repeated'
+    # The first cases also measure how long each hook takes.
+    $cases = @(0, 1 | ForEach-Object { @{ Phase = 'final'; Fault = 'None'; Way = $_ } })
+    $turn = $Seed
+    foreach ($name in $Phase.Where({ (& $HasHook $_ 0) -or (& $HasHook $_ 1) })) {
+        foreach ($index in ($null -eq $Seed ? 0..5 : ($turn++) % 6)) {
+            $cases += @{ Phase = $name; Fault = $faults[$index -shr 1]; Way = $index % 2 }
+        }
+    }
+    $next = 0
+    foreach ($case in $cases) {
+        if ($case.Way -ne $next) { @{ Phase = $null; Fault = $null; Way = $next } }
+        (& $HasHook $case.Phase $case.Way) ? $case : @{ Phase = $null; Fault = $null; Way = $case.Way }
+        $next = 1 - $case.Way
+    }
+}
+
 # Returns why the switch failed, or nothing once the version has the clients.
 function Invoke-TestSwitch {
     param([hashtable] $Test, [hashtable] $To, [switch] $AcceptDataLoss)

@@ -53,6 +53,39 @@ Describe 'New-VmTestbed' -Tag Unit {
     }
 }
 
+Describe 'The cases of Test-VmCutover' -Tag Unit {
+    BeforeAll {
+        function Get-Case([hashtable] $With = @{}, [scriptblock] $HasHook = { $true }) {
+            & (Get-Command Test-VmCutover).Module { param($all) Get-CutoverCase @all } `
+                ($With + @{ Phase = 'check', 'final', 'cleanup'; HasHook = $HasHook })
+        }
+
+        filter Format-Case { "$($_.Phase) $($_.Fault) $($_.Way)".Trim() }
+    }
+
+    It 'are one for each phase with a seed' {
+        Get-Case @{ Seed = 2 } | Format-Case |
+            Should -Be 'final None 0', 'final None 1', 'check KilledAtEnd 0', 'final KilledAtEnd 1', 'cleanup Repeated 0'
+    }
+
+    It 'are all covered by six seeds in a row' {
+        $all = Get-Case | Format-Case | Sort-Object
+
+        $all | Should -HaveCount 20
+        7..12 | ForEach-Object { Get-Case @{ Seed = $_ } } | Where-Object Fault | Format-Case | Sort-Object -Unique |
+            Should -Be $all
+    }
+
+    It 'always start from the active version, with the seed <_>' -ForEach 0, 1 {
+        -join (Get-Case @{ Seed = $_ }).Way | Should -Match '^(01)+0?$'
+    }
+
+    It 'go back without a fault if there is no reverse hook, and leave out a phase without a hook' {
+        Get-Case -HasHook { $args[0] -eq 'final' -and $args[1] -eq 0 } | Format-Case |
+            Should -Be 'final None 0', 1, 'final KilledHalfway 0', 1, 'final KilledAtEnd 0', 1, 'final Repeated 0', 1
+    }
+}
+
 Describe 'Invoke-VmTestClient' -Tag Unit {
     It 'sends requests to each host before and after the action, with the arguments and in the current folder' {
         $folder = [IO.Directory]::CreateDirectory("$TestDrive/a [folder]").FullName

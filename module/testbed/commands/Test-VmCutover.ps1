@@ -60,7 +60,11 @@ function Test-VmCutover {
 
         # How many switches in a row are aborted after their final copy, in each direction.
         [ValidateRange(0, 1000)]
-        [int] $Aborts = 25
+        [int] $Aborts = 25,
+
+        # Gives each phase one fault in one direction, instead of all six. Any six seeds in a row cover all of them.
+        [ValidateRange('NonNegative')]
+        [int] $Seed
     )
     if (-not $Update -and -not $Delete) { Write-Warning 'Without -Update and -Delete, a hook that only adds data passes.' }
     $folder = [IO.Directory]::CreateTempSubdirectory('cutover-test-').FullName
@@ -87,21 +91,13 @@ function Test-VmCutover {
     }
     finally { Remove-Item -LiteralPath $folder -Recurse -Force }
 
-    # The first case also measures how long each hook takes.
-    $cases = @(
-        @{ Phase = 'final'; Fault = 'None' }
-        foreach ($name in $Phase) {
-            foreach ($fault in 'KilledHalfway', 'KilledAtEnd', 'Repeated') { @{ Phase = $name; Fault = $fault } }
-        }
-    )
-    foreach ($case in $cases) {
-        $ways = @{ From = $older; To = $newer }, @{ From = $newer; To = $older }
-        $hasHook = $ways | ForEach-Object { Test-HookPhase -Test $test -Phase $case.Phase @_ }
-        if ($true -notin $hasHook) { continue }
-        foreach ($index in 0, 1) {
-            $way = $ways[$index]
-            if ($hasHook[$index]) { Invoke-CutoverCase -Test $test @case @way } else { Reset-CutoverCase -Test $test -To $way.To }
-            if ($test.IsStuck) { return }
-        }
+    $ways = @{ From = $older; To = $newer }, @{ From = $newer; To = $older }
+    $plan = @{ HasHook = { param([string] $Name, [int] $Way) $at = $ways[$Way]; Test-HookPhase $test $Name @at } }
+    if ($PSBoundParameters.ContainsKey('Seed')) { $plan.Seed = $Seed }
+    foreach ($case in Get-CutoverCase -Phase $Phase @plan) {
+        $way = $ways[$case.Way]
+        if ($case.Fault) { Invoke-CutoverCase -Test $test -Phase $case.Phase -Fault $case.Fault @way }
+        else { Reset-CutoverCase -Test $test -To $way.To }
+        if ($test.IsStuck) { return }
     }
 }

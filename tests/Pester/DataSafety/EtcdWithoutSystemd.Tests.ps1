@@ -87,15 +87,9 @@ Describe 'etcd on a host without systemd' -Tag DataSafety {
                 Delete = [scriptblock]::Create($send.Replace('CALL', 'deleterange'))
                 Read   = { param($at) etcdctl --endpoints "${at}:2379" --command-timeout 1m get --from-key 0 --keys-only }
             }
-            $all = 'check', 'precopy', 'pause', 'deactivate', 'final', 'verify', 'activate', 'resume', 'cleanup'
-            $phases = $env:VM_ALL_PHASES ? $all : ('final', 'verify')
 
-            $cases = Test-VmCutover $machine @releases @test -Phase $phases -Aborts 2
-
-            $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
-                Should -BeNullOrEmpty
-            $cases | Should -HaveCount (2 + 6 * $phases.Count)
-            $cases.Where({ $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' }).Switches | Should -Be 2, 2, 2, 2
+            Assert-CutoverHook $machine $releases $test `
+                -Phase check, precopy, pause, deactivate, final, verify, activate, resume, cleanup
         }
 
         It 'is not exported with a file for TLS that only its release has' {

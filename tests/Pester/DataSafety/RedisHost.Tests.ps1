@@ -325,11 +325,6 @@ Describe 'Redis on a host' -Tag DataSafety {
             Read   = { param($address) redis-cli -e -h $address LRANGE written 0 -1 }
         }
 
-        $cases = Test-VmCutover $Machine @folders @test -Phase check, deactivate, final, activate, cleanup -Aborts 2
-
-        $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
-            Should -BeNullOrEmpty
-        $cases | Should -HaveCount 32
-        ($cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' }).Switches | Should -Be 2, 2, 2, 2
+        Assert-CutoverHook $Machine $folders $test -Phase check, deactivate, final, activate, cleanup
     }
 }

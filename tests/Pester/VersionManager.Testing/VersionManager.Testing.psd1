@@ -8,6 +8,7 @@
     Description       = 'Helpers for Pester tests of VersionManager: hosts of a testbed, fake nodes, waiting, assertions on errors.'
     PowerShellVersion = '7.4'
     FunctionsToExport = @(
+        'Assert-CutoverHook'
         'Assert-OneError'
         'Assert-Reviewed'
         'Format-AtWidth'

@@ -7,7 +7,7 @@ Import-Module (Join-Path $PSScriptRoot '../../../module/testbed/VersionManager.T
 
 $parts = 'Repository', 'TestedModule', 'TestFleet', 'TestRelease', 'TestImage', 'FakeNode', 'FakeAnswer', 'FakeList', 'Session',
     'FakeComparison', 'FakeCutover', 'FakeHandover', 'FakeRollout', 'FakeHistory', 'FakeJournal', 'Assertion', 'TestGuide',
-    'Port', 'Host', 'Sql'
+    'Port', 'Host', 'Sql', 'Conformance'
 foreach ($part in $parts) {
     . (Join-Path $PSScriptRoot "$part.ps1")
 }

@@ -21,19 +21,13 @@ It 'passes Test-VmCutover' {
         Initialize = { param($at) psql -Xq -h $at -c 'CREATE TABLE written (n bigint)' }
         Read       = { param($at) psql -XAt -h $at -c 'TABLE written' }
         # Without a pause, the client would cost more than the switches.
-        Write      = { param($at, $number) psql -Xq -h $at -c "INSERT INTO written VALUES ($number)"; Start-Sleep 0.15 }
+        Write      = { param($at, $number) psql -Xq -h $at -c "INSERT INTO written VALUES ($number)"; Start-Sleep 0.4 }
         Update     = { param($at, $old, $new) psql -Xq -h $at -c "UPDATE written SET n = $new WHERE n = $old" }
         Delete     = { param($at, $number) psql -Xq -h $at -c "DELETE FROM written WHERE n = $number" }
     }
+
     # The pre-copy has the hook of the final copy. Without a pooler, the hooks pause and resume exit at once.
-    $phases = @($env:VM_ALL_PHASES ? ('check', 'deactivate', 'final', 'activate', 'cleanup') : 'final')
-
-    Test-VmCutover $machine @folders @test -Phase $phases -Aborts 1 -MaxPause 3m -OutVariable cases | ForEach-Object { "$_" } |
-        Write-Host
-
-    $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } | Should -BeNullOrEmpty
-    $cases | Should -HaveCount (2 + 6 * $phases.Count)
-    $cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' } | ForEach-Object Switches | Should -Be 2, 2, 2, 2
+    Assert-CutoverHook $machine $folders $test -Phase check, deactivate, final, activate, cleanup
 }
 
 It 'is rolled back with the writes that have arrived when the newer version is down' {
