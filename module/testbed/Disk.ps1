@@ -58,9 +58,7 @@ function Stop-TestbedDisk {
 function Remove-TestbedDisk {
     param([string] $Testbed)
     $folder = Get-TestbedFolder $Testbed
-    foreach ($line in Get-Content -Path /proc/self/mounts) {
-        $path = ($line -split ' ')[1]
-        # Lazily, because a loop device keeps its image busy.
-        if ($path.StartsWith("$folder/")) { Invoke-Tool umount --lazy $path }
-    }
+    $mounts = Get-Content -Path /proc/self/mounts | ForEach-Object { ($_ -split ' ')[1] }
+    # Lazily, because a loop device keeps its image busy.
+    foreach ($path in @($mounts -clike "$folder/*") + @($mounts -ceq $folder)) { Invoke-Tool umount --lazy $path }
 }

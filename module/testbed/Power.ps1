@@ -25,7 +25,8 @@ function Start-TestbedNode {
     Mount-TestbedDisk -Testbed $Testbed -Node $Node
     $namespace = "vmt-$Testbed-$Node"
     $switch = "vmt-$Testbed-switch"
-    Invoke-Tool ip netns add $namespace
+    if ($env:VM_TESTBED_QUICK) { New-SmallNamespace -Name $namespace -Parent $switch }
+    else { Invoke-Tool ip netns add $namespace }
     # The address is the same after a power cut, because peers still know it.
     $hardware = '02:56:{0:x2}:{1:x2}:{2:x2}:{3:x2}' -f @($Address -split '\.' | ForEach-Object { [int]$_ })
     Invoke-Tool ip link add eth0 address $hardware netns $namespace type veth peer name $Node netns $switch
@@ -76,6 +77,7 @@ function Get-TestbedNodeGroup {
 function Stop-TestbedNode {
     param([string] $Testbed, [string] $Node, [int] $TimeoutSeconds = 30)
     Invoke-Tool ip -n "vmt-$Testbed-switch" link set $Node down
+    Close-SharedSsh -Testbed $Testbed -Node $Node
     # After the link, so that no client sees the disk's errors. Before the kills, so that no process can record another's death.
     Stop-TestbedDisk -Testbed $Testbed -Node $Node
     Stop-TestbedLink -Testbed $Testbed -Node $Node

@@ -27,6 +27,7 @@ function Invoke-VmTestbedCommand {
             $options = "UserKnownHostsFile=$($at.KnownHostsPath)", 'StrictHostKeyChecking=yes', 'BatchMode=yes', 'LogLevel=ERROR',
                 'IdentitiesOnly=yes' | ForEach-Object { '-o', $_ }
             if ($at.PSObject.Properties['SshPort']) { $options += '-p', $at.SshPort }
+            if ($env:VM_TESTBED_QUICK) { $options += Get-SharedSshOption $at }
             # The user's own configuration, such as a jump host for all names, does not apply to a testbed.
             $ssh = (Find-Program ssh) ?? 'ssh'
             $output = & $ssh -n -F /dev/null -i $at.KeyFile @options '--' "$($at.UserName)@$($at.Address)" $Command 2>&1

@@ -79,6 +79,8 @@ function New-VmTestbed {
     $folder = New-TestbedFolder $Name
     $complete = $false
     try {
+        # Servers spend much of their start on flushing files.
+        if ($env:VM_TESTBED_QUICK) { Invoke-Tool mount -t tmpfs -o mode=700 tmpfs $folder }
         if ($Temporary) { Set-TestbedOwner $Name }
         $keyFile = Join-Path $folder 'id_ed25519'
         $knownHosts = Join-Path $folder 'known_hosts'

@@ -32,6 +32,7 @@ function Remove-VmTestbed {
             $folder = Get-TestbedFolder $name
             if ((Test-Path $folder) -or (Get-TestbedNamespace $name)) { Assert-TestbedRoot }
 
+            Close-SharedSsh -Testbed $name -Node '*'
             # All processes of the nodes are in the testbed's control groups.
             $deadline = (Get-Date).AddSeconds($TimeoutSeconds)
             Stop-TestbedProcess -Groups @(Get-TestbedGroup $name) -Name "testbed '$name'" -Deadline $deadline
