@@ -31,13 +31,16 @@ function Start-Workload {
         [string] $Version,
         # Each client's mean wait between requests.
         [int] $IntervalMilliseconds = 20,
+        # A longer wait outside Wait-Workload, to save CPU time in a long step. Clients that keep their connection wait a fifth.
+        [int] $IdleMilliseconds,
         [int] $RequestTimeoutSeconds = 60,
         [int] $FirstOrder = 1
     )
     $Demo.Client = @{ Process = Start-DemoPython -Arguments 'clients.workload' }
     Send-WorkloadCommand -Demo $Demo -Command @{
         adapters = $Adapter; endpoints = $Endpoint; history = Get-HistoryPath -Demo $Demo
-        interval = $IntervalMilliseconds / 1000; timeout = $RequestTimeoutSeconds; first_order = $FirstOrder
+        interval = $IntervalMilliseconds / 1000; idle = $IdleMilliseconds / 1000
+        timeout = $RequestTimeoutSeconds; first_order = $FirstOrder
     }
     Set-WorkloadStage -Demo $Demo -Name 'before' -Version $Version
 }

@@ -25,7 +25,9 @@ function Invoke-FaultSuite {
     param(
         [string] $Application, [int] $Seed, [int] $Count, [int] $Minutes, [string[]] $Fault, [switch] $Calm,
         [int] $RunsPerFleet, [string] $Artifacts, [double] $TimeoutFactor, [switch] $Handovers, [string] $Topology, [int] $Nodes,
-        [int] $Pause
+        [int] $Pause,
+        # With -Pause: as Start-Workload's -IdleMilliseconds.
+        [int] $IdlePause
     )
     $isCutover = $Application -ne 'irislog'
     if ($Handovers -and $Application -notin 'redis', 'postgresql') { throw '-Handovers needs -Application redis or postgresql.' }
@@ -42,7 +44,7 @@ function Invoke-FaultSuite {
     }
     if ($Pause) {
         if ($Handovers -or -not $isCutover) { throw '-Pause needs a recipe, without -Handovers.' }
-        $scenario = $scenario + @{ Pause = $Pause }
+        $scenario = $scenario + @{ Pause = $Pause; IdlePause = $IdlePause }
     }
     if ($Calm -and $isCutover) { throw "-Calm needs -Application irislog. For cutovers without faults, run './build.sh demo'." }
     $known = @($scenario.Faults.Keys)

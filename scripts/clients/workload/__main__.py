@@ -23,7 +23,7 @@ def serve(clients: Clients, recorder: Recorder) -> None:
                 recorder.begin(**command)
                 clients.start()
             case "wait":
-                problems = recorder.wait([session.name for session in clients.sessions], **command)
+                problems = clients.wait(**command)
             case "stop":
                 clients.stop(**command)
             case "audit":
@@ -37,7 +37,7 @@ def main() -> None:
     settings = json.loads(sys.stdin.readline())
     with open(settings["history"], "w", encoding="utf-8", buffering=1) as output:
         recorder = Recorder(output)
-        clients = Clients(recorder, settings["interval"], settings["timeout"], settings["first_order"])
+        clients = Clients(recorder, settings["interval"], settings["idle"], settings["timeout"], settings["first_order"])
         for module, name in (adapter.split(".") for adapter in settings["adapters"]):
             for endpoint in settings["endpoints"]:
                 clients.add(getattr(importlib.import_module(f"clients.adapters.{module}"), name), Endpoint(**endpoint))

@@ -18,14 +18,18 @@ from clients.workload.session import Session
 
 
 class Clients:
-    def __init__(self, recorder: Recorder, interval: float, timeout: float, first_order: int) -> None:
+    def __init__(self, recorder: Recorder, interval: float, idle: float, timeout: float, first_order: int) -> None:
         self.sessions: list[Session] = []
         self._recorder, self._interval, self._timeout, self._first_order = recorder, interval, timeout, first_order
+        self._idle = idle
         self._mixes: dict[str, Mix] = {}
         self._numbers: dict[str, Iterator[int]] = {}
         self._requests: list[Iterator[Operation]] = []
         self._running: list[Future[None]] = []
-        self._stopping = threading.Event()
+        self._changed = threading.Condition()
+        self._changes = 0
+        self._is_stopping = False
+        self._awaited = 0
 
     def add(self, adapter: type[Client], endpoint: Endpoint) -> None:
         for mode in adapter.modes:
@@ -43,15 +47,22 @@ class Clients:
                 self._requests.append(mix.requests(session, random.Random(name)))
 
     def start(self) -> None:
-        """Starts the clients, or lets them continue after stop()."""
+        """Starts the clients, or lets them continue after stop(). Idle ones send their next request at once."""
+        self._set_pace()
         if not self._running:
-            self._stopping.clear()
             threads = ThreadPoolExecutor(len(self._requests))
-            self._running = [threads.submit(self._run, requests) for requests in self._requests]
+            self._running = [threads.submit(self._run, *client) for client in zip(self.sessions, self._requests)]
+
+    def wait(self, count: int, timeout: float) -> list[str]:
+        """Waits for `count` more successes of each client, and describes those that lack them."""
+        self._set_pace(is_stopping=self._is_stopping, awaited=count)
+        problems = self._recorder.wait([session.name for session in self.sessions], count, timeout)
+        self._set_pace(is_stopping=self._is_stopping)
+        return problems
 
     def stop(self, disconnect: bool) -> None:
         """Waits for the requests in flight."""
-        self._stopping.set()
+        self._set_pace(is_stopping=True)
         while self._running:
             self._running.pop().result()
         if disconnect:
@@ -68,9 +79,24 @@ class Clients:
             now = time.monotonic()
             self._recorder.record(Operation("audit", "audit", store, "items", ORDERS, now, now, items=items))
 
-    def _run(self, requests: Iterator[Operation]) -> None:
+    def _set_pace(self, is_stopping: bool = False, awaited: int = 0) -> None:
+        with self._changed:
+            self._is_stopping, self._awaited = is_stopping, awaited
+            if self._idle or is_stopping:
+                self._changes += 1
+                self._changed.notify_all()
+
+    def _run(self, session: Session, requests: Iterator[Operation]) -> None:
+        # A new connection costs a server much more than a request.
+        idle = max(self._interval, self._idle if session.mode == "fresh" else self._idle / 5)
+        seen = self._changes
         for operation in requests:
             # Orders come at a fixed rate, because gates and comparisons wait for a number of them.
             spent = operation.end - operation.start if operation.key == ORDERS else 0
-            if self._stopping.wait(self._interval * random.uniform(0.5, 1.5) - spent):
-                return
+            with self._changed:
+                is_awaited = operation.acknowledged and self._recorder.streak(session.name) < self._awaited
+                pause = (self._interval if is_awaited else idle) * random.uniform(0.5, 1.5) - spent
+                self._changed.wait_for(lambda: self._is_stopping or self._changes != seen, pause)
+                if self._is_stopping:
+                    return
+                seen = self._changes

@@ -31,6 +31,11 @@ class Recorder:
                 self._streaks[operation.client] += 1
                 self._changed.notify()
 
+    def streak(self, client: str) -> int:
+        """Returns the client's successes in a row since the last wait began."""
+        with self._changed:
+            return self._streaks[client]
+
     def wait(self, clients: list[str], count: int, timeout: float) -> list[str]:
         """Waits until each client has had `count` new successes in a row. Describes the clients that have not."""
 

@@ -5,7 +5,8 @@ function Start-MysqlHost {
     foreach ($number in 1..$Demo.Nodes) {
         $null = Invoke-HostScript -Node $Demo.Hosts[$number - 1] -Path (Join-Path $PSScriptRoot 'start-host.sh') -Variable @{
             NUMBER = $number; LITERAL = $Demo.Driver.Literal; PROGRAMS = Get-DemoProgram -Demo $Demo -Version 1.0
-            CONFIG = Get-Content (Join-Path $PSScriptRoot 'my.cnf') -Raw; GTIDS = $Demo.Driver['Topology'] ? '' : 'yes'
+            CONFIG = @(Get-Content (Join-Path $PSScriptRoot 'my.cnf')) + $Demo.Driver['Options'] -join "`n"
+            GTIDS = $Demo.Driver['Topology'] ? '' : 'yes'
         }
         # Initializing a data directory takes seconds, so the next host gets this one's.
         $empty = Join-Path $Demo.Hosts[$number - 1].Folder 'tmp/mysql-empty.tar'

@@ -9,7 +9,7 @@ function Invoke-CutoverPlan {
     $interval = $Fleet.Scenario['Pause'] ?? $Fleet.Scenario.Faults[$Run.Fault]['IntervalMilliseconds'] ??
         $Fleet.Scenario['IntervalMilliseconds'] ?? 25
     Start-Workload -Demo $demo -Endpoint (Get-FaultEndpoint $demo) -IntervalMilliseconds $interval `
-        -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
+        -IdleMilliseconds ($Fleet.Scenario['IdlePause'] ?? 0) -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
 
     Set-WorkloadStage -Demo $demo -Name 'fault' -Switches 1 -Faults

@@ -90,7 +90,7 @@ Describe 'etcd under systemd' -Tag DataSafety {
 
         It 'keep serving when the import fails on the second node' {
             # A shadow gets little CPU time while the active version is busy, so the clients are slow.
-            Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds 250
+            Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IdleMilliseconds 1000
             Wait-Workload -Demo $demo
             $null = Set-AppSetting etcd ETCD_ELECTION_TIMEOUT 1 -Node $nodes[1]
 

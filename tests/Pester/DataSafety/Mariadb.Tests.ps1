@@ -54,11 +54,11 @@ systemctl start mariadb
         # Runs a command that replaces the server while the clients work. They are suspended between such stages.
         function Invoke-Stage([string] $Name, [scriptblock] $Command) {
             Set-WorkloadStage $demo "before $Name"
-            Wait-Workload $demo -Requests 22
+            Wait-Workload $demo
             Set-WorkloadStage $demo $Name -Switches 1
             & $Command
             Set-WorkloadStage $demo "after $Name"
-            Wait-Workload $demo -Requests 22
+            Wait-Workload $demo
             Suspend-Workload $demo
         }
 
@@ -83,8 +83,8 @@ systemctl start mariadb
 
     It 'is imported by its alias, and its clients log in at the socket as before' {
         $endpoint = @{ address = $machine.Address; port = 3306; store = 'n1'; options = @{ password = 'secret' } }
-        Start-Workload $demo $endpoint -IntervalMilliseconds 50
-        Wait-Workload $demo -Requests 22
+        Start-Workload $demo $endpoint -IdleMilliseconds 400
+        Wait-Workload $demo
         $warnings = Invoke-Stage import {
             $null = Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/db" @on -WarningVariable said 6>$null
             $said
@@ -218,20 +218,12 @@ systemctl start mariadb
         }
         $test = @{
             Initialize = { param($at) mariadb -h $at -u root -e 'CREATE SCHEMA app; CREATE TABLE app.written (n bigint)' }
-            Write      = { param($at, $number) mariadb -h $at -u root -e "INSERT app.written VALUES ($number)" }
+            Write      = { param($at, $number) mariadb -h $at -u root -e "INSERT app.written VALUE ($number)"; Start-Sleep 0.2 }
             Read       = { param($at) mariadb -h $at -u root -NBe 'SELECT n FROM app.written' }
             Update     = { param($at, $old, $new) mariadb -h $at -u root -e "UPDATE app.written SET n = $new WHERE n = $old" }
             Delete     = { param($at, $number) mariadb -h $at -u root -e "DELETE FROM app.written WHERE n = $number" }
         }
-        $all = 'check', 'precopy', 'deactivate', 'final', 'verify', 'activate', 'cleanup'
-        $phases = @($env:VM_ALL_PHASES ? $all : 'final')
 
-        $cases = Test-VmCutover $machine @folders @test -Phase $phases -Aborts 1
-
-        $cases | Where-Object Problems | ForEach-Object { "$($_.Phase) $($_.Fault) $($_.To): $($_.Problems)" } |
-            Should -BeNullOrEmpty
-        $cases | Should -HaveCount (2 + 6 * $phases.Count)
-        $cases | Where-Object { $_.Phase -eq 'final' -and $_.Fault -like 'Killed*' } | ForEach-Object Switches |
-            Should -Be 2, 2, 2, 2
+        Assert-CutoverHook $machine $folders $test -Phase check, precopy, deactivate, final, verify, activate, cleanup
     }
 }

@@ -13,7 +13,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         $mariadb, $mysql = foreach ($name in 'mariadb', 'mysql') {
             $each = New-Demo -Application $name -Nodes 2 -Isolation namespace -TimeoutSeconds 300 -Testbed "mysql-$PID" `
                 -Artifacts (Get-RepositoryFile out)
-            $each.Driver = @{ Topology = 'replicas'; Imports = $true; Interval = 100 }
+            $each.Driver = @{ Topology = 'replicas'; Imports = $true }
             $each
         }
         Start-CutoverFleet -Demo $mariadb -With @{ Systemd = $true }
@@ -24,7 +24,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         function Start-Client {
             $endpoint = Get-CutoverEndpoint $demo
             $endpoint.address = "$($n1.Address),$($n2.Address)"
-            Start-Workload -Demo $demo -Endpoint $endpoint -IntervalMilliseconds 60
+            Start-Workload -Demo $demo -Endpoint $endpoint -IdleMilliseconds 600
             Wait-Workload -Demo $demo -Requests 22
         }
 
@@ -77,6 +77,9 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $demo = $mysql
             $demo.Hosts, $demo.VmNodes, $demo.Folder = $mariadb.Hosts, $mariadb.VmNodes, "$TestDrive/mysql"
             $demo.SigningKey = "$($demo.Folder)/publisher"
+            # These shrink a server's memory, which it clears at each start, and keep an idle one from spinning.
+            $demo.Driver.Options = 'innodb-buffer-pool-size = 32M', 'innodb-log-writer-threads = OFF',
+                'performance-schema-error-size = 0', 'performance-schema-events-statements-history-long-size = 0'
             Install-DemoDaemon -Demo $demo
             Initialize-CutoverFleet -Demo $demo
             $unit = Start-HostService -Demo $demo -Megabytes 1

@@ -30,7 +30,7 @@ function Get-Client([pscustomobject] $At = $demo.Driver.Primary) {
 # The recorded clients run only during the step, in which each may lose its connection once.
 function Invoke-UnderClients([string] $Stage, [scriptblock] $Step = {}) {
     if (-not $demo.Client) {
-        Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IntervalMilliseconds 150 -RequestTimeoutSeconds 240
+        Start-Workload -Demo $demo -Endpoint (Get-CutoverEndpoint $demo) -IdleMilliseconds 800 -RequestTimeoutSeconds 240
         Wait-Workload -Demo $demo
     }
     try {

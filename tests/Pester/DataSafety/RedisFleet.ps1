@@ -50,7 +50,7 @@ function Assert-Unchanged([version] $Version, [scriptblock] $By) {
 
 function Assert-ImportUnderLoad {
     $before = Get-RedisLayout -Demo $Demo
-    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds 150 -RequestTimeoutSeconds 30
+    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IdleMilliseconds 800 -RequestTimeoutSeconds 30
     Wait-Workload -Demo $Demo
     $null = Import-HostService -Demo $Demo -Unit $Import.Unit
     Suspend-Workload -Demo $Demo -Disconnect

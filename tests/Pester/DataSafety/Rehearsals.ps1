@@ -25,7 +25,7 @@ function Wait-ShadowPhase {
 # Runs a script while the demo's clients work. No acknowledged write may be lost, and only a switch may close a connection.
 function Invoke-UnderLoad {
     param([Parameter(Mandatory)] $Demo, [Parameter(Mandatory)] [scriptblock] $Action, [int] $Switches = 0)
-    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds ($Demo.Driver['Interval'] ?? 20)
+    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IdleMilliseconds 400
     try {
         Wait-Workload -Demo $Demo
         Set-WorkloadStage -Demo $Demo -Name 'during' -Switches $Switches

@@ -19,6 +19,11 @@ public static class MysqlClient
                 "character_set_server = utf8mb4",
                 "collation_server = utf8mb4_0900_ai_ci",
                 "innodb_redo_log_capacity = 16M",
+                // These shrink a server's memory, which it clears at each start, and keep an idle one from spinning.
+                "innodb_buffer_pool_size = 32M",
+                "innodb_log_writer_threads = OFF",
+                "performance_schema_error_size = 0",
+                "performance_schema_events_statements_history_long_size = 0",
                 .. options,
             ]
         );

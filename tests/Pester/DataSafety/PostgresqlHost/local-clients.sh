@@ -4,7 +4,7 @@
 export PATH=$1:$PATH PGPASSWORD=secret LC_ALL=C
 pooled=()
 for port in "${@:2}"; do
-    pgbench --no-vacuum --protocol=extended --client=2 --rate=5 --time=3600 --file=- "host=127.0.0.1 port=$port user=shop" \
+    pgbench --no-vacuum --protocol=extended --client=2 --rate=4 --time=3600 --file=- "host=127.0.0.1 port=$port user=shop" \
         <<<"INSERT INTO pooled (port) VALUES ($port)" >"$port.report" 2>&1 &
     pooled+=($!)
 done
@@ -14,7 +14,7 @@ write() {
 while [[ -e writing ]]; do
     write "tcp-$EPOCHREALTIME" psql 'host=127.0.0.1 sslmode=require user=shop'
     write "socket-$EPOCHREALTIME" setpriv --reuid=postgres psql shop
-    sleep 0.4
+    sleep 1
 done
 # pgbench takes this signal for the end of its time.
 for process in "${pooled[@]}"; do kill -ALRM "$process"; done

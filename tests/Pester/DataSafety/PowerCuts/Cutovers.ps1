@@ -7,7 +7,7 @@ Describe 'A cutover of <Application>' -ForEach @(
     @{ Application = 'etcd'; Nodes = 3; Seed = 87; Phase = 'commit' }
 ) {
     It 'keeps every acknowledged write through a power cut in the phase <Phase>' {
-        $said = Invoke-Seed $Application power-cut $Seed @{ Nodes = $Nodes; Pause = 60 }
+        $said = Invoke-Seed $Application power-cut $Seed @{ Nodes = $Nodes; Pause = 20; IdlePause = 1200 }
 
         $said | Should -Match 'True\s*$'
         # The copy has clients afterwards, so the history shows what it failed to flush.
