@@ -30,6 +30,7 @@ public abstract class GarbageTests(RoutedNetwork network)
             Assert.EndsWith("x", await client.AskAsync("x"), StringComparison.Ordinal);
             using Socket other = await network.B["1.0"].ConnectAsync(network.A.Address, Port);
             Assert.EndsWith("y", await other.AskAsync("y"), StringComparison.Ordinal);
+            await Task.Delay(20, TestContext.Current.CancellationToken);
         }
 
         await thrown;

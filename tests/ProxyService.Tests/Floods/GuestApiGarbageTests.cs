@@ -27,6 +27,7 @@ public sealed class GuestApiGarbageTests
             // No guest has this address, but it gets its answer.
             using HttpResponseMessage answer = await guest.GetAsync("v1/ports", NodeHarness.Cancellation);
             Assert.InRange((int)answer.StatusCode, 400, 499);
+            await Task.Delay(20, NodeHarness.Cancellation);
         }
 
         await thrown;

@@ -160,7 +160,7 @@ public sealed class ClientDisconnectTests : IDisposable
         {
             while (true)
             {
-                await Task.Yield();
+                await Task.Delay(1);
                 await socket.AskAsync("x");
             }
         });

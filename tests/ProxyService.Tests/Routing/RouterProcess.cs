@@ -10,6 +10,19 @@ internal sealed class RouterProcess : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
+    // The managed build is beside the tests' own output, tests/X/bin/CONFIGURATION/net10.0.
+    private static readonly string[] Program = Environment.GetEnvironmentVariable("VMROUTER_PATH") is [_, ..] native
+        ? [native]
+        :
+        [
+            "dotnet",
+            "exec",
+            Path.Combine(
+                AppContext.BaseDirectory.Replace("/ProxyService.Tests/", "/RouterHost/", StringComparison.Ordinal),
+                "RouterHost.dll"
+            ),
+        ];
+
     private readonly Process _process;
     private readonly Channel<string> _answers = Channel.CreateUnbounded<string>();
     private readonly List<string> _events = [];
@@ -18,14 +31,8 @@ internal sealed class RouterProcess : IDisposable
 
     public RouterProcess(NetworkNamespace node, string address, string stateFile, params string[] options)
     {
-        // Beside the tests' own output: tests/X/bin/CONFIGURATION/net10.0.
-        string output = AppContext.BaseDirectory.TrimEnd('/');
-        string path = Path.Combine(
-            output.Replace("/ProxyService.Tests/", "/RouterHost/", StringComparison.Ordinal),
-            "RouterHost.dll"
-        );
-        string nftServer = $"nftServer={string.Join(' ', NodeTools.NftServer)}";
-        _process = node.Start("dotnet", ["exec", path, address, stateFile, nftServer, .. options]);
+        string[] command = [.. Program, address, stateFile, $"nftServer={string.Join(' ', NodeTools.NftServer)}", .. options];
+        _process = node.Start(command[0], command[1..]);
         _ = ReadAsync(_process.StandardOutput, answers: true);
         _ = ReadAsync(_process.StandardError, answers: false);
     }

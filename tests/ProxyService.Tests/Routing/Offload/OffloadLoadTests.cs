@@ -154,13 +154,13 @@ public sealed class OffloadLoadTests : IAsyncLifetime
     private async Task EstablishedAsync(int[] done, ConcurrentQueue<string> failures, CancellationToken end)
     {
         using Socket client = await _network.A["1.0"].ConnectAsync(_network.B.Address, Port);
-        for (int i = 0; !end.IsCancellationRequested; i++)
+        for (int i = 0; await ContinuesAsync(end); i++)
             await CheckAsync(client, "e" + i, done, 0, failures);
     }
 
     private async Task ShortAsync(int[] done, ConcurrentQueue<string> failures, CancellationToken end)
     {
-        for (int i = 0; !end.IsCancellationRequested; i++)
+        for (int i = 0; await ContinuesAsync(end); i++)
         {
             try
             {
@@ -178,8 +178,15 @@ public sealed class OffloadLoadTests : IAsyncLifetime
     {
         using Socket client = _network.A["1.0"].Udp();
         await client.ConnectAsync(_network.B.Address, Port, SocketsIn.Patience);
-        for (int i = 0; !end.IsCancellationRequested; i++)
+        for (int i = 0; await ContinuesAsync(end); i++)
             await CheckAsync(client, "u" + i, done, 2, failures);
+    }
+
+    // Without a pause, the clients would take all CPU time from the daemon that is starting.
+    private static async Task<bool> ContinuesAsync(CancellationToken end)
+    {
+        await Task.Delay(2, CancellationToken.None);
+        return !end.IsCancellationRequested;
     }
 
     private static async Task CheckAsync(Socket client, string text, int[] done, int kind, ConcurrentQueue<string> failures)

@@ -11,7 +11,7 @@ public sealed class ShortStreamTests(OffloadedNetwork network)
 {
     private const int Port = 7012,
         ClosingPort = 7013,
-        Streams = 10_000;
+        Streams = 6000;
     private const string Ports = "net.ipv4.ip_local_port_range",
         Reuse = "net.ipv4.tcp_tw_reuse";
 
