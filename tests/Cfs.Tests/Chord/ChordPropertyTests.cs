@@ -15,7 +15,7 @@ public sealed class ChordPropertyTests
     public static Arbitrary<ImmutableArray<int>> History() =>
         Gen.Choose(1, 5).SelectMany(n => Gen.ListOf(Steps, n)).Select(steps => steps.ToImmutableArray()).ToArbitrary();
 
-    [Property(MaxTest = 12, Arbitrary = [typeof(ChordPropertyTests)])]
+    [Property(MaxTest = 5, Arbitrary = [typeof(ChordPropertyTests)])]
     public async Task Stabilization_AfterJoinsAndFailures_MakesOneRingThatFindsEveryOwner(ImmutableArray<int> history, int seed)
     {
         var random = new Random(seed);

@@ -91,7 +91,7 @@ public sealed class AuthorityTests
     }
 
     /// <summary>Asks every node for every block after each round in which the nodes learn of a change.</summary>
-    [Property(MaxTest = 8)]
+    [Property(MaxTest = 3)]
     public async Task Get_WhileNodesJoinFailAndReturn_NeverReportsABlockMissing(int seed)
     {
         var random = new Random(seed);

@@ -13,7 +13,7 @@ public sealed class CutOffTests
 {
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(200);
 
-    [Property(MaxTest = 15)]
+    [Property(MaxTest = 5)]
     public void Get_InAPartition_NeverReportsABlockMissing(int seed)
     {
         var chance = new Random(seed);

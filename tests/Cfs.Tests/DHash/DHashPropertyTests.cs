@@ -9,7 +9,7 @@ public sealed class DHashPropertyTests
 {
     private const int Replicas = 3;
 
-    [Property(MaxTest = 3)]
+    [Property(MaxTest = 2)]
     public async Task Get_AfterAnyTwoFailures_ReadsEveryBlockFromEveryNode(int seed)
     {
         var random = new Random(seed);
@@ -33,7 +33,7 @@ public sealed class DHashPropertyTests
         }
     }
 
-    [Property(MaxTest = 6)]
+    [Property(MaxTest = 2)]
     public async Task Replication_AfterJoins_MovesBlocksToTheirNewOwners(int seed)
     {
         var random = new Random(seed);

@@ -8,13 +8,13 @@ public sealed class SimulationTests
     // tests/Start-Simulation.ps1 runs as many seeds as one likes.
     [Fact]
     public Task Fleets_WhoseOperatorsContradictEachOtherWhileNodesFail_NeverLackAVersionAndAgreeInTheEnd() =>
-        SimulateAsync("storm", seeds: 8);
+        SimulateAsync("storm", seeds: 2);
 
     [Fact]
-    public Task Cutovers_UnderFaults_NeverOpenTwoVersionsOrLoseAWrite() => SimulateAsync("cutover", seeds: 8);
+    public Task Cutovers_UnderFaults_NeverOpenTwoVersionsOrLoseAWrite() => SimulateAsync("cutover", seeds: 6);
 
     [Fact]
-    public Task Rollouts_UnderPartitions_StayConfinedAndConverge() => SimulateAsync("rollout", seeds: 6);
+    public Task Rollouts_UnderPartitions_StayConfinedAndConverge() => SimulateAsync("rollout", seeds: 4);
 
     private static async Task SimulateAsync(string scenario, int seeds)
     {

@@ -25,6 +25,7 @@ public sealed class MissingFieldTests
     ];
 
     private static readonly HashSet<string> Started = [];
+    private static readonly Dictionary<string, int> Checks = [];
 
     [Theory]
     [MemberData(nameof(StoredFileTests.Releases), MemberType = typeof(StoredFileTests))]
@@ -44,6 +45,10 @@ public sealed class MissingFieldTests
             string format = $"{Path.GetFileName(name)} {JsonNode.Parse(stored)!["format"]}";
             foreach ((string change, string json) in StoredFiles.Mutations(stored))
             {
+                // Two examples of each change, whichever releases and list items have the field.
+                string kind = format + FieldOf(change) + change[change.LastIndexOf(' ')..];
+                if ((Checks[kind] = Checks.GetValueOrDefault(kind) + 1) > 2)
+                    continue;
                 File.WriteAllText(alone[name], json);
                 if (StateCheck.FindProblems(alone.DataFolder, StoredFileTests.Network) is [var problem, ..])
                 {

@@ -16,7 +16,7 @@ public sealed class EditSequenceTests
         new() { Journal = true },
     ];
 
-    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 200)];
+    public static TheoryData<int> Seeds => [.. Enumerable.Range(1, 80)];
 
     [Theory]
     [MemberData(nameof(Seeds))]

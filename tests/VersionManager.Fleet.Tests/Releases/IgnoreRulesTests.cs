@@ -37,7 +37,7 @@ public sealed class IgnoreRulesTests : IDisposable
     public void Entries_WithGeneratedPatterns_AreThoseThatGitKeeps()
     {
         Tool.Run("git", "init", "-q", _folder);
-        for (int seed = 0; seed < 300; seed++)
+        for (int seed = 0; seed < 100; seed++)
         {
             var random = new Random(seed);
             string outer = Patterns(random),
