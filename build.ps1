@@ -78,13 +78,16 @@ function Invoke-Build {
         [ValidateSet('cfs', 'irislog')]
         [string[]] $Sample = @(),
 
+        # Programs that only tests run, as parameters of Publish-Program.
+        [hashtable[]] $TestProgram = @(),
+
         # What the task does not need, and therefore does not build.
         [ValidateSet('vmgateway', 'vmrecipe', 'sourcerouter', 'help')]
         [string[]] $Unneeded = @()
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
-    $all = @(Get-NodeProgram) + @($Sample + 'sourcerouter' | ForEach-Object { Get-SampleProgram $_ })
+    $all = @(Get-NodeProgram) + $TestProgram + @($Sample + 'sourcerouter' | ForEach-Object { Get-SampleProgram $_ })
     $programs = @(Select-OutdatedProgram -Program $all -Unneeded $Unneeded)
     Build-Source @(
         $programs | Where-Object { $_['ReuseAssembly'] } | ForEach-Object Project
@@ -111,16 +114,14 @@ function Invoke-Test {
     $Tag = $Tag -split ',' -ne ''
     # First, so that the libraries are compiled once, with their analyzers.
     Build-Project 'the tests' VersionManager.slnx
-    Invoke-Build
+    $router = @{ Name = 'the test router'; Project = 'tests/RouterHost'; File = 'RouterHost'; Destination = 'router' }
+    Invoke-Build -TestProgram @(if ('Integration' -in $Tag) { $router + @{ ReuseAssembly = $true } })
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item (Join-Path $out 'test-results/*') -Recurse
-    # Without this, the daemon's tests would start its slower, managed build.
+    # Without these, the daemon's tests would start slower, managed builds.
     $env:VMPROXY_PATH = Join-Path $out 'vmproxy/vmproxy'
-    $suites = @(Get-TaggedSuite $Tag)
-    # The long ones first, so that no suite runs alone at the end.
-    $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'ProxyService.Tests'
-    $results = @(Invoke-Suite ($suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name))
-    Write-TestSummary $results
+    $env:VMROUTER_PATH = 'Integration' -in $Tag ? (Join-Path $out 'router/RouterHost') : $null
+    Write-TestSummary @(Invoke-Suite (Get-OrderedSuite (Get-TaggedSuite $Tag)))
 }
 
 function Invoke-Coverage {
@@ -165,7 +166,7 @@ function Invoke-Recipes {
     Invoke-Build -Sample cfs, irislog
     Build-DataTest
     $suites = @(Get-DataSuite -Tag Long, DataSafety -Name $Name)
-    $suites | ForEach-Object { $_.Environment.VM_ALL_PHASES = '1' }
+    $suites | ForEach-Object { $_.Environment.VM_ALL_FAULTS = '1' }
     # It emulates a machine.
     $suites | Where-Object Name -EQ Long.DebianUpgrade | ForEach-Object { $_.TimeLimit = '4h' }
     Invoke-FileSuite $suites

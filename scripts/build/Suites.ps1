@@ -5,7 +5,7 @@ function New-Suite {
     param([string] $Name, [string] $Program, [string[]] $Arguments)
     [pscustomobject]@{
         Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
-        TimeLimit = '30m'; Environment = @{}
+        TimeLimit = '30m'; Environment = @{}; IsScenario = $Name -match '^(DataSafety|Long)\.'
         Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
     }
 }
@@ -71,20 +71,12 @@ function Get-CaseSuite {
     $suite
 }
 
-# The bytes of a Pester file, and of the steps in the folder of its name.
-function Get-ScenarioSize {
-    param([IO.FileInfo] $File)
-    $steps = Get-ChildItem -LiteralPath ($File.FullName -replace '\.Tests\.ps1$') -File -ErrorAction Ignore
-    (@($File) + @($steps) | Measure-Object Length -Sum).Sum
-}
-
-# One suite for each Pester file with one of the tags. The largest are first, so that no long one runs alone at the end.
+# One suite for each Pester file with one of the tags.
 function Get-FileSuite {
     param([string[]] $Tag)
     $tagged = "-Tag [\w, ']*\b($($Tag -join '|'))\b"
     Get-ChildItem tests/Pester -Recurse -Filter '*.Tests.ps1' |
         Where-Object { Select-String -LiteralPath $_ -Pattern $tagged -CaseSensitive -Quiet } |
-        Sort-Object { Get-ScenarioSize $_ } -Descending |
         ForEach-Object {
             New-PesterSuite -Tag ($Tag -join ',') -Path $_ -Name "$($_.Directory.Name).$($_.Name -replace '\.Tests\.ps1')"
         }
@@ -101,6 +93,15 @@ function Get-DataSuite {
         $found
     }
     $selected | Group-Object Name | ForEach-Object { $_.Group[0] }
+}
+
+# Puts the longest suites first, so that none of them runs alone at the end.
+function Get-OrderedSuite {
+    param([object[]] $Suites)
+    $scenarios = 'RedisTopologies', 'MysqlReplicas', 'PowerCuts', 'PostgresqlHost', 'PostgresqlPatroni', 'Etcd', 'Mariadb'
+    $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'ProxyService.Tests'
+    $long += $scenarios -replace '^', 'DataSafety.'
+    $Suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name
 }
 
 # What the scenarios and server cases need besides the product.

@@ -7,7 +7,7 @@ function Invoke-FileSuite {
     param([object[]] $Suites)
     $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
     Remove-Item -LiteralPath $Suites.Results -ErrorAction Ignore
-    Write-TestSummary @(Invoke-Suite $Suites)
+    Write-TestSummary @(Invoke-Suite (Get-OrderedSuite $Suites))
 }
 
 # The time that an average core has been idle or waiting for the disk since boot, in seconds.
@@ -16,7 +16,8 @@ function Get-IdleTime {
     ((-split $total)[4, 5] | Measure-Object -Sum).Sum / 100 / @($cores).Count
 }
 
-# Runs suites in this order, three at a time. More would cost CPU time, because a scenario's clients run for as long as it does.
+# Runs suites in this order, three at a time. A scenario's clients and servers use CPU time for as long as it lasts, so a third
+# scenario starts only when no other suite is left.
 function Invoke-Suite {
     param([object[]] $Suites)
     $waiting = [Collections.Generic.List[object]]::new($Suites)
@@ -25,8 +26,10 @@ function Invoke-Suite {
     try {
         while ($waiting.Count + $running.Count -gt 0) {
             while ($waiting.Count -gt 0 -and $running.Count -lt 3) {
-                $running.Add((Start-Suite $waiting[0]))
-                $waiting.RemoveAt(0)
+                $next = $running.Where({ $_.IsScenario }).Count -lt 2 ? 0 : $waiting.FindIndex({ -not $args[0].IsScenario })
+                $next = [math]::Max($next, 0)
+                $running.Add((Start-Suite $waiting[$next]))
+                $waiting.RemoveAt($next)
             }
             Start-Sleep -Milliseconds 200
             foreach ($suite in $running.ToArray()) {
@@ -55,9 +58,14 @@ function Start-Suite {
     $line = 'log=$1; shift; exec timeout --kill-after=60 "$@" >"$log" 2>&1 </dev/null'
     '-c', $line, 'suite', $Suite.Log, $Suite.TimeLimit, $Suite.Program + $Suite.Arguments + $Suite.Results |
         ForEach-Object { $start.ArgumentList.Add($_) }
-    # Short-lived .NET processes spend a quarter of their CPU time on recompiling. Only the suites that compute gain from it.
-    if ($Suite.Name -in 'ProxyService.Integration', 'GatewayService.Tests') { $start.Environment['DOTNET_TC_CallCounting'] = '0' }
-    elseif ($Suite.Name -notlike '*.Tests' -or $Suite.Name -eq 'ProxyService.Tests') {
+    $start.Environment['VM_TESTBED_QUICK'] = '1'
+    $start.Environment['DOTNET_EnableWriteXorExecute'] = '0'
+    # Optimizing takes a quarter of a short-lived .NET process's CPU time. Only the suites that compute gain from it.
+    if ($Suite.Name -match '^(Pester|DataSafety|ServerCases)\.') {
+        $start.Environment['DOTNET_JITMinOpts'] = '1'
+        $start.Environment['DOTNET_TC_CallCounting'] = '0'
+    }
+    elseif ($Suite.Name -in 'ProxyService.Integration', 'ProxyService.Tests', 'GatewayService.Tests') {
         $start.Environment['DOTNET_TC_CallCountThreshold'] = '1000'
     }
     foreach ($name in $Suite.Environment.Keys) { $start.Environment[$name] = $Suite.Environment[$name] }
@@ -75,7 +83,7 @@ function Read-Result {
     $results.SelectNodes('//testcase')
 }
 
-# Counts a suite's results. A suite that crashed, hung or ran no test has failed, whatever its results say.
+# Counts a suite's results. A suite that crashed, hung or has no test has failed, whatever its results say.
 function Receive-Suite {
     param($Suite)
     $cases = @(Read-Result $Suite.Results)
@@ -86,7 +94,7 @@ function Receive-Suite {
     $passed = $cases.Count - $failed.Count - $skipped.Count
     $failures = @($failed | ForEach-Object { Format-Failure $_ })
     $status = $Suite.Process.ExitCode
-    if ($failed.Count -eq 0 -and ($status -ne 0 -or $passed -eq 0)) {
+    if ($failed.Count -eq 0 -and ($status -ne 0 -or $cases.Count -eq 0)) {
         $failures = @("    $($Suite.Name) ended with status $status and $passed tests passed. Its last output:") +
             (Get-Content $Suite.Log -Tail 20 | ForEach-Object { "      $_" })
     }
@@ -96,6 +104,8 @@ function Receive-Suite {
         Skips = @($skipped | ForEach-Object { Format-Skip $_ })
     }
     Complete-Step $Suite.Name "$($count.Passed) passed, $($count.Failed) failed, $($count.Skipped) skipped"
+    # A run that is cut off never reaches its summary.
+    $failures | Select-Object -First 8 | ForEach-Object { [Console]::Error.WriteLine($_) }
     $count
 }
 

@@ -12,7 +12,8 @@ Describe 'The format of the C#' -Tag Unit {
     AfterAll { Pop-Location }
 
     It 'is that of CSharpier' {
-        $said = & dotnet csharpier check src samples tests bench 2>&1
+        # The suite runs without the optimizing JIT compiler, which CSharpier needs.
+        $said = & env --unset=DOTNET_JITMinOpts --unset=DOTNET_TC_CallCounting dotnet csharpier check src samples tests bench 2>&1
         $LASTEXITCODE | Should -Be 0 -Because ("'./build.sh format' lays it out. CSharpier said:`n" + ($said -join "`n"))
     }
 

@@ -9,6 +9,8 @@ trap 'rm -rf "$source"' EXIT
 git -C "${0%/*}/../.." archive "$commit" global.json 'Directory.*' src | tar -x -C "$source"
 cd "$source"
 umask 022
+# The suites set these, and the compiler is slow with them.
+unset DOTNET_JITMinOpts DOTNET_TC_CallCounting
 dotnet build src/VersionManager.Recipes --configuration Release --verbosity quiet --disable-build-servers \
     -p:PublishAot=false -p:TieredPGO=false -p:RunAnalyzers=false -p:GenerateDocumentationFile=false -p:DebugType=none >&2
 # Renamed last, so that an interrupted copy is not taken for a build.
