@@ -20,9 +20,9 @@ function Invoke-Step {
 }
 
 # Runs dotnet build or publish. By default the compilers collect garbage in the background and often, as a server should, which
-# takes a quarter of the native compiler's time. Write protection of generated code slows the start of each process.
+# takes a sixth of the native compiler's time. Write protection of generated code slows the start of each process.
 function Invoke-MSBuild {
-    env DOTNET_gcConcurrent=0 DOTNET_gcServer=0 DOTNET_GCgen0size=10000000 DOTNET_EnableWriteXorExecute=0 `
+    env DOTNET_gcConcurrent=0 DOTNET_GCDynamicAdaptationMode=0 DOTNET_EnableWriteXorExecute=0 `
         dotnet @args --configuration Release --nologo --verbosity quiet
 }
 
