@@ -10,7 +10,14 @@ public sealed class StyleTests
     [Fact]
     public void Sources_All_FollowTheRules()
     {
-        string[] files = [.. "src samples tests bench".Split(' ').SelectMany(Repository.Sources)];
+        // PowerShell compiles the files in tests/Pester itself.
+        string[] files =
+        [
+            .. "src samples tests bench"
+                .Split(' ')
+                .SelectMany(Repository.Sources)
+                .Where(file => !file.Contains("/tests/Pester/", StringComparison.Ordinal)),
+        ];
 
         string[] found = [.. files.SelectMany(file => Violations(File.ReadAllText(file)), (file, rule) => $"{file}: {rule}")];
 
