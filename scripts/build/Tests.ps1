@@ -98,6 +98,9 @@ function Receive-Suite {
         $failures = @("    $($Suite.Name) ended with status $status and $passed tests passed. Its last output:") +
             (Get-Content $Suite.Log -Tail 20 | ForEach-Object { "      $_" })
     }
+    # Pester's results lack the error of a failed BeforeAll. Only its log has it.
+    $block = Select-String -LiteralPath $Suite.Log -Pattern '^\s*\[-\] (Describe|Context) ' -Context 0, 6 -List
+    if ($block) { $failures = @(@($block.Line) + $block.Context.PostContext -replace '^', '    ') + $failures }
     $count = [pscustomobject]@{
         Name = $Suite.Name; Passed = $passed; Failed = $failures ? [math]::Max(1, $failed.Count) : 0; Skipped = $skipped.Count
         Seconds = [math]::Round($Suite.Clock.Elapsed.TotalSeconds); Failures = $failures
@@ -105,7 +108,7 @@ function Receive-Suite {
     }
     Complete-Step $Suite.Name "$($count.Passed) passed, $($count.Failed) failed, $($count.Skipped) skipped"
     # A run that is cut off never reaches its summary.
-    $failures | Select-Object -First 8 | ForEach-Object { [Console]::Error.WriteLine($_) }
+    $failures | Select-Object -First 12 | ForEach-Object { [Console]::Error.WriteLine($_) }
     $count
 }
 

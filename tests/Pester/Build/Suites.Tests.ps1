@@ -21,6 +21,14 @@ Describe 'The runner of suites' -Tag Unit {
         (Invoke-Suite (New-ShellSuite counted $Cases $Command)).Failed | Should -Be $Failed
     }
 
+    It 'reports the error of a failed block first' {
+        $log = 'echo "[-] Describe a failed"; echo no server; exit 1'
+
+        $result = Invoke-Suite (New-ShellSuite blocked '<testcase name="a"><failure/></testcase>' $log)
+
+        $result.Failures[0, 1].Trim() | Should -Be '[-] Describe a failed', 'no server'
+    }
+
     It 'starts another suite before a third scenario' {
         $untilThird = "until [ -e $out/test-results/DataSafety.c.xml ]; do sleep 0.1; done"
         $suites = @(

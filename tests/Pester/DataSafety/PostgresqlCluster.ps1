@@ -15,6 +15,8 @@ function New-ClusterDemo([string] $Topology, [int] $Nodes, [string[]] $Programs)
 }
 
 function Close-ClusterDemo {
+    # After a failed start, an error here would hide the cause.
+    if (-not $demo) { return }
     if ($demo.Driver['Load']) { $demo.Driver.Load.Kill($true) }
     try { $null = Save-DemoEvidence $demo "test-results/postgresql-$($demo.Driver.Topology)" }
     finally { Close-Demo -Demo $demo }
