@@ -204,7 +204,8 @@ public sealed class Node : IAsyncDisposable
     private async Task DrainAsync(FakeVersion version)
     {
         await _gateway.Daemon.PublishAsync(_running.Select(other => other == version ? other.Draining : other.Route));
-        Assert.Equal(0, (await _gateway.UsageAsync(version)).InFlight);
+        // As the daemon does: the gateway may still count a request whose response the client already has.
+        await Wait.UntilAsync(async () => (await _gateway.UsageAsync(version)).InFlight == 0);
         _running.Remove(version);
         await version.KillAsync();
         await PublishAsync();
