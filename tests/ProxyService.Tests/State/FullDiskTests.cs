@@ -83,7 +83,13 @@ public sealed class FullDiskTests : IDisposable
         node.DataPath.Observer.Announced(IPAddress.Parse("10.0.0.2"), "router", new Version(2, 0));
         UpgradeInfo waiting = await node.UpgradeAsync(Two.Key, UpgradeState.Waiting);
         Assert.Contains("disk", waiting.Reason, StringComparison.Ordinal);
-        await node.PassAsync(TimeSpan.FromMinutes(15));
+        // The clock must not run ahead during an attempt, whose real transfer would then count as stalled.
+        DateTimeOffset end = node.Clock.GetUtcNow() + TimeSpan.FromMinutes(15);
+        while (node.Clock.GetUtcNow() < end)
+        {
+            await node.PassAsync(TimeSpan.FromSeconds(1));
+            await node.UpgradeAsync(Two.Key, UpgradeState.Waiting);
+        }
         Assert.Equal(AppVersionState.Running, node.Version(One.Key)!.State);
 
         _disk.Free();
