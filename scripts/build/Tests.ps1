@@ -99,8 +99,8 @@ function Receive-Suite {
             (Get-Content $Suite.Log -Tail 20 | ForEach-Object { "      $_" })
     }
     # Pester's results lack the error of a failed BeforeAll. Only its log has it.
-    $block = Select-String -LiteralPath $Suite.Log -Pattern '^\s*\[-\] (Describe|Context) ' -Context 0, 6 -List
-    if ($block) { $failures = @(@($block.Line) + $block.Context.PostContext -replace '^', '    ') + $failures }
+    $block = Select-String -LiteralPath $Suite.Log -Pattern '^ {0,3}\[-\] (Describe|Context) ' -Context 0, 6 -List
+    if ($failures -and $block) { $failures = @(@($block.Line) + $block.Context.PostContext -replace '^', '    ') + $failures }
     $count = [pscustomobject]@{
         Name = $Suite.Name; Passed = $passed; Failed = $failures ? [math]::Max(1, $failed.Count) : 0; Skipped = $skipped.Count
         Seconds = [math]::Round($Suite.Clock.Elapsed.TotalSeconds); Failures = $failures

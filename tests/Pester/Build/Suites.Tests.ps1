@@ -15,6 +15,7 @@ Describe 'The runner of suites' -Tag Unit {
 
     It 'counts a suite <Kind> as <Failed> failed' -ForEach @(
         @{ Kind = 'that skips all its tests'; Failed = 0; Cases = '<testcase name="a"><skipped/></testcase>'; Command = ':' }
+        @{ Kind = 'that prints a failure'; Failed = 0; Cases = '<testcase name="a"/>'; Command = 'echo "[-] Describe a"' }
         @{ Kind = 'without a test'; Failed = 1; Cases = ''; Command = ':' }
         @{ Kind = 'that crashes after a test'; Failed = 1; Cases = '<testcase name="a"/>'; Command = 'exit 3' }
     ) {
