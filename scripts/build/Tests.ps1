@@ -58,7 +58,8 @@ function Start-Suite {
     $line = 'log=$1; shift; exec timeout --kill-after=60 "$@" >"$log" 2>&1 </dev/null'
     '-c', $line, 'suite', $Suite.Log, $Suite.TimeLimit, $Suite.Program + $Suite.Arguments + $Suite.Results |
         ForEach-Object { $start.ArgumentList.Add($_) }
-    $start.Environment['VM_TESTBED_QUICK'] = '1'
+    # The demo keeps the testbed that users get.
+    if ($Suite.Name -ne 'Pester.Demo') { $start.Environment['VM_TESTBED_QUICK'] = '1' }
     $start.Environment['DOTNET_EnableWriteXorExecute'] = '0'
     # Optimizing takes a quarter of a short-lived .NET process's CPU time. Only the suites that compute gain from it.
     if ($Suite.Name -match '^(Pester|DataSafety|ServerCases)\.') {
