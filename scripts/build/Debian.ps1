@@ -30,8 +30,9 @@ function New-DebianPackage {
         }
         Invoke-Step "Packing the .deb for $($Build.Architecture)" {
             # The modes must not depend on the umask. dpkg on Debian 11 cannot read zstd, which is Ubuntu's default.
+            $compressor = $env:DPKG_DEB_COMPRESSOR_TYPE ?? 'xz'
             chmod -R 'u=rwX,go=rX,a-s' $root && chmod 755 $root/usr/bin/* $root/DEBIAN/p* &&
-                dpkg-deb --root-owner-group -Zxz --build $root $Destination
+                dpkg-deb --root-owner-group "-Z$compressor" --build $root $Destination
         }
     }
     finally {
