@@ -87,7 +87,7 @@ function Invoke-Build {
     )
     # An earlier release build for another architecture would be out of date.
     Get-ChildItem -LiteralPath $out -Filter 'vmproxy-linux-*' -ErrorAction Ignore | Remove-Item -Recurse
-    $all = @(Get-NodeProgram) + $TestProgram + @($Sample + 'sourcerouter' | ForEach-Object { Get-SampleProgram $_ })
+    $all = $TestProgram + @(Get-NodeProgram) + @($Sample + 'sourcerouter' | ForEach-Object { Get-SampleProgram $_ })
     $programs = @(Select-OutdatedProgram -Program $all -Unneeded $Unneeded)
     Build-Source @(
         $programs | Where-Object { $_['ReuseAssembly'] } | ForEach-Object Project
