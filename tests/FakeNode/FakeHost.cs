@@ -47,7 +47,8 @@ public sealed class FakeHost : IAsyncDisposable
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         string program = Path.Combine(AppContext.BaseDirectory, "FakeNode.dll");
         // The process keeps the file's name, as the real daemon's does.
-        File.WriteAllText(path, $"#!/bin/bash\n# {comment}\nexec -a \"$0\" {DotnetPath} {program} \"$@\"\n");
+        string command = $"DOTNET_EnableWriteXorExecute=0 exec -a \"$0\" {DotnetPath} {program} \"$@\"";
+        File.WriteAllText(path, $"#!/bin/bash\n# {comment}\n{command}\n");
         File.SetUnixFileMode(path, (UnixFileMode)Convert.ToInt32("755", 8));
     }
 

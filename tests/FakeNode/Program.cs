@@ -6,7 +6,13 @@ namespace FakeNode;
 /// another program.</summary>
 internal static class Program
 {
-    private static async Task<int> Main(string[] arguments)
+    // Every SSH session runs connect. It starts in a third of the time if nothing that it calls is asynchronous.
+    private static int Main(string[] arguments) =>
+        arguments is ["connect", ..]
+            ? Bridge(arguments[Array.IndexOf(arguments, "--socket") + 1])
+            : RunAsync(arguments).GetAwaiter().GetResult();
+
+    private static async Task<int> RunAsync(string[] arguments)
     {
         Dictionary<string, string> options = [];
         for (int i = 1; i + 1 < arguments.Length; i += 2)
@@ -16,8 +22,6 @@ internal static class Program
             case "fleet":
                 await FakeFleet.RunAsync(Console.In, Console.Out);
                 return 0;
-            case "connect":
-                return await BridgeAsync(options["--socket"]);
             case "check":
                 return 0;
             case "serve":
@@ -33,29 +37,34 @@ internal static class Program
         }
     }
 
-    private static async Task<int> BridgeAsync(string path)
+    private static int Bridge(string path)
     {
         using Socket socket = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
+            socket.Connect(new UnixDomainSocketEndPoint(path));
         }
         catch (SocketException error)
         {
-            await Console.Error.WriteLineAsync($"The control API's socket {path} does not answer: {error.Message}");
+            Console.Error.WriteLine($"The control API's socket {path} does not answer: {error.Message}");
             return 1;
         }
         using NetworkStream stream = new(socket);
-        Task up = UpAsync(stream, socket),
-            down = stream.CopyToAsync(Console.OpenStandardOutput());
-        await down;
-        _ = up;
+        new Thread(() => SendInput(stream)) { IsBackground = true }.Start();
+        stream.CopyTo(Console.OpenStandardOutput());
         return 0;
     }
 
-    private static async Task UpAsync(NetworkStream stream, Socket socket)
+    private static void SendInput(NetworkStream stream)
     {
-        await Console.OpenStandardInput().CopyToAsync(stream);
-        socket.Shutdown(SocketShutdown.Send);
+        try
+        {
+            Console.OpenStandardInput().CopyTo(stream);
+            stream.Socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
+        {
+            // The daemon has closed the connection, so the process is about to exit.
+        }
     }
 }
