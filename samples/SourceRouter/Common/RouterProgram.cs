@@ -18,6 +18,7 @@ public static class RouterProgram
         sourcerouter health                                      succeeds when this host's node answers
         sourcerouter table --seed TEXT --bytes N FILE            makes an answer table; the same seed gives the same bytes
         sourcerouter client --nodes A,B,... [--concurrency N] [--hops N] [--transport tcp|udp] [--timeout SECONDS]
+                            [--pause MILLISECONDS]
                             [--duration SECONDS] [--output FILE] sends lookups; ends with its duration, its input or SIGTERM
         """;
 
@@ -98,7 +99,7 @@ public static class RouterProgram
 
     private static ClientOptions ReadClientOptions(string[] words)
     {
-        var line = new CommandLine(words, "nodes", "concurrency", "hops", "transport", "timeout", "duration", "output", "port");
+        var line = new CommandLine(words, "nodes concurrency hops transport timeout duration output port pause".Split(' '));
         IPAddress[] nodes =
         [
             .. (line["nodes"] ?? throw new FormatException("Say which nodes: --nodes A,B.")).Split(',').Select(ReadAddress),
@@ -114,7 +115,8 @@ public static class RouterProgram
             (int)line.Number("port", NodeServer.ClientPort),
             TimeSpan.FromSeconds(line.Number("timeout", 120)),
             line["duration"] is null ? null : TimeSpan.FromSeconds(line.Number("duration", 1)),
-            line["output"]
+            line["output"],
+            line["pause"] is null ? TimeSpan.Zero : TimeSpan.FromMilliseconds(line.Number("pause", 1))
         );
     }
 

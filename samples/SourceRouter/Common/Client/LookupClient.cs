@@ -20,7 +20,11 @@ internal sealed class LookupClient(ClientOptions options, Action<Outcome> report
                         async () =>
                         {
                             while (!cancellationToken.IsCancellationRequested)
+                            {
                                 report(await LookUpAsync(NextRoute()));
+                                await Task.Delay(options.Pause, cancellationToken)
+                                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                            }
                         },
                         CancellationToken.None
                     )
