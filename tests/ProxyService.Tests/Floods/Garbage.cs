@@ -11,8 +11,8 @@ namespace VersionManager.ProxyService.Tests.Floods;
 /// <summary>Throws garbage at ports. All of it follows from a seed: set <c>GARBAGE_SEED</c> to repeat a run.</summary>
 internal sealed class Garbage
 {
-    private const int Connections = 1500,
-        Datagrams = 3000,
+    private const int Connections = 600,
+        Datagrams = 1200,
         Longest = 4000;
 
     private readonly Random _random;

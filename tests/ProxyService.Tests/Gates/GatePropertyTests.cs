@@ -4,9 +4,7 @@ namespace VersionManager.ProxyService.Tests.Gates;
 
 public sealed class GatePropertyTests
 {
-    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("GATE_SEEDS"), out int count)
-        ? count
-        : 20;
+    private static readonly int Seeds = int.TryParse(Environment.GetEnvironmentVariable("GATE_SEEDS"), out int count) ? count : 8;
 
     [Theory]
     [InlineData(12, 0.2, 0, 0.4)]

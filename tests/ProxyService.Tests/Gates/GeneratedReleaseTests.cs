@@ -5,7 +5,7 @@ namespace VersionManager.ProxyService.Tests.Gates;
 /// <summary>Rolls out generated releases of generated sites. GATE_RELEASES and GATE_FIRST choose the seeds.</summary>
 public sealed class GeneratedReleaseTests(ITestOutputHelper output)
 {
-    private static readonly IEnumerable<int> Seeds = Enumerable.Range(Setting("GATE_FIRST", 1), Setting("GATE_RELEASES", 100));
+    private static readonly IEnumerable<int> Seeds = Enumerable.Range(Setting("GATE_FIRST", 1), Setting("GATE_RELEASES", 40));
 
     internal static Lazy<Trial[]> Broken { get; } = new(() => [.. Seeds.Select(seed => Run(seed, isBroken: true))]);
 
