@@ -8,7 +8,7 @@
 .EXAMPLE
     ./tests/Pester/Invoke-Suite.ps1 -Tag Unit
 .EXAMPLE
-    ./tests/Pester/Invoke-Suite.ps1 -Path tests/Pester/Fleet/Redis.Tests.ps1
+    ./tests/Pester/Invoke-Suite.ps1 -Path tests/Pester/Fleet/Releases.Tests.ps1
 #>
 [CmdletBinding()]
 param(

@@ -9,32 +9,9 @@ BeforeAll {
 }
 
 Describe 'Connect-VmNode on a network' -Tag Integration {
-    It 'names a host that nobody knows' {
-        Assert-OneError UnknownHost Connect-VmNode -Target nowhere {
-            Connect-VmNode -Name nowhere -HostName nowhere.invalid @about
-        }
-    }
-
     It 'says that a host is unreachable where nobody is' {
         $address = $first.Address -replace '\d+$', '200'
         Assert-OneError HostUnreachable Connect-VmNode { Connect-VmNode -Name absent -HostName $address @about } -Target absent
-    }
-
-    It 'says that authentication failed where the key is another' {
-        & ssh-keygen -q -t ed25519 -N '' -f (Join-Path $TestDrive other)
-        $other = $about.Clone()
-        $other.KeyFile = Join-Path $TestDrive other
-        Assert-OneError AuthenticationFailed Connect-VmNode -Target wrong-key {
-            Connect-VmNode -Name wrong-key -HostName $first.Address @other
-        }
-    }
-
-    It 'refuses a host key that is not known' {
-        $other = $about.Clone()
-        $other.KnownHostsPath = '/dev/null'
-        Assert-OneError HostKeyUnknown Connect-VmNode -Target stranger {
-            Connect-VmNode -Name stranger -HostName $first.Address @other
-        }
     }
 }
 

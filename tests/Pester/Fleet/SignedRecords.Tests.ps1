@@ -37,6 +37,8 @@ Describe 'Nodes that require signed records' -Tag Integration {
     AfterAll {
         $null = Install-VmNode $strict -RequireSignedRecords:$false @daemon
         $null = Stop-AppVersion ledger 2.0 -Node $nodes -DrainSec 0 -Force 3>$null
+        Get-AppVersion -Node $nodes[1] -Application 'signed-*' | Where-Object State -EQ Running | Sort-Object IsDefault |
+            ForEach-Object { $null = Stop-AppVersion $_.Application $_.Version -Node $nodes -DrainSec 0 -Force 3>$null }
     }
 
     It 'show the setting, which needs a key' {
@@ -79,5 +81,27 @@ Describe 'Nodes that require signed records' -Tag Integration {
         Wait-Until { (Get-State 1.0) -eq 'Obsolete' } -Because 'the signed tombstone spreads'
         0..2 | ForEach-Object { Get-Note $_ } | Should -Be '', '', ''
         @((Get-VmNode $strict).Warnings) -like 'Ignored*ledger*' | Should -BeNullOrEmpty
+    }
+
+    It 'switch <Application> forward and back with a key only' -ForEach @(
+        @{ Application = 'signed-cluster'; Port = 'tcp/7342'; Clustered = $true }
+        @{ Application = 'signed-alone'; Port = 'tcp/7343'; Clustered = $false }
+    ) {
+        $unsigned = @{ Node = $nodes; Force = $true; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
+        $signed = $unsigned + @{ SigningKey = $key }
+        $with = @{
+            Start = 'run.sh'; Port = $Port; Clustered = $Clustered
+            Strategy = 'Cutover'; MigrateHook = '/bin/true'; ReverseHook = '/bin/true'; MigrationStart = 'Manual'
+        }
+        foreach ($version in '1.0', '2.0') {
+            $release = New-TestRelease -Application $Application -Version $version -With $with
+            $null = Publish-AppVersion $release -Node $nodes | Wait-AppUpgrade 3>$null 6>$null
+        }
+        { Switch-AppVersion $Application 2.0 @unsigned } | Should -Throw -ErrorId 'RecordUnsigned,*'
+        "$((Get-AppTraffic $Application -Node $nodes).Active)" | Should -Be '1.0 1.0 1.0'
+        $null = Switch-AppVersion $Application 2.0 @signed
+        "$((Get-AppTraffic $Application -Node $nodes).Active)" | Should -Be '2.0 2.0 2.0'
+        $null = Undo-AppUpgrade $Application 2.0 @signed
+        "$((Get-AppTraffic $Application -Node $nodes).Active)" | Should -Be '1.0 1.0 1.0'
     }
 }

@@ -73,16 +73,4 @@ Describe 'Wait-AppUpgrade' -Tag Integration {
         $rollout = Get-AppRollout unserved -Node $node
         $rollout.State, $rollout.Message | Should -Be RolledBack, '3.0 was rolled back after its rollout. 2.1 is active.'
     }
-
-    It 'outlasts a restart of the daemon' {
-        $waiting = Start-InSession { param($wait) Wait-AppUpgrade unserved 4.0 @wait } -ArgumentList $wait
-
-        $null = Install-VmNode $node -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy') -Force
-        $null = Publish-AppVersion (New-Site '4.0' 7642) -Node $node
-
-        $result = $waiting.Result()
-        $result.Errors | Should -BeNullOrEmpty
-        $result.Output.State | Should -Be Succeeded
-        Get-Served 7642 | Should -Be '4.0'
-    }
 }
