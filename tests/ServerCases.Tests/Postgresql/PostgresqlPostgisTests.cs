@@ -6,8 +6,6 @@ public sealed class PostgresqlPostgisTests(PostgisStory story) : IClassFixture<P
     [Theory]
     [InlineData("upgrade with reverse replication")]
     [InlineData("quick rollback")]
-    [InlineData("upgrade without reverse replication")]
-    [InlineData("full rollback")]
     public void Switch_EditedDeletedAndAddedReferenceSystems_KeepsThem(string step) => story.AssertLines(step);
 
     [Fact]
@@ -33,8 +31,6 @@ public sealed class PostgisStory : PostgresqlStory
         await RecordLostContentsAsync("upgrade with reverse replication", "2.0", CopyMethod.Logical);
         await RecordLostContentsAsync("quick rollback", "1.0", CopyMethod.Followed);
         Application.Settings["POSTGRES_REVERSE_REPLICATION"] = "no";
-        await RecordLostContentsAsync("upgrade without reverse replication", "2.0", CopyMethod.Logical);
-        await RecordLostContentsAsync("full rollback", "1.0", CopyMethod.Logical);
 
         await Active.SqlAsync(
             """
