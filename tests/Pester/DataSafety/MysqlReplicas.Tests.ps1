@@ -128,7 +128,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $script:release = New-ReleaseAfterImport -Demo $demo
         }
 
-        It 'rehearses 8.4 on a cluster of its own while clients write' -Tag Long {
+        It 'rehearses 8.4 on a cluster of its own while clients write' {
             $null = Assert-Rehearsal $demo $release {
                 $client = 'env', "MYSQL_PWD=$($demo.Driver.Password)", $demo.Driver.Client, '-h127.0.0.1', '-uroot', '-Ne'
                 Invoke-VmGuest mysql 2.0 -Node $n1.Name -Command ($client + 'CREATE SCHEMA shadow')
@@ -203,7 +203,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             Complete-DemoStage -Demo $demo -Stage failover -Version 2.0
         }
 
-        It 'goes back with a full copy, and forward again' -Tag Long {
+        It 'goes back with a full copy, and forward again' {
             $null = Set-AppSetting @on -Name MYSQL_FULL_COPY -Value yes
             Invoke-Switch 'full copy' 1.0 { Switch-AppVersion @on @limit -Version 1.0 }
             $null = Remove-AppSetting @on -Name MYSQL_FULL_COPY -Force
@@ -243,9 +243,9 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $report = Complete-Workload -Demo $demo
 
             Assert-History -Report $report
-            $stages = $report.Stages | Where-Object Stage -Match '^after (?!full copy|last switch)'
+            $stages = $report.Stages | Where-Object Stage -Match '^after '
             $stages.Servers -replace '^\w+ (\d+\.\d+).* (\d+)\)$', '$1 n$2' |
-                Should -Be ('8.0 n2', '8.4 n2', '8.0 n2', '8.4 n2' + @('8.4 n1') * 5)
+                Should -Be ('8.0 n2', '8.4 n2', '8.0 n2', '8.4 n2', '8.4 n1', '8.0 n1' + @('8.4 n1') * 5)
         }
     }
 }

@@ -58,8 +58,11 @@ Describe 'Redis on a host' -Tag DataSafety {
         }
     }
 
-    Context 'with a password, a socket and a TLS port, but without persistence or a unit' {
+    Context 'with a password, a socket and a TLS port, but without persistence or systemd' {
+        AfterAll { Invoke-Host $Machine 'mv /run/systemd/hidden /run/systemd/system' }
+
         BeforeAll {
+            $null = Invoke-Host $Machine 'mv /run/systemd/system /run/systemd/hidden'
             $socket = '/run/redis-secure/server.sock'
             $config = $Tls + 'tls-port 6403', 'tls-replication yes', 'save ""', 'requirepass "long \"secret\""',
                 "unixsocket $socket", 'unixsocketperm 770'
@@ -108,6 +111,7 @@ Describe 'Redis on a host' -Tag DataSafety {
             Send-Local $server 'CONFIG GET dir', 'CONFIG GET tls-replication', 'CONFIG REWRITE', 'ACL SAVE' |
                 Should -Be dir, $data, tls-replication, yes, OK, OK
             Get-HostListener $server | Should -Not -BeNullOrEmpty
+            Invoke-Host $Machine 'find /etc/systemd/system -name "secure*"' | Should -BeNullOrEmpty
             { Invoke-Host $Machine $server.Start } | Should -Throw '*taken-over-by-versionmanager*'
         }
     }

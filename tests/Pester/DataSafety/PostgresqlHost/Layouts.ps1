@@ -109,7 +109,10 @@ Context 'A cluster on a host without systemd' {
         $plain = Get-Client 5445
     }
 
-    AfterAll { Invoke-Host $machine "pg_ctlcluster $major plain stop || :; mv /run/systemd/hidden /run/systemd/system" }
+    AfterAll {
+        Invoke-Host $machine "for name in plain later; do pg_ctlcluster $major `$name stop || :; done
+            mv /run/systemd/hidden /run/systemd/system"
+    }
 
     It 'is imported' {
         Invoke-Sql $plain "CREATE TABLE kept AS SELECT 'before'"
@@ -133,5 +136,21 @@ Context 'A cluster on a host without systemd' {
 
         Invoke-Sql $plain 'TABLE kept', 'SHOW wal_level' | Should -Be before, imported, replica
         Invoke-Host $machine "pg_ctlcluster $major plain status" | Should -Not -BeNullOrEmpty
+    }
+
+    It 'is exported from a later version to a new cluster' {
+        $null = Import-Server later @{ Port = 5445 }
+        Invoke-Host $machine 'mkdir /var/lib/later-disk'
+        $null = Set-AppFolder later Disk /var/lib/later-disk @on
+        Publish-Successor (New-Successor later 2.0 $older @{ Port = 'tcp/5445' })
+        $null = Switch-AppVersion later 2.0 -MaxPause 0:03:00 -Force @on
+        Invoke-Sql $plain "INSERT INTO kept VALUES ('switched')"
+        Wait-Until { (Get-AppTraffic later @on).Cutover.State -ne 'Running' } -TimeoutSeconds 180 -Because 'it cleans up'
+
+        $null = Export-AppVersion later -Force @on
+
+        Invoke-Sql $plain 'TABLE kept' | Should -Be before, imported, switched
+        Invoke-Host $machine "pg_ctlcluster $major later status" | Should -Not -BeNullOrEmpty
+        { Invoke-Host $machine "pg_ctlcluster $major plain start" } | Should -Throw '*disabled*'
     }
 }
