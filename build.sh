@@ -156,7 +156,7 @@ needs() {
     esac
     case $task in
         demo | faults) recipe_needs "$arguments" ;;
-        compat) recipe_needs 'redis etcd' ;;
+        compat) recipe_needs 'redis etcd' && echo 'command git = git' ;;
         handovers) recipe_needs 'redis postgresql' ;;
         test | coverage | pauses) recipe_needs 'redis postgresql etcd mysql' ;;
         safety | recipes) recipe_needs 'redis postgresql etcd mysql patroni' ;;

@@ -98,7 +98,8 @@ function Get-DataSuite {
 # Puts the longest suites first, so that none of them runs alone at the end.
 function Get-OrderedSuite {
     param([object[]] $Suites)
-    $scenarios = 'RedisTopologies', 'MysqlReplicas', 'PowerCuts', 'PostgresqlHost', 'PostgresqlPatroni', 'Etcd', 'Mariadb'
+    $scenarios = 'EarlierDaemons', 'MysqlReplicas', 'RedisTopologies', 'PowerCuts', 'PostgresqlHost', 'PostgresqlPatroni', 'Etcd',
+        'Mariadb'
     $long = 'Pester.Integration', 'ProxyService.Integration', 'Pester.Unit', 'ProxyService.Tests'
     $long += $scenarios -replace '^', 'DataSafety.'
     $Suites | Sort-Object { $_.Name -notin $long }, { $long.IndexOf($_.Name) }, Name

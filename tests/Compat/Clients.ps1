@@ -8,14 +8,15 @@ function Start-Load {
         $Run.Loads[$name].Folder = (New-Item -ItemType Directory -Path (Join-Path $Run.Folder "clients-$name")).FullName
     }
     $addresses = $Run.Hosts.ForEach('Address')
-    $pace = @{ IntervalMilliseconds = 50; RequestTimeoutSeconds = 30 }
+    $pace = @{ IntervalMilliseconds = 150; RequestTimeoutSeconds = 30 }
     $primary = @{ address = $addresses[0]; port = 6379; store = 'redis' }
     Start-Workload -Demo $Run.Loads.redis -Adapter 'redis.SetMembers' -Endpoint $primary @pace
     $gateways = $addresses | ForEach-Object { @{ address = $_; port = 8080; store = $_ } }
     Start-Workload -Demo $Run.Loads.notes -Adapter 'http.Notes' -Endpoint $gateways @pace
     foreach ($transport in 'tcp', 'udp') {
         Start-DemoClient -Demo $Run.Loads[$transport] -Program 'sourcerouter/1.0/sourcerouter' -Arguments @(
-            'client', '--nodes', ($addresses -join ','), '--concurrency', 1, '--transport', $transport, '--timeout', 30)
+            'client', '--nodes', ($addresses -join ','), '--concurrency', 1, '--transport', $transport, '--timeout', 30,
+            '--pause', 50)
     }
 }
 

@@ -6,7 +6,7 @@ function Start-Cluster {
     $publish = {
         param([string] $Folder, [string] $Version, [int] $TimeoutSeconds)
         # The daemons are still the earlier build's.
-        $older = if ($Version -eq '2.0') { @{ LoopbackClients = $false } } else { @{} }
+        $older = (Get-Command New-AppRelease).Parameters['LoopbackClients'] ? @{ LoopbackClients = $false } : @{}
         $null = New-AppRelease "$Folder/etcd-$Version" etcd $Version -Recipe etcd -MigrationStart Manual @older |
             Publish-AppVersion -Node (Get-VmNode) | Wait-AppUpgrade -TimeoutSec $TimeoutSeconds -InformationAction Ignore
     }

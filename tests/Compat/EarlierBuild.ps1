@@ -30,8 +30,13 @@ function Build-Commit {
 }
 
 # Runs a script with the earlier module, connected to all nodes. A job, because a process can load only one build of the module.
+# If the earlier build has no module, this build's runs it.
 function Invoke-EarlierModule {
     param([psobject] $Run, [scriptblock] $Script, [object[]] $ArgumentList = @())
+    if (-not $Run.HasModule) {
+        $null = & $Script @ArgumentList
+        return
+    }
     $module, $hosts, $text = "$($Run.Earlier)/module/VersionManager", $Run.Hosts, "$Script"
     $null = Start-Job {
         $ErrorActionPreference = 'Stop'

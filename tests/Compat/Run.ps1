@@ -1,13 +1,16 @@
 # The steps of a run.
 
 function Invoke-CompatibilityRun {
-    param([string] $Earlier, [string] $Artifacts, [int] $MixedSeconds, [int] $TimeoutSeconds)
-    foreach ($file in 'vmproxy/vmproxy', 'vmproxy/vmgateway', 'module/VersionManager') {
+    param([string] $Earlier, [string] $Artifacts, [int] $MixedSeconds, [int] $TimeoutSeconds, [int] $Nodes = 3)
+    foreach ($file in 'vmproxy/vmproxy', 'vmproxy/vmgateway') {
         if (-not (Test-Path -LiteralPath "$Earlier/$file")) { throw "'$Earlier' is not a build: it has no $file." }
     }
-    $run = New-Demo -Application sourcerouter -TimeoutSeconds $TimeoutSeconds -Artifacts $Artifacts -Testbed "compat-$PID"
+    $run = New-Demo -Application sourcerouter -Nodes $Nodes -TimeoutSeconds $TimeoutSeconds -Artifacts $Artifacts `
+        -Testbed "compat-$PID"
+    $hasModule = Test-Path -LiteralPath "$Earlier/module"
     $run | Add-Member @{
-        Earlier = $Earlier; HasRecipes = Test-Path -LiteralPath "$Earlier/module/VersionManager/recipes"
+        Earlier = $Earlier; HasModule = $hasModule
+        HasRecipes = -not $hasModule -or (Test-Path -LiteralPath "$Earlier/module/VersionManager/recipes")
         Loads = @{}; ClusterKeys = [Collections.Generic.List[string]]::new()
     }
     try {
@@ -62,8 +65,11 @@ function Update-Fleet {
             Publish-Version -Run $Run -Application sourcerouter -Major 2 -Node $node.Name
             Write-Done $Run 'sourcerouter 2.0 spread from the new daemon to the earlier ones'
         }
-        # The coordinator has the new daemon, then the earlier one, then the new one.
-        if ($Run.HasRecipes) { Switch-Cluster -Run $Run -Coordinator $Run.VmNodes[$node -eq $Run.VmNodes[0] ? 0 : -1] }
+        if (-not $Run.HasRecipes) { continue }
+        # The mixed fleet is switched by a new daemon, and by an earlier one.
+        if ($node -eq $Run.VmNodes[0]) { Switch-Cluster -Run $Run -Coordinator $node }
+        if ($node -eq $Run.VmNodes[-2]) { Switch-Cluster -Run $Run -Coordinator $Run.VmNodes[-1] }
+        if ($node -eq $Run.VmNodes[-1] -and $Run.HasModule) { Switch-Cluster -Run $Run -Coordinator $node }
     }
     $null = Assert-Written $Run
     foreach ($name in 'redis', 'notes') { Set-WorkloadStage -Demo $Run.Loads[$name] -Name 'new daemons' }

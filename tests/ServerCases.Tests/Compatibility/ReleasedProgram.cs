@@ -9,10 +9,10 @@ public sealed class ReleasedProgram
 
     public ReleasedProgram()
     {
-        string folder = Checkout.PathOf($"out/compat/{Commit}-vmrecipe");
+        string folder = Checkout.PathOf($"out/compat/{Commit}-managed");
         if (!Directory.Exists(folder) && IsInHistory())
-            Tool.Run(Checkout.PathOf("tests/StoredFiles/build-program.sh"), Commit, folder);
-        Folder = Directory.Exists(folder) ? folder : null;
+            Tool.Run(Checkout.PathOf("tests/StoredFiles/build-release.sh"), Commit, folder);
+        Folder = Directory.Exists(folder) ? $"{folder}/vmproxy" : null;
     }
 
     public string Commit { get; } = Environment.GetEnvironmentVariable("VM_STORED_RELEASE") ?? Newest;
