@@ -113,12 +113,21 @@ public abstract class Ip6FlowTests(Ip6Nodes network)
         await Network.B.Router.DoAsync("table " + Network.B.Table("1.0", "1.0", "2.0"));
     }
 
-    [Fact]
-    public async Task Stream_ToANodeWithOneGuestWithoutIp6_IsRefusedAsLongAsThatIsThere()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Stream_ToANodeWithOneGuestWithoutIp6_IsRefusedAsLongAsThatIsThere(bool senderForgetsIt)
     {
         using IDisposable two = Serve(Network.B["2.0"], 7012, "2.0");
+        await Wait.UntilAsync(IsServedAsync);
+        if (senderForgetsIt)
+            Network.A.Restart(forgetful: true);
         string all = Network.B.Table("1.0", "1.0", "2.0");
         await Network.B.Router.DoAsync("table " + all.Replace(":starting", ":starting:ip4", StringComparison.Ordinal));
+        if (senderForgetsIt)
+            await Network.A.Router.DoAsync("start " + Network.A.Table("1.0", "1.0", "2.0"));
+        // A restarted daemon contacts a node when it next hears of a flow to it, which can take a minute.
+        Network.A.Namespace.Nft("flush set ip6 vmproxy heard");
         await Wait.UntilAsync(async () => !await IsServedAsync());
         await Network.B.Router.DoAsync("table " + all);
         await Wait.UntilAsync(IsServedAsync);

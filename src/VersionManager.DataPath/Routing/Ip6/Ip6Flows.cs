@@ -86,8 +86,9 @@ internal sealed class Ip6Flows(RouterContext context, Ip6Rules rules, Func<Label
         IReadOnlyList<IPAddress> before = context.Peers.Ip6.Of(peer);
         if (takesFlows)
             _closed.TryRemove(peer, out _);
+        // An earlier daemon may have opened an address in the kernel, and been killed before it saved that address.
         else if (_closed.TryAdd(peer, true))
-            await rules.UpdateAsync(string.Concat(before.Select(NotOpen)), cancellation);
+            await rules.UpdateAsync(string.Concat(before.Union(addresses).Select(NotOpen)), cancellation);
         if (before.SequenceEqual(addresses))
             return;
         IPAddress[] gone = [.. before.Except(addresses)];
