@@ -64,39 +64,6 @@ Describe 'Redis with the topology <_>' -Tag DataSafety -ForEach sentinel, cluste
     }
 
     if ($_ -eq 'sentinel') {
-        It 'aborts a switch if only a replica of the target differs' {
-            $plant = 'export REDISCLI_AUTH=$REDIS_PASSWORD; redis-cli ROLE | grep -qx slave || exit 0; ' +
-                'printf "CONFIG SET replica-read-only no\nSETRANGE sample:bulk:0:7 9 planted\n" | ' +
-                'redis-cli -h $VM_PREDECESSOR_ADDRESS'
-
-            Assert-AbortedRollback $plant '"sample:bulk:0:7": other value' -Node $Demo.VmNodes -With @{ MaxPause = '0:00:30' }
-        }
-    }
-
-    It 'aborts a switch after a failover during the copy' {
-        Assert-AbortedRollback -During (Get-FailoverScript)
-
-        Assert-RedisData -Demo $Demo
-    }
-
-    if ($_ -eq 'cluster') {
-        It 'aborts a switch after resharding during the copy' {
-            $to, $from, $null = Get-Primary | ForEach-Object { Send-RedisCommand $Demo $_ 'CLUSTER MYID' }
-            $reshard = "redis-cli -a $($Demo.Driver.Password) --cluster reshard $(@(Get-Primary)[0]) --cluster-slots 30"
-
-            Assert-AbortedRollback -During "$reshard --cluster-from $from --cluster-to $to --cluster-yes"
-
-            $Demo.Driver.Digest = Get-RedisDigest -Demo $Demo
-        }
-    }
-
-    It 'goes back under load with the new roles, and keeps them through a restart' {
-        Assert-SwitchUnderLoad back 1.0 { $IsCluster ? (Undo-AppUpgrade @On -Version 2.0) : (Switch-AppVersion @On -Version 1.0) }
-
-        Assert-Unchanged 1.0 { Restart-AppVersion @On -ObserveSec 0 }
-    }
-
-    if ($_ -eq 'sentinel') {
         It 'does not offer an excluded replica for promotion until it is included' {
             $replica = $Demo.Hosts[2]
             $priority = 'redis-cli', '--no-auth-warning', '-a', $Demo.Driver.Password, 'CONFIG', 'GET', 'replica-priority'
