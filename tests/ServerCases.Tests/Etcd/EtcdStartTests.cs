@@ -29,10 +29,31 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
         Assert.Equal("value", await _application.Active.GetAsync("key"));
     }
 
+    [Fact]
+    public async Task Start_EtcdWritesItsFirstLogLate_WaitsForThat()
+    {
+        await StartAfterAsync(
+            """
+            mkdir /tmp/bin; ln -s /usr/bin/etcdctl /tmp/bin; export ETCD_BIN=/tmp/bin
+            cat >/tmp/bin/etcd <<'END'
+            #!/bin/bash
+            [[ $* == *127.77.0.1* ]] || exec /usr/bin/etcd "$@"
+            (sleep 3; kill -STOP $$ && cp -a /tmp/data $VM_STATE/late && touch /tmp/logged && mv -T $VM_STATE/{late,data}) &
+            exec /usr/bin/etcd "$@" --data-dir /tmp/data
+            END
+            chmod +x /tmp/bin/etcd
+            """,
+            hasSnapshot: false
+        );
+
+        Assert.True(File.Exists(_application.Active.PathOf("/tmp/logged")), "etcd was killed before it had a log.");
+        await _application.Active.PutAsync("key", "value");
+    }
+
     public ValueTask DisposeAsync() => _application.DisposeAsync();
 
-    // The release has the snapshot, and runs the script before the recipe.
-    private async Task StartAfterAsync(string script)
+    // The release runs the script before the recipe.
+    private async Task StartAfterAsync(string script, bool hasSnapshot = true)
     {
         Guest guest = _application.Add(
             Etcdctl.Release("1.0") with
@@ -40,9 +61,12 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
                 Start = ["bash", "-ec", $"{script}; exec recipe/start.sh"],
             }
         )[0];
-        string file = $"{guest.Node.Folder}/releases/1.0/backup";
-        await File.WriteAllBytesAsync(file, backup.Snapshot, TestContext.Current.CancellationToken);
-        File.SetUnixFileMode(file, (UnixFileMode)0b110_100_100);
+        if (hasSnapshot)
+        {
+            string file = $"{guest.Node.Folder}/releases/1.0/backup";
+            await File.WriteAllBytesAsync(file, backup.Snapshot, TestContext.Current.CancellationToken);
+            File.SetUnixFileMode(file, (UnixFileMode)0b110_100_100);
+        }
         await _application.StartAsync(guest);
     }
 }

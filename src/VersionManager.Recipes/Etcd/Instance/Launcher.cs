@@ -131,6 +131,8 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
         const string Address = "127.77.0.1";
         Start(Address);
         string id = WaitForStart(seconds: 120, Address);
+        // The peer port can respond before the log has the members. After a kill at that moment, etcd never elects a leader.
+        Attempt.Until(() => state.HasLoggedMembers() || ExitStatus is not null, seconds: 30);
         Stop();
         if ((state.ReadNote("bootstrap-cluster") ?? state.ReadNote("restored")) is null)
             state.WriteNote("bootstrap-cluster", id);

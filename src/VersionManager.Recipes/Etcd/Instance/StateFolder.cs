@@ -1,3 +1,4 @@
+using Microsoft.Win32.SafeHandles;
 using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Etcd.Instance;
@@ -40,6 +41,16 @@ internal sealed class StateFolder(string root)
     public string[] Logs => Directory.Exists($"{Data}/member/wal") ? Directory.GetFiles($"{Data}/member/wal", "*.wal") : [];
 
     public bool IsActive => Has("active");
+
+    /// <summary>Whether a new member's log has its first entries, which name the members in JSON.</summary>
+    public bool HasLoggedMembers()
+    {
+        if (Logs is not [string log, ..])
+            return false;
+        using SafeFileHandle file = File.OpenHandle(log, share: FileShare.ReadWrite);
+        byte[] start = new byte[64 << 10];
+        return start.AsSpan(0, RandomAccess.Read(file, start, 0)).IndexOf("\"peerURLs\""u8) >= 0;
+    }
 
     /// <summary>
     /// Whether the version's recipe removes the alarm on activation, and stops etcd on request. That of 0.2.0 does neither.
