@@ -43,4 +43,6 @@ Import-Module (Join-Path $PSScriptRoot 'Compat/VersionManager.Compat.psm1')
 
 $Artifacts = Convert-Path -LiteralPath $Artifacts
 $earlier = $From ? (Build-Commit -Commit $From -Cache (Join-Path $Artifacts 'compat')) : (Convert-Path -LiteralPath $FromBuild)
+# Otherwise the run would pass with this build's module in its place.
+if (-not (Test-Path -LiteralPath "$earlier/module/VersionManager")) { throw "'$earlier' is not a build: it has no module." }
 Invoke-CompatibilityRun -Earlier $earlier -Artifacts $Artifacts -MixedSeconds $MixedSeconds -TimeoutSeconds $TimeoutSeconds

@@ -4,13 +4,13 @@ function Start-Cluster {
     param([psobject] $Run)
     $Run.VmNodes | Set-AppSetting etcd ETCD_MEMBERS (($Run.Hosts | ForEach-Object Address) -join ' ')
     $publish = {
-        param([string] $Folder, [string] $Version, [int] $TimeoutSeconds)
+        param([string] $Folder, [string] $Version, [int] $TimeoutSeconds, [bool] $IsEarlierModule)
         # The daemons are still the earlier build's.
-        $older = (Get-Command New-AppRelease).Parameters['LoopbackClients'] ? @{ LoopbackClients = $false } : @{}
+        $older = $IsEarlierModule ? @{} : @{ LoopbackClients = $false }
         $null = New-AppRelease "$Folder/etcd-$Version" etcd $Version -Recipe etcd -MigrationStart Manual @older |
             Publish-AppVersion -Node (Get-VmNode) | Wait-AppUpgrade -TimeoutSec $TimeoutSeconds -InformationAction Ignore
     }
-    Invoke-EarlierModule -Run $Run -Script $publish -ArgumentList $Run.Folder, '1.0', $Run.TimeoutSeconds
+    Invoke-EarlierModule -Run $Run -Script $publish -ArgumentList $Run.Folder, '1.0', $Run.TimeoutSeconds, $Run.HasModule
     & $publish $Run.Folder '2.0' $Run.TimeoutSeconds
 }
 
