@@ -38,7 +38,13 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
             cat >/tmp/bin/etcd <<'END'
             #!/bin/bash
             [[ $* == *127.77.0.1* ]] || exec /usr/bin/etcd "$@"
-            (sleep 3; kill -STOP $$ && cp -a /tmp/data $VM_STATE/late && touch /tmp/logged && mv -T $VM_STATE/{late,data}) &
+            (
+                until grep -qs peerURLs /tmp/data/member/wal/*.wal; do sleep 0.1; done
+                # The fault: the log appears this much later.
+                sleep 3
+                kill -STOP $$ && cp -a /tmp/data $VM_STATE/late && kill -CONT $$ &&
+                    touch /tmp/logged && mv -T $VM_STATE/{late,data}
+            ) &
             exec /usr/bin/etcd "$@" --data-dir /tmp/data
             END
             chmod +x /tmp/bin/etcd
