@@ -6,7 +6,7 @@ namespace FakeNode;
 /// another program.</summary>
 internal static class Program
 {
-    // Every SSH session runs connect. It starts in a third of the time if nothing that it calls is asynchronous.
+    // Every SSH session runs connect. Asynchronous code would give each one much more to compile.
     private static int Main(string[] arguments) =>
         arguments is ["connect", ..]
             ? Bridge(arguments[Array.IndexOf(arguments, "--socket") + 1])

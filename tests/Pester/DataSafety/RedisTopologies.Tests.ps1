@@ -99,7 +99,7 @@ Describe 'Redis with the topology <_>' -Tag DataSafety -ForEach sentinel, cluste
     }
 }
 
-# Its switches have the steps above, and the server case RedisReplica has their data.
+# No switch is needed here: the topologies above take that path, and the server case RedisReplica checks the data.
 Describe 'Redis with replicas and without Sentinel' -Tag DataSafety {
     BeforeAll {
         . "$PSScriptRoot/RedisFleet.ps1"
