@@ -13,19 +13,23 @@ public sealed class PostgresqlPooler(Guest guest)
     private const string Nonce = "client-nonce";
 
     /// <summary>Starts PgBouncer. It runs until the guest stops.</summary>
-    public Task StartAsync() =>
+    /// <param name="isRestarted">Whether it is started again when it exits, as by the daemon.</param>
+    public Task StartAsync(bool isRestarted = false) =>
         guest
-            .Start(["recipe/pooler-start.sh"], new Dictionary<string, string> { ["POOLER_PORT"] = $"{Port}" })
+            .Start(
+                isRestarted ? ["sh", "-c", "while :; do recipe/pooler-start.sh; done"] : ["recipe/pooler-start.sh"],
+                new Dictionary<string, string> { ["POOLER_PORT"] = $"{Port}" }
+            )
             .WaitForOutputAsync("process up");
 
     /// <summary>Logs in to the database shop with psql, and returns the session's user or the error.</summary>
-    public async Task<string> LogInAsync(string user, string options = "") =>
+    public async Task<string> LogInAsync(string user, string options = "", string command = "SELECT user") =>
         (
             await guest.TryRunAsync(
                 [
                     $"{guest.Release.Environment["POSTGRES_BIN"]}/psql",
-                    "-XAtw",
-                    "--command=SELECT user",
+                    "-XAtqw",
+                    $"--command={command}",
                     $"host={guest.Node.Address} port={Port} dbname=shop user='{user}' {options}",
                 ],
                 variables: new Dictionary<string, string> { ["PGPASSWORD"] = Psql.Password }

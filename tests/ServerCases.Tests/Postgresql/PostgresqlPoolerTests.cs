@@ -47,6 +47,50 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Login_AfterConnectIsRevoked_IsRejectedDespiteAPooledSession()
+    {
+        Assert.Equal("member", await Pooler.LogInAsync("member"));
+
+        await Server.SqlAsync("REVOKE CONNECT ON DATABASE shop FROM PUBLIC");
+
+        await WaitForLoginAsync("member", "login rejected");
+        Assert.Equal("shop", await Pooler.LogInAsync("shop"));
+    }
+
+    [Fact]
+    public async Task Session_OfTheNextClient_HasNoneOfTheEarlierOnesState()
+    {
+        const string Leave =
+            "SET app.tenant = '42'; CREATE TEMPORARY TABLE mine (); PREPARE mine AS SELECT;"
+            + "SELECT pg_advisory_lock(1), pg_backend_pid()";
+        const string Find = """
+            SELECT current_setting('app.tenant', true), to_regclass('mine'), (SELECT count(*) FROM pg_prepared_statements),
+                (SELECT count(*) FROM pg_locks WHERE locktype = 'advisory'), pg_backend_pid()
+            """;
+        string session = (await Pooler.LogInAsync("shop", command: Leave)).Split('|')[^1];
+
+        // A client that comes during the reset gets a new session.
+        string found = "";
+        await Wait.UntilSlowAsync(async () =>
+            (found = await Pooler.LogInAsync("shop", command: Find)).EndsWith($"|{session}", StringComparison.Ordinal)
+        );
+        Assert.Equal($"||0|0|{session}", found);
+    }
+
+    [Fact]
+    public async Task Port_WhenTheServerListensOnlyOnLoopback_ClosesToTheNetwork()
+    {
+        await Server.SqlAsync("ALTER SYSTEM SET listen_addresses = localhost");
+        await _application.RestartAsync("1.0");
+        // This one starts with the earlier settings, unless the server has been quicker.
+        await Pooler.StartAsync(isRestarted: true);
+
+        await WaitForLoginAsync("shop", "^shop$", "host=127.0.0.1");
+        await WaitForLoginAsync("shop", "Connection refused");
+        await WaitForLoginAsync("shop", "^shop$", "host=127.0.0.1");
+    }
+
+    [Fact]
     public async Task Login_WhileAHostsslRuleCannotMatch_StillFollowsTheRules()
     {
         await Server.SqlAsync("ALTER SYSTEM SET ssl = off; SELECT pg_reload_conf()");
@@ -74,6 +118,8 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
         Output check = (await _application.CheckAsync("2.0")).Require("check");
 
         Assert.Contains("PoolerRejects", check.Findings.Select(finding => finding.Id));
+        Assert.Contains("rejects clients that send options=", check.Text);
+        Assert.Contains("unsupported startup parameter", await Pooler.LogInAsync("shop", "options=--search_path=a"));
     }
 
     // The server's guest may write the other files again while the daemon deletes them.

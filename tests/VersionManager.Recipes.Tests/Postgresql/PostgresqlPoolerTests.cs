@@ -53,6 +53,33 @@ public sealed class PostgresqlPoolerTests
     }
 
     [Fact]
+    public void Hba_OfARestrictedDatabase_AdmitsOnlyItsRolesByTheirRules()
+    {
+        PoolerFacts facts = Facts([Loopback, Office]) with { Restricted = [new("shop", ["app", "other"])] };
+
+        Assert.StartsWith(
+            $"host \"shop\" \"app\",\"other\" 127.0.0.0 255.0.0.0 scram-sha-256\n{Prefix} {Network} md5\n"
+                + "host \"shop\" all 0.0.0.0/0 reject\nhost \"shop\" all ::/0 reject\nhost all all ",
+            new PoolerAccess(facts).Hba()
+        );
+    }
+
+    [Theory]
+    [InlineData("localhost", "127.0.0.1")]
+    [InlineData("127.0.0.1, ::1", "127.0.0.1")]
+    [InlineData("localhost,10.9.9.9", "127.0.0.1")]
+    [InlineData("localhost, 10.0.0.1", "*")]
+    [InlineData("0.0.0.0", "*")]
+    [InlineData("*", "*")]
+    public void ListenAddress_IsTheServers(string server, string expected)
+    {
+        PoolerFacts facts = Facts([Loopback]) with { NodeAddress = "10.0.0.1" };
+        facts.Settings["listen_addresses"] = server;
+
+        Assert.Equal(expected, new PoolerAccess(facts).ListenAddress);
+    }
+
+    [Fact]
     public void Findings_NoRuleForThePoolersOwnLogin_Warn()
     {
         foreach (
@@ -127,7 +154,8 @@ public sealed class PostgresqlPoolerTests
 
     [Theory]
     [InlineData("PgBouncer 1.18.0\nlibevent 2.1.12-stable", "PoolerWithoutPreparedStatements")]
-    [InlineData("PgBouncer 1.21.0", "")]
+    [InlineData("PgBouncer 1.21.0", "PoolerWithoutPreparedStatements")]
+    [InlineData("PgBouncer 1.22.0", "")]
     public void Program_BeforePreparedStatements_Warns(string version, string ids) =>
         Expect(ids, PoolerFiles.CheckProgram(PoolerFiles.Settings(6432, version)));
 
@@ -167,6 +195,7 @@ public sealed class PostgresqlPoolerTests
             {
                 ["name"] = name,
                 ["host"] = "",
+                ["listen_addresses"] = "*",
                 ["port"] = port,
                 ["pool_mode"] = "",
             };
@@ -207,6 +236,7 @@ public sealed class PostgresqlPoolerTests
             rules,
             new()
             {
+                ["listen_addresses"] = "*",
                 ["port"] = "5432",
                 ["max_connections"] = "100",
                 ["ssl"] = ssl,

@@ -11,7 +11,19 @@ WITH RECURSIVE members (member, name) AS (
 SELECT textsend(json_build_object(
     'roles', ARRAY(
         SELECT json_build_object('name', rolname, 'secret', CASE WHEN rolvaliduntil < now() THEN NULL ELSE rolpassword END)
-        FROM pg_authid WHERE rolcanlogin ORDER BY rolname),
+        FROM pg_authid WHERE rolcanlogin AND (rolconnlimit <> 0 OR rolsuper) ORDER BY rolname),
+    'restricted', ARRAY(
+        SELECT json_build_object('name', datname, 'users', ARRAY(
+            SELECT rolname FROM pg_authid a WHERE datallowconn AND rolcanlogin AND (rolsuper OR (datconnlimit <> 0
+                -- This spares most roles the exact test.
+                AND a.oid IN (SELECT member FROM members
+                    WHERE name IN (SELECT pg_get_userbyid(grantee) FROM aclexplode(datacl) UNION SELECT pg_get_userbyid(datdba)))
+                AND has_database_privilege(a.oid, d.oid, 'CONNECT')))
+            ORDER BY rolname))
+        FROM pg_database d
+        WHERE datname <> 'template0'
+            AND NOT (datallowconn AND datconnlimit <> 0 AND has_database_privilege('public', oid, 'CONNECT'))
+        ORDER BY datname),
     'rules', ARRAY(
         SELECT json_build_object(
             'line', line_number, 'type', type, 'address', address, 'netmask', netmask, 'method', auth_method,
@@ -34,5 +46,5 @@ SELECT textsend(json_build_object(
     'settings', (
         SELECT json_object_agg(name, current_setting(name)) FROM unnest(ARRAY[
             'port', 'max_connections', 'data_directory', 'ssl', 'ssl_cert_file', 'ssl_key_file', 'ssl_min_protocol_version',
-            'ssl_ciphers']) name)
+            'ssl_ciphers', 'listen_addresses']) name)
 )::text)

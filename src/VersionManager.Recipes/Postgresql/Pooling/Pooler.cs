@@ -18,8 +18,8 @@ internal sealed class Pooler(Options options)
     );
 
     public const string Effects =
-        "PgBouncer may give each transaction another session: SET, LISTEN, temporary tables, session locks and "
-        + "WITH HOLD cursors do not outlast it";
+        "PgBouncer resets the session after each transaction: SET, LISTEN, temporary tables, session locks and WITH HOLD "
+        + "cursors do not outlast it. It rejects clients that send options= at login, such as a search_path";
 
     private readonly Hook _hook = options.Hook;
 
@@ -78,7 +78,7 @@ internal sealed class Pooler(Options options)
             using Session session = target.Open();
             findings.Add(Finding.Note(Effects));
             findings.AddRange(PoolerFiles.CheckProgram(Files.ReadOrEmpty(PoolerFiles.Configuration)));
-            findings.AddRange(new PoolerAccess(PoolerFacts.Parse(PoolerFacts.Read(session))).Findings());
+            findings.AddRange(new PoolerAccess(PoolerFacts.Parse(PoolerFacts.Read(session), _hook["VM_ADDRESS"])).Findings());
         }
         else if (_hook["VM_SHADOW"] is null && Variable.OwnPoolerPort.Text(_hook) is not null)
             findings.Add(PoolerDown.Of());

@@ -57,6 +57,10 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             .TakeWhile(rule => !(rule.Type == "host" && IsForAll(rule)))
             .Any(rule => rule.Type == "hostssl");
 
+    /// <summary>A guest has only loopback and the node's address. A host name is taken for the latter.</summary>
+    public string ListenAddress =>
+        facts.Settings["listen_addresses"].Split(',').Select(entry => entry.Trim(' ', '"')).Any(IsOfNetwork) ? "*" : "127.0.0.1";
+
     private bool UsesTls => facts.Settings["ssl"] == "on";
 
     private bool HasKey =>
@@ -134,16 +138,8 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
         UsesTls && !HasKey
             ? ""
             : RejectFormerUsers()
-                + string.Concat(
-                    from each in Rules.Index()
-                    let rule = each.Item
-                    let databases = Databases(rule)
-                    let users = rule.Users is null ? "all" : string.Join(',', rule.Users.Where(IsOneLine).Select(Quote))
-                    where databases != "" && users != ""
-                    from line in Lines(rule, mayFallThrough: !Rules.Skip(each.Index + 1).Any(later => later.Method == "trust"))
-                    let type = rule.Type == "hostnogssenc" ? "host" : rule.Type
-                    select $"{type} {databases} {users} {line.Address} {line.Method}\n"
-                );
+                + string.Concat((facts.Restricted ?? []).Select(Restrict))
+                + Translate(rule => (Databases(rule), rule.Users));
 
     /// <summary>The end of pgbouncer.ini's section [pgbouncer]. A second header would reset its settings.</summary>
     public string Settings()
@@ -162,6 +158,9 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             client_tls_ciphers = {facts.Settings["ssl_ciphers"].ReplaceLineEndings("")}
             """;
         return $"""
+            listen_addr = {ListenAddress}
+            server_reset_query = DISCARD ALL
+            server_reset_query_always = 1
             default_pool_size = {size}
             server_tls_sslmode = {(LogsInWithTls ? "prefer" : "disable")}
             {(UsesTls && HasKey ? tls : "client_tls_sslmode = disable")}
@@ -170,6 +169,38 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             * = host=127.0.0.1 port={facts.Settings["port"]}
 
             """;
+    }
+
+    private bool IsOfNetwork(string entry) =>
+        IPAddress.TryParse(entry, out IPAddress? address)
+            ? address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) || entry == facts.NodeAddress
+            : entry.ToLowerInvariant() is not ("" or "localhost" or "localhost.localdomain" or "ip6-localhost");
+
+    /// <param name="clients">A rule's list of databases, and its users or null for all.</param>
+    private string Translate(Func<HostRule, (string Databases, string[]? Users)> clients) =>
+        string.Concat(
+            from each in Rules.Index()
+            let rule = each.Item
+            let matched = clients(rule)
+            let users = matched.Users is null ? "all" : string.Join(',', matched.Users.Where(IsOneLine).Select(Quote))
+            where matched.Databases != "" && users != ""
+            from line in Lines(rule, mayFallThrough: !Rules.Skip(each.Index + 1).Any(later => later.Method == "trust"))
+            let type = rule.Type == "hostnogssenc" ? "host" : rule.Type
+            select $"{type} {matched.Databases} {users} {line.Address} {line.Method}\n"
+        );
+
+    // The server checks CONNECT only at a login, which a client of a pooled session does not make.
+    private string Restrict(RestrictedDatabase database)
+    {
+        if (!IsOneLine(database.Name))
+            return "";
+        string name = Quote(database.Name);
+        return Translate(rule => (name, [.. database.Users.Where(user => Matches(rule, user))]))
+            + string.Concat(Everywhere.Select(address => $"host {name} all {address} reject\n"));
+
+        bool Matches(HostRule rule, string user) =>
+            (rule.Users?.Contains(user) ?? true)
+            && (rule.Databases.Contains(database.Name) || rule.Keywords.Any(word => word != "sameuser" || user == database.Name));
     }
 
     private string RejectFormerUsers() =>

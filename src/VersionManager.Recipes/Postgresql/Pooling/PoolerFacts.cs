@@ -16,14 +16,20 @@ internal sealed record PoolerFacts(PoolerRole[] Roles, HostRule[] Rules, Diction
 
     public string Key { get; init; } = "";
 
+    /// <summary>The databases to which not every role may connect.</summary>
+    public RestrictedDatabase[]? Restricted { get; init; }
+
+    /// <summary>The guest's only address besides loopback.</summary>
+    public string? NodeAddress { get; init; }
+
     public static string Read(Session session) =>
         RawText.Encoding.GetString(session.Value<byte[]>(File.ReadAllText(Options.SqlFile("pooler-facts"))));
 
     /// <summary>Also reads the TLS files that the settings name.</summary>
-    public static PoolerFacts Parse(string json)
+    public static PoolerFacts Parse(string json, string? nodeAddress)
     {
         PoolerFacts facts = JsonSerializer.Deserialize(json, PoolerJson.Default.PoolerFacts)!;
-        return facts with { Certificate = Read("ssl_cert_file"), Key = Read("ssl_key_file") };
+        return facts with { Certificate = Read("ssl_cert_file"), Key = Read("ssl_key_file"), NodeAddress = nodeAddress };
 
         string Read(string setting) =>
             facts.Settings["ssl"] == "on"
@@ -34,6 +40,9 @@ internal sealed record PoolerFacts(PoolerRole[] Roles, HostRule[] Rules, Diction
 
 /// <summary>A role, and its hashed password unless it has none or that has expired.</summary>
 internal sealed record PoolerRole(string Name, string? Secret);
+
+/// <summary>A database, and the roles that may connect to it.</summary>
+internal sealed record RestrictedDatabase(string Name, string[] Users);
 
 /// <summary>A line of pg_hba.conf.</summary>
 /// <param name="Line">Its number.</param>

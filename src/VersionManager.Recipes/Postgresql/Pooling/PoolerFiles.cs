@@ -19,10 +19,11 @@ internal static partial class PoolerFiles
         Key = $"{Folder}/server.key";
 
     public static readonly Rule PoolerWithoutPreparedStatements = Rule.Warning(
-        "PgBouncer before 1.21 cannot pool prepared statements, which JDBC and psycopg 3 use from a query's fifth run.",
+        "PgBouncer before 1.22 cannot pool prepared statements, which JDBC and psycopg 3 use from a query's fifth run.",
         "Set their prepareThreshold=0 or prepare_threshold=None, or set POOLER_PROGRAM to a newer PgBouncer."
     );
 
+    // 1.21 has this setting too, but does not notice that DISCARD ALL has removed the statements.
     private const string PreparedStatements = "max_prepared_statements = 200";
 
     /// <summary>Runs in the pooler's guest. Returns when the active version has written its files.</summary>
@@ -52,6 +53,7 @@ internal static partial class PoolerFiles
     public static string Settings(int port, string version) =>
         $"""
             [pgbouncer]
+            ; For a version with the recipe of 0.4.0. Later ones state their server's addresses.
             listen_addr = *
             listen_port = {port}
             listen_backlog = 4096
@@ -62,7 +64,7 @@ internal static partial class PoolerFiles
             pool_mode = transaction
             max_client_conn = 10000
             {(
-                Version.TryParse(Number().Match(version).Value, out Version? number) && number >= new Version(1, 21)
+                Version.TryParse(Number().Match(version).Value, out Version? number) && number >= new Version(1, 22)
                     ? PreparedStatements
                     : ""
             )}

@@ -25,6 +25,9 @@ internal sealed class PoolerSync(Options options)
     private readonly HashSet<string> _written = [];
     private bool _needsReload;
 
+    // Null until the running PgBouncer has confirmed it.
+    private string? _listenAddress;
+
     // A restart that failed has left the poolers paused, and no hook follows.
     private bool _needsResume = true;
     private bool _needsOthersResumed = File.Exists(Pooler.PausedFile(options));
@@ -59,7 +62,7 @@ internal sealed class PoolerSync(Options options)
     private void Update()
     {
         _session ??= Server.OpenAny(options, Options.Sockets);
-        var facts = PoolerFacts.Parse(PoolerFacts.Read(_session));
+        var facts = PoolerFacts.Parse(PoolerFacts.Read(_session), options.Hook["VM_ADDRESS"]);
         // The session would keep a client from dropping, renaming or copying its database. Those commands wait for five seconds.
         if (_session.Value<bool>(IsDatabaseWanted))
             Disconnect(isActive: true);
@@ -80,7 +83,22 @@ internal sealed class PoolerSync(Options options)
         if (commands.Length > 0)
             PoolerConsole.Own(options)?.Send(options.Hook, commands);
         _needsReload = _needsResume = false;
+        if (_listenAddress != access.ListenAddress && PoolerConsole.Own(options) is { } pooler)
+            CheckAddress(pooler, access.ListenAddress);
         Report([.. access.Findings()]);
+    }
+
+    // PgBouncer reads its addresses only at its start. The daemon starts it again.
+    private void CheckAddress(PoolerConsole pooler, string address)
+    {
+        if (pooler.Show("CONFIG").Exists(row => row["key"] == "listen_addr" && row["value"] == address))
+        {
+            _listenAddress = address;
+            return;
+        }
+        options.Hook.Print($"PgBouncer restarts, to listen at {address} like the server.");
+        using RunningTool shutdown = pooler.Psql.With("-c", "SHUTDOWN").Start();
+        shutdown.WaitFor(TimeSpan.FromSeconds(5));
     }
 
     private void Write(string path, string text, bool reloads = true)
@@ -105,8 +123,10 @@ internal sealed class PoolerSync(Options options)
         _session?.Dispose();
         _session = null;
         // After a switch, the resume hook decides when clients continue.
-        if (!isActive)
-            _needsResume &= !File.Exists(PoolerFiles.Configuration);
+        if (isActive)
+            return;
+        _needsResume &= !File.Exists(PoolerFiles.Configuration);
+        _listenAddress = null;
     }
 
     private void Report(Finding[] findings)
