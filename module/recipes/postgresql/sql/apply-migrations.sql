@@ -45,3 +45,17 @@ BEGIN
         EXECUTE command;
     END LOOP;
 END $$;
+
+-- For a relation with the default privileges, which it keeps.
+CREATE PROCEDURE vmproxy_cutover.revoke_column_privileges(relation regclass) LANGUAGE plpgsql AS $$
+DECLARE
+    command text;
+BEGIN
+    FOR command IN
+        SELECT DISTINCT format('REVOKE ALL (%I) ON %s FROM %s CASCADE', attname, relation,
+            CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END)
+        FROM pg_attribute, aclexplode(attacl) WHERE attrelid = relation AND NOT attisdropped
+    LOOP
+        EXECUTE command;
+    END LOOP;
+END $$;

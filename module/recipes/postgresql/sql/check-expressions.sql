@@ -1,5 +1,5 @@
 -- Prints ExpressionFacts as a line of JSON, about the expressions that a server evaluates when it loads or replicates a row.
--- It has no search path then, and since 17 none while it builds an index. Neither has this session.
+-- It has no search path then, and since 17 none while it builds an index. Neither has this session. Needs as-owner.sql.
 SET check_function_bodies = on;
 
 CREATE TEMPORARY TABLE expressions AS
@@ -38,32 +38,14 @@ CREATE FUNCTION pg_temp.names(body text) RETURNS TABLE (kind text, qualifier tex
         '(?:\m(from|join)\s+|(::)\s*)?(?:"?(\w+)"?\.)?"?(\w+)"?\s*(\(?)', 'g') m
 $f$;
 
--- Returns the error if a name is not found, or else what the query returns. Other errors come from the made-up row.
-CREATE FUNCTION pg_temp.try(query text) RETURNS text LANGUAGE plpgsql STRICT AS $$
-DECLARE
-    result text;
-BEGIN
-    EXECUTE query INTO result;
-    RETURN nullif(result, '');
-EXCEPTION
-    WHEN undefined_function OR undefined_table OR undefined_object THEN RETURN sqlerrm;
-    WHEN OTHERS OR assert_failure THEN RETURN NULL;
-END $$;
-
--- Users' functions must not run as the superuser. Unlike SET ROLE, a function of the table's owner cannot be left.
-SELECT format('CREATE FUNCTION pg_temp.try_as_%s(query text) RETURNS text LANGUAGE sql SECURITY DEFINER AS %L', relowner,
-        'SELECT pg_temp.try(query)'),
-    format('ALTER FUNCTION pg_temp.try_as_%s OWNER TO %s', relowner, relowner::regrole)
-FROM (SELECT DISTINCT relowner FROM pg_class JOIN expressions ON relation = oid) owners \gexec
-GRANT EXECUTE ON FUNCTION pg_temp.try TO PUBLIC;
-
-CREATE FUNCTION pg_temp.try_on(relation oid, query text) RETURNS text LANGUAGE sql STRICT SET lock_timeout = '1s' AS $$
-    SELECT pg_temp.try(format('SELECT pg_temp.try_as_%s(%L)', relowner, query)) FROM pg_class WHERE oid = relation
-$$;
+SELECT ARRAY(SELECT relowner FROM pg_class JOIN expressions ON relation = oid
+    UNION SELECT proowner FROM pg_proc WHERE oid >= 16384 AND EXISTS (SELECT FROM expressions WHERE 16384 <= ANY (roots))
+) AS owners \gset
+CALL pg_temp.prepare_roles(:'owners');
 
 BEGIN READ ONLY;
 WITH RECURSIVE functions AS MATERIALIZED (
-    SELECT f.oid, lower(proname) AS name, prosrc, lanname, lanvalidator, lanname NOT IN ('c', 'internal') AS has_body,
+    SELECT f.oid, lower(proname) AS name, proowner, prosrc, lanname, lanvalidator, lanname NOT IN ('c', 'internal') AS has_body,
         EXISTS (SELECT FROM unnest(proconfig) entry WHERE starts_with(entry, 'search_path=')) AS has_path,
         EXISTS (SELECT FROM pg_depend WHERE (classid, objid, deptype) = ('pg_proc'::regclass, f.oid, 'e')) AS is_extension
     FROM pg_proc f JOIN pg_language l ON l.oid = prolang WHERE f.oid >= 16384
@@ -78,7 +60,9 @@ WITH RECURSIVE functions AS MATERIALIZED (
     WHERE has_body AND NOT has_path
 ), bodies AS MATERIALIZED (
     SELECT oid, has_path, CASE WHEN NOT has_path THEN coalesce(
-        CASE WHEN lanname IN ('sql', 'plpgsql') THEN pg_temp.try(format('SELECT %s(%s)', lanvalidator::regproc, oid)) END,
+        -- Parsing a literal can run the check of a domain.
+        CASE WHEN lanname IN ('sql', 'plpgsql') THEN
+            pg_temp.try_as(proowner, format('SELECT %s(%s)', lanvalidator::regproc, oid)) END,
         (SELECT min(format('%s %s has no schema', kind, n.name)) FROM pg_temp.names(prosrc) n
         WHERE NOT is_extension AND qualifier IS NULL AND n.name NOT IN (SELECT word FROM pg_get_keywords()) AND CASE kind
             WHEN 'function' THEN (SELECT bool_and(pronamespace <> 11) FROM pg_proc WHERE proname = n.name::name)

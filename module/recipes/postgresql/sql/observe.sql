@@ -1,4 +1,5 @@
--- Prints "TRAIT|BYTES|NAME" for each object of this database that has a trait of CopyFacts.cs. Needs tables.sql.
+-- Prints "TRAIT|BYTES|NAME" for each object of this database that has a trait of CopyFacts.cs. Needs tables.sql and
+-- as-owner.sql.
 \getenv defaults TARGET_EXTENSIONS
 
 -- The columns that hold data, with the type beneath an array or a domain.
@@ -44,8 +45,17 @@ SELECT trait, bytes, translate(format('%s in database %I', name, current_databas
 ) found (trait, bytes, name);
 
 -- The type oid also serves for large objects and plain numbers, so the values decide.
-SELECT format($$SELECT 'CatalogOid', 0, %L FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (id)
+SELECT ARRAY(SELECT relowner FROM pg_temp.foreign_code() JOIN pg_class ON oid = relation WHERE is_planned) AS owners \gset
+CALL pg_temp.prepare_roles(:'owners');
+BEGIN READ ONLY;
+SELECT format($$SELECT 'CatalogOid', 0, %L WHERE 'true' = $$,
+        translate(format('%s in database %I', name, current_database()), E'\r\n', '  '))
+    || CASE WHEN relowner = ANY (:'owners'::oid[]) THEN format('pg_temp.try_as(%s, %L)', relowner, query)
+        ELSE '(' || query || ')' END
+FROM stored_columns JOIN pg_class c ON c.oid = relation, format($$SELECT 'true'::text
+    FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (id)
     WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = id)
         AND id IN (SELECT oid FROM pg_class UNION SELECT oid FROM pg_type UNION SELECT oid FROM pg_roles) LIMIT 1$$,
-    translate(format('%s in database %I', name, current_database()), E'\r\n', '  '), attname, relation)
-FROM stored_columns JOIN pg_class c ON c.oid = relation WHERE atttypid = 'oid'::regtype AND relispopulated \gexec
+    attname, relation) query
+WHERE atttypid = 'oid'::regtype AND relispopulated \gexec
+ROLLBACK;

@@ -26,6 +26,29 @@ BEGIN
     END LOOP;
 END $$;
 
+-- Runs a command with the rights that the worker has for a table. The caller rolls it back.
+CREATE PROCEDURE vmproxy_cutover.replay_command(relation regclass, command text) LANGUAGE plpgsql AS $$
+DECLARE
+    owner regrole := (SELECT relowner FROM pg_class WHERE oid = relation);
+    runner text := format('pg_temp.run_as_%s', owner::oid);
+BEGIN
+    IF owner IS NULL OR NOT EXISTS (
+        SELECT FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid
+        WHERE subname = 'vmproxy_cutover' AND datname = current_database() AND to_jsonb(s) ->> 'subrunasowner' = 'false'
+    ) THEN
+        EXECUTE command;
+        RETURN;
+    END IF;
+    IF to_regproc(runner) IS NULL THEN
+        EXECUTE format('CREATE FUNCTION %s(text) RETURNS void LANGUAGE plpgsql SECURITY DEFINER AS %L', runner,
+            'BEGIN EXECUTE $1; END');
+        EXECUTE format('ALTER FUNCTION %s OWNER TO %s', runner, owner);
+    END IF;
+    EXECUTE format('SELECT %s($1)', runner) USING command;
+    -- The owner's code may have changed it.
+    SET LOCAL search_path = pg_catalog, pg_temp;
+END $$;
+
 -- Applies messages of pgoutput, each after its length, and rolls them back. Returns the first error with its table, or else only
 -- the first table. A migration that this server rejects is permanent, unlike a conflict that an operator can resolve.
 CREATE FUNCTION vmproxy_cutover.replay(stream bytea, OUT object text, OUT error text, OUT is_permanent boolean)
@@ -99,7 +122,7 @@ BEGIN
                 EXECUTE format('SELECT ''the migration of '' || %s', new[1]) INTO object;
             END IF;
             first := coalesce(first, object);
-            EXECUTE command;
+            CALL vmproxy_cutover.replay_command(to_regclass(described ->> 'name'), command);
         END IF;
     END LOOP;
     RAISE query_canceled;

@@ -13,8 +13,11 @@ RESET synchronous_commit;
 
 \getenv connection SOURCE_CONNECTION
 SELECT CASE WHEN :SERVER_VERSION_NUM >= 150000 THEN ', streaming = false, disable_on_error = ' || :'stops_on_error' ELSE '' END
-    -- A table's owner may lack privileges on it, or be subject to row security.
-    || CASE WHEN :SERVER_VERSION_NUM >= 160000 THEN ', run_as_owner' ELSE '' END AS version_options \gset
+    -- This option means the subscription's owner. A table's owner can lose privileges later, so it applies changes only if that
+    -- keeps its code from a superuser. The check names the roles where it cannot.
+    || CASE WHEN :SERVER_VERSION_NUM >= 160000
+        AND NOT (vmproxy_cutover.owners_can_apply() AND EXISTS (SELECT FROM vmproxy_cutover.foreign_code()))
+    THEN ', run_as_owner' ELSE '' END AS version_options \gset
 
 BEGIN;
 -- The worker parses values with the settings of its owner, which override those of the database. The role has no password.

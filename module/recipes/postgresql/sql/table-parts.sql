@@ -121,7 +121,8 @@ BEGIN
     SELECT 5003, 'primary key', NULL, format('UPDATE pg_class SET relname = relname WHERE oid = %L::regclass', id)
     FROM constraints WHERE contype = 'p'
     UNION ALL
-    SELECT 5003, 'validation of ' || quote_ident(conname), NULL, format('ALTER TABLE %s VALIDATE CONSTRAINT %I', id, conname)
+    SELECT 5003, 'validation of ' || quote_ident(conname), 'valid',
+        CASE WHEN vmproxy_cutover.is_trusted(conbin::text) THEN format('ALTER TABLE %s VALIDATE CONSTRAINT %I', id, conname) END
     FROM constraints WHERE contype IN ('c', 'f') AND convalidated
     UNION ALL
     -- A sequence follows the table that owns it.
@@ -133,7 +134,8 @@ BEGIN
     FROM sequence WHERE deptype = 'a'
     UNION ALL
     SELECT 7000, 'privileges', NULL, CASE
-        WHEN relacl IS NULL AND NOT EXISTS (SELECT FROM privileges WHERE attname IS NOT NULL) THEN ''
+        WHEN relacl IS NULL AND NOT EXISTS (SELECT FROM privileges WHERE attname IS NOT NULL) THEN
+            format('CALL vmproxy_cutover.revoke_column_privileges(%L)', id)
         WHEN NOT EXISTS (SELECT FROM privileges WHERE grantor <> relowner) THEN
             format('CALL vmproxy_cutover.set_privileges(%L, %L)', id, ARRAY(
                 SELECT format('GRANT %s %s ON %s TO %s %s', privilege_type, '(' || quote_ident(attname) || ')', id,

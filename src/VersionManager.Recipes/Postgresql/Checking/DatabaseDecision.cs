@@ -74,8 +74,16 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "(validate or drop it)"
     );
 
+    public static readonly Rule CodeRunsAsSuperuser = Rule.Warning(
+        "functions of the roles {roles} in checks, indexes or generated columns run as a superuser in {steps}",
+        "(review them first, or drop what calls them)"
+    );
+
     private readonly int _major = facts.Target.Major;
     private readonly long _unstreamed = database.Unstreamed.Sum(table => table.Bytes);
+
+    /// <summary>False if a trial restore could run another role's code before the operator has seen the warning.</summary>
+    public bool AllowsTrial => database.ForeignCode?.Exists(code => code.IsInDefinition) != true;
 
     /// <summary>Objects with the same finding share a line, because the number of warnings is limited.</summary>
     public IEnumerable<Finding> Findings() =>
@@ -111,6 +119,7 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             .. database.SystemUserColumns.SelectMany(column =>
                 (column.HasDependents ? SystemUserColumnInUse : SystemUserColumn).When(facts.Crosses(16), column.Table)
             ),
+            .. CheckForeignCode(database.ForeignCode ?? []),
             .. ReservedSchema.When(database.HasReservedSchema),
             .. Lexemes(StoredLexemes, database.StoredLexemes),
             .. Lexemes(GeneratedLexemes, database.GeneratedLexemes),
@@ -119,6 +128,29 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
             ),
         ];
 
+    // Only since 16 can a subscription apply a change as the table's owner.
+    private Finding[] CheckForeignCode(List<ForeignCode> code)
+    {
+        bool AppliesAsSuperuser(int major) => major < 16 || !database.OwnersCanApply;
+        bool copies = facts.Method != CopyMethod.Followed;
+        (string Step, Predicate<ForeignCode> Runs)[] steps =
+        [
+            ("the restore", each => facts.Method == CopyMethod.Logical || (copies && each.IsInDefinition)),
+            ("the pause's copy", each => each.IsUnstreamed),
+            ("the comparison", each => each.IsPlanned),
+            ("replication", _ => copies && AppliesAsSuperuser(_major)),
+            ("reverse replication", _ => facts.SourceWillFollow && AppliesAsSuperuser(facts.Source.Major)),
+        ];
+        string[] roles = [.. from each in code where steps.Any(step => step.Runs(each)) select each.Author];
+        return CodeRunsAsSuperuser.When(
+            roles.Length > 0,
+            roles.Distinct().Order(StringComparer.Ordinal),
+            from step in steps
+            where code.Exists(step.Runs)
+            select step.Step
+        );
+    }
+
     private Finding[] Lexemes(Rule rule, List<string> columns) =>
         rule.When(columns.Count > 0 && _major != facts.Source.Major, _major, columns);
 
@@ -126,6 +158,8 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
     {
         if (string.Join(", ", database.Unstreamed.Select(table => table.Name)) is [_, ..] tables)
             yield return $"the pause copies {CopyMeter.Size(_unstreamed)} of {tables}";
+        if (!AllowsTrial && facts.Method != CopyMethod.Followed)
+            yield return "only the copy will show whether the target accepts the definitions";
         if (database.LargeObjectBytes is long objects)
             yield return $"the pause scans {CopyMeter.Size(objects)} of large objects";
         if (database.ViewBytes is long views)

@@ -88,7 +88,7 @@ internal sealed record CopyFacts(int SourceVersion, int TargetVersion, bool IsFo
         return
         [
             .. RawText
-                .Decode(psql.Scripts("tables", "observe").Run())
+                .Decode(psql.Scripts("tables", "as-owner", "observe").Run())
                 .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                 .Select(line => line.Split('|', 3))
                 .Select(parts => new ObservedObject(

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using VersionManager.Recipes.Hooks;
@@ -20,6 +21,7 @@ internal sealed class Check(ServerPair servers)
     private readonly Cutover _cutover = servers.Cutover;
     private readonly Replication _replication = new(servers);
     private readonly List<Finding> _findings = [];
+    private readonly ConcurrentBag<string> _untried = [];
 
     // The copy of Switch-AppVersion -CopyOnly, which has taken its disk space already.
     private readonly CopyPlan? _finished = servers.Hook["VM_CUTOVER_ID"] is null ? null : CopyPlan.Load(servers);
@@ -35,7 +37,7 @@ internal sealed class Check(ServerPair servers)
         if (Summarize(Severity.Refusal) is { Length: > 0 } problems)
             throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {problems}.");
         if (_finished is null && method is CopyMethod.Logical or CopyMethod.Physical)
-            new Trial(servers, isLogical: method == CopyMethod.Logical).Run();
+            new Trial(servers, isLogical: method == CopyMethod.Logical).Run(except: _untried);
         _hook.Print($"{Summarize(Severity.Note)}.");
     }
 
@@ -100,10 +102,13 @@ internal sealed class Check(ServerPair servers)
         CopyMethod method = ChooseMethod();
         var decision = new CopyDecision(_replication.Facts, method);
         _findings.AddRange(decision.Findings());
+        bool willFollow = false;
         if (_cutover.IsForward && !_cutover.IsShadow)
-            _findings.Add(
-                MethodDecision.WayBack(_cutover.From, new ReverseReplication(servers).Obstacle(), decision.ReverseObstacle())
-            );
+        {
+            (string? obstacle, string? bug) = (new ReverseReplication(servers).Obstacle(), decision.ReverseObstacle());
+            _findings.Add(MethodDecision.WayBack(_cutover.From, obstacle, bug));
+            willFollow = (obstacle ?? bug) is null;
+        }
         Tablespaces? tablespaces = _finished is null ? new(servers, method) : null;
         var facts = new PrimaryFacts(
             servers.Request,
@@ -113,6 +118,7 @@ internal sealed class Check(ServerPair servers)
         )
         {
             IsFinished = _finished is not null,
+            SourceWillFollow = willFollow,
             FreeBytes = servers.FreeBytes(target),
             BytesElsewhere = tablespaces?.BytesElsewhere ?? 0,
             PauseCopyBytes = _replication.Facts.PauseCopyBytes,
@@ -166,13 +172,16 @@ internal sealed class Check(ServerPair servers)
             .Set("limit_mb", servers.Options.PauseCopyMegabytes)
             .Set("schema", "pg_temp")
             .Set("avoided", CopyDecision.Literal(decision.Avoided()))
-            .Scripts("tables", "check-database", "check-expressions");
+            .Scripts("tables", "as-owner", "check-database", "check-expressions");
         string[] lines = RawText.Decode(psql.Run()).Split('\n');
-        return new DatabaseDecision(
+        var judged = new DatabaseDecision(
             facts,
             JsonSerializer.Deserialize(lines[0], CatalogJson.Default.DatabaseFacts)!,
             JsonSerializer.Deserialize(lines[1], CatalogJson.Default.ExpressionFacts)!
-        ).Findings();
+        );
+        if (!judged.AllowsTrial)
+            _untried.Add(database.Name);
+        return judged.Findings();
     }
 
     private string Summarize(Severity severity) => string.Join("; ", _findings.Texts(severity)).ReplaceLineEndings(" ");

@@ -17,7 +17,8 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
     private readonly Hook _hook = servers.Hook;
     private readonly Server _target = servers.Target;
 
-    public void Run()
+    /// <param name="except">The names of databases to leave out.</param>
+    public void Run(IEnumerable<string> except)
     {
         const string IsBusy = """
             SELECT EXISTS (SELECT FROM pg_database WHERE datname ~ '^vmproxy_cutover_(new|old)_')
@@ -33,7 +34,7 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
         try
         {
             TryRoles();
-            servers.Source.Databases().ForEach(Try);
+            servers.Source.Databases().FindAll(database => !except.Contains(database.Name)).ForEach(Try);
             _hook.Activity = null;
         }
         finally
