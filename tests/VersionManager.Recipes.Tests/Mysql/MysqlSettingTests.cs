@@ -40,6 +40,22 @@ public sealed class MysqlSettingTests
     }
 
     [Theory]
+    [InlineData("bind_address=127.0.0.1", "bind_address=*", false, true, "AccessWidens")]
+    [InlineData("bind_address=127.0.0.1", "bind_address=*", true, true, "SettingChanges")]
+    [InlineData("bind_address=127.0.0.1", "bind_address=*", false, false, "SettingChanges")]
+    [InlineData("bind_address=0.0.0.0", "bind_address=*", false, true, "SettingChanges")]
+    [InlineData("require_secure_transport=ON", "require_secure_transport=OFF", false, true, "AccessWidens")]
+    [InlineData("local_infile=OFF", "local_infile=ON", false, true, "AccessWidens")]
+    [InlineData("secure_file_priv=/files", "secure_file_priv=", false, true, "AccessWidens")]
+    public void Restriction_ThatAReleaseLoses_IsRefused(string before, string after, bool isStated, bool isForward, string ids)
+    {
+        Variables source = Start(Upgrade.Source, before) with { Stated = Set(Upgrade.Source.Stated, before) };
+        Variables target = Start(Upgrade.Target, after) with { Stated = Set(Upgrade.Target.Stated, isStated ? after : "") };
+
+        Assert.Equal(ids, new SettingFacts(source, target, isForward).Check([]).Ids());
+    }
+
+    [Theory]
     [InlineData(1, " from '151' to '9'")]
     [InlineData(80, "")]
     public void Defaults_ShowShortValues(int digits, string change)

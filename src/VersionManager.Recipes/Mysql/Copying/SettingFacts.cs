@@ -16,6 +16,10 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         "The option files differ in {name}.",
         "It stays as it is until {target} restarts."
     );
+    public static readonly Rule AccessWidens = Rule.Refusal(
+        "The release lacks an option that restricts access, which changes {change}.",
+        "State it in the my.cnf of version {target}, with either value."
+    );
     public static readonly Rule SettingChanges = Rule.Warning("The setting changes: {change}.");
     public static readonly Rule DefaultsChange = Rule.Warning("Defaults change: {changes}.");
 
@@ -48,10 +52,21 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         }
         string[] different = [.. Source.Now.Keys.Where(Differs).Except(Carried())];
         foreach (string name in different.Intersect(stated))
-            yield return SettingChanges.Of(Describe(name));
+            yield return Widens(name) ? AccessWidens.Of(Describe(name), Target.Version) : SettingChanges.Of(Describe(name));
         foreach (string[] names in different.Except(stated).Chunk(5))
             yield return DefaultsChange.Of(names.Select(Describe));
     }
+
+    private bool Widens(string name) =>
+        IsForward
+        && !Target.Stated.ContainsKey(name)
+        && (name, Source.Now[name]) switch
+        {
+            ("bind_address", var address) => address is not ("" or "*" or "::" or "0.0.0.0"),
+            ("require_secure_transport" or "skip_show_database", "ON") or ("local_infile", "OFF") => true,
+            ("secure_file_priv" or "ssl_crl" or "ssl_crlpath", _) => Target.Now[name] == "",
+            _ => false,
+        };
 
     private string Describe(string name) =>
         Source.Now[name].Length + Target.Now[name].Length > 80
