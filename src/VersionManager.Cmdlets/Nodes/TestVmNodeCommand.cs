@@ -1,6 +1,8 @@
 using System.Management.Automation;
+using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Install;
+using VersionManager.Fleet.Recipes;
 
 namespace VersionManager.Cmdlets;
 
@@ -50,6 +52,9 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
             {
                 NodeFacts facts = await NodeFacts.ProbeAsync(target.Connection, cancellation).ConfigureAwait(false);
                 NodeCheck daemon = await DaemonAsync(target, cancellation).ConfigureAwait(false);
+                List<string> poolers = daemon.Passed
+                    ? await FindUnsafePoolersAsync(target, cancellation).ConfigureAwait(false)
+                    : [];
                 List<NodeCheck> checks =
                 [
                     .. NodePreflight.Check(target.Name, facts, _programs!),
@@ -57,7 +62,9 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                     .. Address(target),
                     .. Trust(target),
                     .. daemon.Passed ? await CoordinatorCheck.RunAsync(target, cancellation).ConfigureAwait(false) : [],
-                    .. target.Warnings.Select(warning => new NodeCheck(target.Name, "Warning", false, false, warning)),
+                    .. target
+                        .Warnings.Concat(poolers)
+                        .Select(warning => new NodeCheck(target.Name, "Warning", false, false, text)),
                 ];
                 if (Quiet)
                     output.Write(checks.TrueForAll(c => c.Passed || !c.Required));
@@ -65,6 +72,14 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                     checks.ForEach(output.Write);
             }
         );
+
+    private static async Task<List<string>> FindUnsafePoolersAsync(VmNode node, CancellationToken cancellation)
+    {
+        IReadOnlyList<AppVersionInfo> versions = await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false);
+        return await UnsafePooler
+            .FindAsync(node, versions.Select(each => (each.Application, each.Version)), cancellation)
+            .ConfigureAwait(false);
+    }
 
     private static IEnumerable<NodeCheck> Address(VmNode node)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Recipes;
 
 namespace VersionManager.Fleet.Cutovers;
 
@@ -121,7 +122,11 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
             SwitchPlan plan = await node
                 .Client.PlanSwitchAsync(draft.Application, draft.Request, work.Cancellation)
                 .ConfigureAwait(false);
-            foreach (string warning in plan.Warnings ?? [])
+            (string, Version)[] versions = plan is { IsNeeded: true, From: { } from }
+                ? [(draft.Application, from), (draft.Application, plan.To)]
+                : [];
+            List<string> poolers = await UnsafePooler.FindAsync(node, versions, work.Cancellation).ConfigureAwait(false);
+            foreach (string warning in poolers.Concat(plan.Warnings ?? []))
                 work.Output.WriteWarning($"{node.Name}: {warning}");
             return draft with { Plan = plan, Signer = options.Signer };
         }

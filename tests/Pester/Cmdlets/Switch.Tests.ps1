@@ -61,6 +61,18 @@ Describe 'Switch-AppVersion' -Tag Unit {
         (Get-Switch).maxPauseMilliseconds, (Get-Switch).acceptDataLoss | Should -Be 500, $true
     }
 
+    It 'warns of a release with the pooler of 0.4.0, as Test-VmNode does' {
+        $file = @{ path = 'recipe/sql/pooler-facts.sql'; size = 1; mode = '644' }
+        $file.sha256 = 'c709b447589cb365ec8652ba02fe51a5d0400451ce76407865a0cd99b19f8fb3'
+        $manifest = @{ application = 'web'; version = '1.0'; start = @('recipe/start.sh'); files = @($file) }
+        Set-FakeAnswer $node 'GET /v1/releases/web/1.0' (ConvertTo-Json $manifest -Depth 3)
+        $expected = '*web 1.0 has the PostgreSQL recipe of 0.4.0*'
+
+        (Invoke-InSession { Switch-AppVersion web -Node $args[0] -WhatIf } -ArgumentList $node.name).Warnings |
+            Should -BeLike $expected
+        (Test-VmNode $node.name | Where-Object Check -EQ Warning).Detail | Should -BeLike $expected
+    }
+
     It 'lists with -WhatIf who will be disconnected, and who will not' {
         $clients = @{ address = '10.0.0.7'; connections = 1; isPooled = $true },
         @{ address = '10.0.0.5'; name = 'web'; connections = 12; isPooled = $false }
