@@ -16,8 +16,8 @@
     With -Application redis, postgresql or etcd, each run is a cutover of three nodes with one fault in one phase, followed by a
     cutover without a fault. The clients' history is checked. Any 96 consecutive seeds cover every fault in every phase.
 
-    With -Handovers, each run imports, restarts or exports Debian's Redis or PostgreSQL on one node with systemd, with one fault
-    in one step. A watcher checks that no two servers have the data folder. Any 96 consecutive seeds cover every case.
+    With -Handovers, each run imports, restarts or exports one of Debian's servers on one node with systemd, with one fault in
+    one step. A watcher checks that no two servers have the data folder. Any 96 consecutive seeds cover every case.
 .EXAMPLE
     ./build.sh faults -Application postgresql -Handovers -Seed 1 -Count 50
 .EXAMPLE
@@ -58,7 +58,7 @@ param(
     [ValidateSet('irislog', 'redis', 'postgresql', 'etcd', 'mysql', 'mariadb')]
     [string] $Application = 'irislog',
 
-    # Imports, restarts and exports in place of cutovers, for redis or postgresql.
+    # Imports, restarts and exports in place of cutovers, for redis, postgresql, etcd or mariadb.
     [switch] $Handovers,
 
     # Replicated servers in place of independent ones: any topology of Start-Demo.ps1 except standbys.

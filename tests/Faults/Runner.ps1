@@ -30,7 +30,7 @@ function Invoke-FaultSuite {
         [int] $IdlePause
     )
     $isCutover = $Application -ne 'irislog'
-    if ($Handovers -and $Application -notin 'redis', 'postgresql') { throw '-Handovers needs -Application redis or postgresql.' }
+    if ($Handovers -and $Application -in 'irislog', 'mysql') { throw '-Handovers needs redis, postgresql, etcd or mariadb.' }
     $scenario = $Handovers ? $script:handoverScenario : $isCutover ? $script:cutoverScenario : $script:irisLogScenario
     if ($Topology) {
         if ($Handovers) { throw '-Topology cannot be combined with -Handovers.' }

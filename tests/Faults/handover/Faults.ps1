@@ -13,7 +13,7 @@ $script:handoverFaults = [ordered]@{
         Needs  = ' service'
         Inject = {
             param([psobject] $Fleet, [psobject] $Run)
-            Stop-MatchingProcess -Fleet $Fleet -Line '^/usr/\S*/(postgres -D|redis-server) ' -Ids '\d+\s+\d+'
+            Stop-MatchingProcess -Fleet $Fleet -Line '^/usr/\S*/(postgres -D|redis-server|mariadbd|etcd)( |$)' -Ids '\d+\s+\d+'
         }
     }
     'guest-killed'    = @{

@@ -8,7 +8,7 @@ function Start-Handover {
     if ($Kind -eq 'Restart') { $parameters.ObserveSec = $With['ObserveSec'] ?? 0 }
     if ($Kind -eq 'Import') {
         $path = Join-Path $demo.Folder (New-Guid)
-        $parameters += @{ Recipe = $demo.Application; Unit = $Fleet.Unit; Path = $path; SigningKey = $demo.SigningKey }
+        $parameters += @{ Recipe = $Fleet.Recipe; Unit = $Fleet.Unit; Path = $path; SigningKey = $demo.SigningKey }
     }
     Start-OperatorCommand -Fleet $Fleet -Arguments $Kind, $parameters -Command {
         param([string] $Kind, [hashtable] $Parameters)

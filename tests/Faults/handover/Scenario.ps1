@@ -1,4 +1,4 @@
-# The scenario of imports, restarts and exports of Debian's PostgreSQL or Redis. ../Runner.ps1 describes scenarios.
+# The scenario of imports, restarts and exports of Debian's servers. ../Runner.ps1 describes scenarios.
 
 $script:handoverScenario = @{
     Faults = $script:handoverFaults; TimeoutSeconds = 45; Verdict = 'passed'; Nodes = 1; Systemd = $true
@@ -8,13 +8,15 @@ $script:handoverScenario = @{
 
 function Start-HostService {
     param([pscustomobject] $Fleet)
-    $node, $program, $password = $Fleet.Demo.Hosts[0], $Fleet.Demo.Application, [guid]::NewGuid().ToString('N')
+    $node, $password = $Fleet.Demo.Hosts[0], [guid]::NewGuid().ToString('N')
+    $program = $Fleet.Demo.Application -replace 'mariadb', 'mysql'
     Invoke-HostScript -Node $node -Path "$PSScriptRoot/../use-disk.sh" -Variable @{ PROGRAM = $program }
-    $schema = "$PSScriptRoot/../../../scripts/cutover/postgresql/schema.sql"
+    $schema = "$PSScriptRoot/../../../scripts/cutover/$($program -eq 'mysql' ? 'mysql' : 'postgresql')/schema.sql"
     Copy-Item "$PSScriptRoot/start-service.sh", $schema "$($node.Folder)/tmp"
     $unit, $data = Invoke-VmTestbedCommand $node "sh /tmp/start-service.sh $program $password" | Select-Object -Last 2
-    $port = $program -eq 'redis' ? 6379 : 5432
+    $port = @{ redis = 6379; postgresql = 5432; mysql = 3306; etcd = 2379 }[$program]
     $Fleet | Add-Member @{
+        Recipe     = $program
         Unit       = $unit
         # As this machine sees it.
         Data       = $node.Folder + $data

@@ -4,7 +4,7 @@ import os
 from dataclasses import dataclass
 from pathlib import Path
 
-SERVERS = ("postgres", "redis-server")
+SERVERS = ("postgres", "redis-server", "mariadbd", "etcd")
 PF_FORKNOEXEC = 0x40
 
 
@@ -48,6 +48,7 @@ class Node:
         """Takes the node's folder and the data folder, both as this machine sees them."""
         self._group = f"/{folder.parent.name}/{folder.name}"
         self._data = data
+        self._database = data / "member/snap/db" if (data / "member").is_dir() else None
         self._is_member: dict[str, bool] = {}
 
     def pids(self) -> list[int]:
@@ -58,8 +59,14 @@ class Node:
         return [int(name) for name, is_member in self._is_member.items() if is_member]
 
     def has_data(self, pid: int) -> bool:
-        """Both servers work in their data folder for as long as they live. A guest may have it at another path."""
+        """etcd keeps its database open, and the others work in their data folder. A guest may have it at another path."""
         try:
+            if self._database:
+                return read(pid, "comm") == "etcd\n" and any(
+                    os.path.samestat(file.stat(), self._database.stat())
+                    for file in Path(f"/proc/{pid}/fd").iterdir()
+                    if file.exists()
+                )
             return os.path.samestat(os.stat(f"/proc/{pid}/cwd"), os.stat(self._data))
         except OSError:
             return False

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Runs on a testbed node: starts Debian's PostgreSQL or Redis for other hosts' clients, and prints its unit and its data folder.
+# Runs on a testbed node: starts one of Debian's servers for other hosts' clients, and prints its unit and its data folder.
 # Needs ../use-disk.sh first.
-# usage: start-service.sh postgresql|redis PASSWORD
+# usage: start-service.sh postgresql|redis|mysql|etcd PASSWORD
 set -eu
 program=$1 password=$2
 [ -d /run/testbed/units ] || { echo "This runs only on a testbed node with systemd." >&2; exit 1; }
@@ -12,6 +12,18 @@ if [ "$program" = redis ]; then
     unit=redis-server data=$disk
     printf '%s\n' 'bind * -::*' "requirepass $password" 'appendonly yes' 'appendfsync always' >>/etc/redis/redis.conf
     systemctl enable --quiet --now $unit
+elif [ "$program" = mysql ]; then
+    unit=mariadb data=$disk
+    printf '%s\n' '[mariadbd]' 'bind-address = *' skip-name-resolve >/etc/mysql/mariadb.conf.d/70-faults.cnf
+    mariadb-install-db --user=mysql --skip-test-db >/dev/null
+    systemctl enable --quiet --now $unit
+    { echo "CREATE USER shop IDENTIFIED BY '$password';" && cat /tmp/schema.sql; } | mariadb
+elif [ "$program" = etcd ]; then
+    unit=etcd data=$disk/default
+    printf 'ETCD_%s_CLIENT_URLS=http://0.0.0.0:2379\n' LISTEN ADVERTISE >>/etc/default/etcd
+    systemctl enable --quiet --now $unit
+    # The clients' locks use this lease.
+    curl --silent --fail --noproxy '*' --data '{"ID": 125534, "TTL": 86400}' 127.0.0.1:2379/v3/lease/grant >/dev/null
 else
     major=$(find /usr/lib/postgresql -path '*/bin/postgres' | cut -d / -f 5 | sort -n | tail -n 1)
     unit=postgresql@$major-main data=$disk/$major/main
