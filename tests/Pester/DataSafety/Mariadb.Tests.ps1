@@ -38,6 +38,10 @@ systemctl start mariadb
                 kind enum('a') DEFAULT 'a') CHARSET binary",
             'CREATE SCHEMA app; CREATE TABLE app.t (n int PRIMARY KEY); SET GLOBAL max_connections = 222',
             "GRANT ALL ON app.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
+        . "$PSScriptRoot/Access.ps1"
+        $access = New-AccessTest $machine mysql 3306 /run/mysqld/mysqld.sock
+        # In a guest, the host's own clients of its network address appear as 169.254.77.1.
+        $forwarded = 'address by_address right: denied'
         $schemas = Invoke-Sql $root 'SHOW DATABASES'
         $settings = "SELECT CONCAT_WS(' ', @@collation_server, @@max_connections, @@log_bin + 0)"
         $demo = [pscustomobject]@{ Application = 'mysql'; Folder = "$TestDrive"; Client = $null; TimeoutSeconds = 120 }
@@ -81,6 +85,26 @@ systemctl start mariadb
         Remove-VmTestbed -Name "mariadb-$PID"
     }
 
+    It 'runs none of the programs that its user owns as root' {
+        $null = Invoke-Host $machine @'
+mkdir -p /var/lib/own/bin /etc/systemd/system/mariadb.service.d; cd /var/lib/own/bin
+cp /usr/sbin/mariadbd .
+for name in mariadb my_print_defaults; do
+    printf '#!/bin/sh\nid -un >>/var/lib/own/users\nexec /usr/bin/%s "$@"\n' $name | install /dev/stdin $name
+done
+chown -R mysql /var/lib/own
+printf '[Service]\nExecStart=\nExecStart=/var/lib/own/bin/mariadbd\n' >/etc/systemd/system/mariadb.service.d/own.conf
+systemctl daemon-reload; systemctl restart mariadb
+'@
+        try { Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on 6>$null }
+        finally {
+            $null = Invoke-Host $machine 'rm -r /etc/systemd/system/mariadb.service.d; systemctl daemon-reload
+                systemctl restart mariadb; mariadb -e "SET GLOBAL max_connections = 222"'
+        }
+
+        Invoke-Host $machine 'sort -u /var/lib/own/users' | Should -Be mysql
+    }
+
     It 'is imported by its alias, and its clients log in at the socket as before' {
         $endpoint = @{ address = $machine.Address; port = 3306; store = 'n1'; options = @{ password = 'secret' } }
         Start-Workload $demo $endpoint -IdleMilliseconds 400
@@ -93,6 +117,14 @@ systemctl start mariadb
         "$warnings" | Should -BeLike '*BinaryLogStarts*'
         Invoke-Sql $web 'INSERT app.t VALUES (1); CREATE FUNCTION app.f () RETURNS int RETURN 1', $settings |
             Should -Be 'utf8mb4_general_ci 222 1'
+        Assert-Access $access -Except $forwarded
+    }
+
+    It "is not exported while its guest has linked the recipe's login to another application's" {
+        $null = Invoke-Host $machine 'install -d -o mysql /var/lib/other; cd /var/lib/mysql/.vmproxy; mv login /var/lib/other
+            setpriv --reuid mysql ln -s /var/lib/other/login login'
+        try { { Export-AppVersion db -WhatIf @on } | Should -Throw '*login is a symbolic link*UntrustedLink*' }
+        finally { $null = Invoke-Host $machine 'mv /var/lib/other/login /var/lib/mysql/.vmproxy' }
     }
 
     It "keeps running through the package's scripts, which start no second server" {
@@ -132,6 +164,7 @@ systemctl start mariadb
         "$messages" | Should -BeLike '*At the end, commits wait briefly*'
         "$messages" | Should -Not -BeLike '*CopyIsLogical*'
         Get-Server | Should -Be (@('11.8') + ($before | Select-Object -Skip 1))
+        Assert-Access $access -Except $forwarded
     }
 
     It 'is not exported while the host has the older package' {
@@ -146,6 +179,7 @@ systemctl start mariadb
 
         "$messages" | Should -BeLike '*catches up by replication*'
         Get-Server | Should -Be $before
+        Assert-Access $access -Except $forwarded
     }
 
     It "is rolled back with a full copy into the package's own data directory" {
@@ -184,6 +218,8 @@ systemctl start mariadb
         # As Debian 13's file does.
         $null = Invoke-Host $machine "sed -i '/^character-set-server\|^collation-server/d' /etc/mysql/*.conf.d/50-server.cnf"
         $null = Invoke-Sql $root 'INSERT app.t VALUES (3)'
+        # As in the imported version's folder, where the package has made it.
+        $null = Invoke-Host $machine 'install -m 644 /dev/null "$(echo /var/lib/disk/vmproxy-state/db/3.0/*/)debian-10.11.flag"'
 
         $warnings = Invoke-Stage export { $null = Export-AppVersion db @on -WarningVariable said 6>$null; $said }
 
@@ -194,6 +230,7 @@ systemctl start mariadb
         Invoke-Sql $root "SHOW DATABASES; SELECT user FROM mysql.user WHERE user = 'vmproxy'" | Should -Be $schemas
         Invoke-Host $machine 'cd /var/lib; ls mysql/debian-*.flag mysql.1.0/app/t.ibd' |
             Should -Be 'mysql.1.0/app/t.ibd', 'mysql/debian-10.11.flag'
+        Assert-Access $access
     }
 
     It 'has kept every acknowledged write' {

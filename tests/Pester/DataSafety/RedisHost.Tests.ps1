@@ -5,6 +5,7 @@ BeforeAll {
     Import-Module "$PSScriptRoot/../../../scripts/cutover/VersionManager.Cutover.psm1"
     Import-TestedModule
     . "$PSScriptRoot/RedisHost.ps1"
+    . "$PSScriptRoot/Access.ps1"
 }
 
 Describe 'Redis on a host' -Tag DataSafety {
@@ -14,7 +15,9 @@ Describe 'Redis on a host' -Tag DataSafety {
 
     Context "with Debian's configuration and unit" {
         BeforeAll {
-            $server = Start-HostServer cache 6401
+            $socket = '/run/redis-cache/server.sock'
+            $server = Start-HostServer cache 6401 "unixsocket $socket"
+            $access = New-AccessTest $Machine redis 6401 $socket
             $null = Send-Local $server 'CONFIG SET maxmemory 100mb', 'ACL SETUSER late on >hidden ~* +get', 'SET key kept'
             $inode = Invoke-Host $Machine "stat -c %i $($server.Data)"
 
@@ -22,7 +25,7 @@ Describe 'Redis on a host' -Tag DataSafety {
                 $read = 'appendonly', 'appendfsync', 'save', 'maxmemory' | ForEach-Object { "CONFIG GET $_" }
                 (Send-Local $server ($read + 'AUTH late hidden', 'GET key')) -join ' ' |
                     Should -Be "appendonly no appendfsync everysec save 3600 1 300 100 60 10000 maxmemory $Memory OK kept"
-                Assert-Local $server
+                Assert-Access $access
             }
         }
 
@@ -155,12 +158,15 @@ Describe 'Redis on a host' -Tag DataSafety {
 
         It 'is imported, restarted and exported, and its replica follows' {
             Assert-Serving first
+            $access = New-AccessTest $Machine redis 6405
             Import-Server $server | Should -BeLike '*Purging the package redis-tools*Replicas reconnect*'
             Assert-Serving imported
+            Assert-Access $access
             $null = Restart-AppVersion primary -ObserveSec 0 @On 6>$null
             Assert-Serving restarted
             $null = Export-AppVersion primary @On 6>$null
             Assert-Serving exported
+            Assert-Access $access
 
             redis-cli -h $address -p 6405 LRANGE written 0 -1 | Should -Be first, imported, restarted, exported
             Get-HostListener $server | Should -BeLike "*${address}:6405*"

@@ -3,6 +3,8 @@
 Context 'as a single member for local clients' {
     BeforeAll {
         $machine = $machines[0]
+        . "$PSScriptRoot/../Access.ps1"
+        $story = @{}
         $on = @{ Application = 'kv'; Node = $machine.Name }
         $import = $on + @{ Recipe = 'etcd'; Unit = 'local'; Path = "$TestDrive/kv"; SigningKey = $demo.SigningKey } + $quiet
         # The cluster's import has blocked the unit etcd.
@@ -18,10 +20,8 @@ Context 'as a single member for local clients' {
         function Assert-Member {
             Invoke-Etcdctl $machine '--user root:correct-horse get key' | Should -Be key, kept
             "$(Invoke-Etcdctl $machine 'get key 2>&1 || :')" | Should -BeLike '*user name is empty*'
-            foreach ($port in 2379, 2380) {
-                curl --silent --noproxy '*' --max-time 30 "$($machine.Address):$port/version"
-                $LASTEXITCODE | Should -Be 7
-            }
+            curl --silent --noproxy '*' --max-time 30 "$($machine.Address):2380/version"
+            $LASTEXITCODE | Should -Be 7
         }
     }
 
@@ -46,20 +46,44 @@ Context 'as a single member for local clients' {
     }
 
     It 'stays local and requires a login after an import and a restart' {
-        $null = 'put key kept', 'user add root:correct-horse', 'auth enable' | ForEach-Object { Invoke-Etcdctl $machine $_ }
+        $story.Access = New-AccessTest $machine etcd 2379 -Then {
+            'put key kept', 'user add root:correct-horse', 'auth enable' | ForEach-Object { Invoke-Etcdctl $machine $_ }
+        }
+        $story.Access.Answers -match '^other' -notmatch 'unreachable' | Should -BeNullOrEmpty
 
         $null = Import-AppVersion @import
-        Assert-Member
+        Assert-Access $story.Access
         $null = Restart-AppVersion @on -ObserveSec 0 @quiet
         Assert-Member
     }
 
-    It 'stays local and requires a login after a switch' {
+    It "is found by its guest, and not by another guest's program of the same name" {
+        $data = (Invoke-Host $machine 'cat /etc/default/local') -match '^ETCD_DATA_DIR=' -replace '.*='
+        $null = Invoke-Host $machine 'mkdir /var/lib/decoy; cp /bin/bash /var/lib/decoy/etcd'
+        $decoy = "ln -s $data /var/lib/etcd-cluster; /var/lib/decoy/etcd -c 'sleep 600; :' --data-dir"
+        $folder = New-Item "$TestDrive/decoy" -ItemType Directory
+        Set-Content "$folder/readme" 'It starts after the member, so it has the higher process id.'
+        $null = Set-AppFolder decoy Shared /var/lib/decoy -Node $machine.Name -ErrorAction Stop 3>$null
+        $null = New-AppRelease $folder decoy 1.0 -Start sh, -c, $decoy -SigningKey $demo.SigningKey |
+            Publish-AppVersion -Node $machine.Name | Wait-AppUpgrade -ErrorAction Stop 6>$null
+        Wait-Until { Invoke-Host $machine 'pgrep -f "^/var/lib/decoy/etcd" || :' } -Because 'the other guest runs its file'
+
+        # With that program, the plan would fail for its version.
+        Export-AppVersion @on -WhatIf @quiet
+        $null = Stop-AppVersion decoy 1.0 -Node $machine.Name @quiet
+    }
+
+    It 'stays local and requires a login after a switch and a rollback' {
         $password = [Net.NetworkCredential]::new('', 'correct-horse').SecurePassword
         $null = Set-AppSetting @on -Name ETCD_ROOT_PASSWORD -Secret $password 3>$null
         $null = Set-AppSetting @on -Name ETCD_AUTH_TOKEN -Value simple 3>$null
         Publish-EtcdUpgrade $machine $import.Path @{ SigningKey = $demo.SigningKey }
 
+        foreach ($version in '9.0', '1.0') {
+            $null = Switch-AppVersion @on -Version $version @quiet
+            Assert-Access $story.Access
+            Wait-Until { (Get-AppTraffic @on).Cutover.State -ne 'Running' } -TimeoutSeconds 120 -Because 'it is cleaned up'
+        }
         $null = Switch-AppVersion @on -Version 9.0 @quiet
 
         Assert-Member
@@ -67,7 +91,7 @@ Context 'as a single member for local clients' {
 
     It "is exported with its options and without root's password, and outlasts VersionManager" {
         $null = Export-AppVersion @on @quiet
-        Assert-Member
+        Assert-Access $story.Access
         $null = Uninstall-VmNode -Node $machine.Name @quiet
         $null = Invoke-Host $machine 'systemctl restart kv-9.0'
 

@@ -3,6 +3,7 @@
 BeforeAll {
     $shop = Get-Client 5432 shop
     . "$PSScriptRoot/Clients.ps1"
+    . "$PSScriptRoot/../Access.ps1"
     $conf, $data = "/etc/postgresql/$major/main", "/var/lib/postgresql/$major/main"
     # The host's own PgBouncer, and the recipe's.
     $poolers = 6432, 6433
@@ -45,9 +46,7 @@ SELECT current_setting('work_mem'), current_setting('app.motto') = 'it''s \ "gr'
 '@ | Should -Be '9MB|t|Oktober|de_DE.UTF-8|'
         { Invoke-Host $machine "setpriv --reuid=nobody $older/psql -w -U postgres -c SELECT" } | Should -Throw '*Peer*'
         { Invoke-Host $machine "$older/psql -w -h 127.0.0.1 -U postgres -c SELECT" } | Should -Throw '*no password supplied*'
-        $null = & "$Programs/pg_isready" -h $machine.Address
-        $LASTEXITCODE | Should -Be 2
-
+        Assert-Access $access
         Invoke-Sql $shop $describeTablespaces, 'SELECT count(*) FROM near NATURAL JOIN slow' | Should -Be ($tablespaces + 1000)
 
         $wal = Invoke-Sql $shop 'SELECT pg_walfile_name(pg_switch_wal())'
@@ -58,6 +57,8 @@ SELECT current_setting('work_mem'), current_setting('app.motto') = 'it''s \ "gr'
     $poolerConfig = Get-Content (Get-RepositoryScript 'cutover/postgresql/pgbouncer.ini') -Raw
     $null = Invoke-HostScript $machine "$PSScriptRoot/debian-cluster.sh" @{ POOLER_CONFIG = $poolerConfig }
     Invoke-Host $machine 'mkdir /var/lib/disk'
+    $access = New-AccessTest $machine postgresql 5432 /run/postgresql
+    $access.Answers -match '^other' -notmatch 'unreachable' | Should -BeNullOrEmpty
     $tablespaces, $original, $originalOid = (Invoke-Sql $shop $describeTablespaces), (Get-Cluster), (Get-TableOid)
 }
 
@@ -77,6 +78,8 @@ It 'is imported in place, out of the reach of Debian''s tools' {
 
     Assert-Serving $older
     Invoke-Sql $shop 'SHOW wal_level' | Should -Be logical
+    Get-ChildItem "$TestDrive/db" -File | Select-String hunter2 | Should -BeNullOrEmpty
+    (Get-Item "$TestDrive/db").UnixMode | Should -Be drwx------
     Invoke-Host $machine 'setpriv --reuid=postgres pg_dump shop' | Should -Contain 'COPY public.written (name) FROM stdin;'
     $control = "pg_ctlcluster --skip-systemctl-redirect $major main"
     { Invoke-Host $machine "$control start" } | Should -Throw '*disabled*'
@@ -97,6 +100,7 @@ It 'refuses a bad port for its pooler, reports a missing program, and starts it 
     Remove-AppSetting db POOLER_PROGRAM -Confirm:$false @on
 
     Wait-Pooler
+    Assert-Access $access -Port 6433
     "$((Get-VmLog db.pooler @on).Text)" | Should -BeLike '*listening on*'
 }
 
@@ -167,6 +171,7 @@ Context 'with a release of the newer server' {
             '/var/lib/postgresql/data.tablespaces/* /var/lib/slow/versionmanager-db-2.0/*')
         Invoke-Host $machine 'ls /var/lib/slow/versionmanager-db-2.0/*' | Should -HaveCount 1
         Assert-Serving $newer
+        Invoke-Sql $shop 'SHOW ssl_passphrase_command' | Should -Be 'echo hunter2'
         Get-Content "$($machine.Folder)/tmp/session" | Should -Contain ended
         foreach ($port in $poolers) { Test-Pooler $port | Should -Be (Invoke-Sql $shop 'SHOW server_version_num') }
     }
@@ -247,8 +252,19 @@ It 'returns to its own cluster' {
     Invoke-Sql $shop 'SHOW wal_level' | Should -Be replica
 }
 
-It 'is imported again, and upgraded by a logical copy' {
+It 'is opened to other hosts, imported again, and admits the same clients, also through a pooler' {
+    Invoke-Host $machine "echo `"listen_addresses = '*'`" >>$conf/conf.d/site.conf; systemctl restart postgresql@$major-main"
+    $access.Answers = Get-Access $access
+    $access.Answers | Should -Contain 'other by_other right: in read'
     $null = Import-Server shop @{ Port = 5432 }
+    Assert-Access $access
+    $null = Set-AppSetting shop POOLER_PORT 6433 @on
+    Wait-Pooler
+    Assert-Access $access -Port 6433 -Except 'address by_address right: denied', 'other by_other right: denied'
+    Remove-AppSetting shop POOLER_PORT -Confirm:$false @on
+}
+
+It 'is upgraded by a logical copy' {
     $null = Set-AppFolder shop Disk /var/lib/disk @on
     Publish-Successor (New-Successor shop 2.0 $newer)
 
@@ -256,6 +272,7 @@ It 'is imported again, and upgraded by a logical copy' {
 
     Get-TableOid | Should -Not -Be $originalOid
     Wait-Cleanup shop
+    Assert-Access $access
 }
 
 It 'is exported from the later version, and serves without the daemon' {
@@ -267,6 +284,7 @@ It 'is exported from the later version, and serves without the daemon' {
     Invoke-Sql $shop 'SHOW data_directory' | Should -BeLike '/var/lib/postgresql/*/shop/data'
     Get-TablespaceFolder | Should -BeLike '*-shop-2.0/* /var/lib/postgresql/*/shop/data.tablespaces/* *-shop-2.0/*'
     Invoke-Host $machine 'ls /var/lib/slow/versionmanager-shop-2.0' | Should -Contain exported
+    Invoke-Host $machine 'grep -rl hunter2 /etc/postgresql | xargs stat -c %a' | Should -Be 600
     { Invoke-Host $machine "pg_ctlcluster --skip-systemctl-redirect $major main start" } | Should -Throw '*disabled*'
 }
 

@@ -27,6 +27,7 @@ systemctl start "postgresql@$major-main"
 for disk in fast slow; do mount -t tmpfs -o size=96m,X-mount.mkdir tmpfs /var/lib/$disk; done
 install -d -m 700 -o postgres /var/lib/{near,fast/space,slow}
 runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 <<'SQL'
+ALTER SYSTEM SET ssl_passphrase_command = 'echo hunter2';
 CREATE ROLE shop LOGIN PASSWORD 'secret';
 CREATE DATABASE shop OWNER shop;
 \connect shop
