@@ -3,6 +3,7 @@ using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
@@ -17,6 +18,8 @@ internal sealed class HostScript(
     HandoverTable table,
     ReleaseStore store,
     FolderGrants folders,
+    GrantStore grants,
+    IGuestHost guests,
     SettingStore settings
 )
 {
@@ -93,6 +96,13 @@ internal sealed class HostScript(
             own["VM_STATE"] = string.Join(':', release.Manifest.State);
             own["VM_HOST_STATE"] = string.Join(':', folders.StateOf(release.Key));
             own["VM_SOCKETS"] = string.Join(':', folders.SocketsOf(application));
+            own["VM_SHARED"] = string.Join(
+                ':',
+                from grant in grants.All
+                where grant is { Kind: FolderKind.Shared, ReadOnly: false }
+                select grant.HostPath
+            );
+            own["VM_GUEST_PID"] = $"{guests.All.Of(release.Key)?.Pid}";
         }
         // Later ones override earlier ones.
         IReadOnlyDictionary<string, string>?[] variables =

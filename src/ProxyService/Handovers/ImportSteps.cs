@@ -99,7 +99,7 @@ internal sealed class ImportSteps(
             await gateway.StopAsync(record, cancellation);
         TimeSpan limit = new[] { ShortestHold, HandoverGuest.TimeoutOf(record, store.Require(key)) }.Max();
         _deadline ??= Task.Delay(limit, clock, CancellationToken.None);
-        Task<bool> restored = RestoreServiceAsync(record, cancellation);
+        Task restored = RestoreServiceAsync(record, cancellation);
         // The service may itself be waiting for a held client. The guest has stopped, so only the service can get them.
         if (await Task.WhenAny(_deadline, restored) == _deadline)
         {
@@ -109,10 +109,10 @@ internal sealed class ImportSteps(
                 $"The ports were released after {limit.TotalSeconds:0} s, before {record.Plan.DescribeService()} was back."
             );
         }
-        bool runs = await restored;
+        await restored;
         await ReleasePortsAsync(record, cancellation);
-        if (runs)
-            await script.TryRunAsync(record, "revert", cancellation);
+        // Some steps can be undone only in the running service.
+        await script.TryRunAsync(record, "revert", cancellation);
         // A unit need not restart a server that has crashed meanwhile.
         await service.StartAsync(record, cancellation);
         await service.UnblockAsync(record, cancellation);
@@ -123,8 +123,8 @@ internal sealed class ImportSteps(
             settings.Remove(key.Application, name);
     }
 
-    // Returns whether the service was still running. It may then be reachable only at its held ports, so the script must wait.
-    private async Task<bool> RestoreServiceAsync(HandoverRecord record, CancellationToken cancellation)
+    // A service that still runs may be reachable only at its held ports, so the script must wait.
+    private async Task RestoreServiceAsync(HandoverRecord record, CancellationToken cancellation)
     {
         bool runs = await service.RunsAsync(record, cancellation);
         if (!runs)
@@ -132,7 +132,6 @@ internal sealed class ImportSteps(
         // A reboot may have found the unit blocked.
         if (record.HasPaused || !runs)
             await service.StartAsync(record, cancellation);
-        return runs;
     }
 
     private async Task ReleasePortsAsync(HandoverRecord record, CancellationToken cancellation)

@@ -56,6 +56,9 @@ internal sealed class DistributionRelease
     {
         bool isNew = !Directory.Exists(folder);
         string partial = Path.Combine(Directory.CreateDirectory(folder).FullName, Archive + ".partial");
+        // An import's folder is private, because the host's files may have been.
+        if (isNew && !OperatingSystem.IsWindows())
+            File.SetUnixFileMode(folder, File.GetUnixFileMode(_from.Path));
         try
         {
             RemoteResult built;

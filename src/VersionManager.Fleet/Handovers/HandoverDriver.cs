@@ -10,6 +10,9 @@ internal sealed class HandoverDriver(FleetWork work)
     // A node repeats a failed revert until it succeeds, which may take an operator.
     private const int AttemptsAwaited = 3;
 
+    // Every daemon starts its warning with this.
+    private const string CleanupFailure = "The recipe's step 'finish-export' failed";
+
     public async Task RunAsync(IReadOnlyList<PlannedHandover> handovers)
     {
         for (int index = 0; index < handovers.Count; index++)
@@ -55,7 +58,16 @@ internal sealed class HandoverDriver(FleetWork work)
         if (info.State == HandoverStatus.Running)
             info = await FollowAsync(node, info).ConfigureAwait(false);
         foreach (string warning in info.Warnings ?? [])
-            work.Output.WriteWarning($"{node.Name}: {warning}");
+        {
+            // The service has its clients, so the other nodes go on.
+            if (warning.StartsWith(CleanupFailure, StringComparison.Ordinal))
+                work.Fail(
+                    NodeErrorKind.HandoverFailed.At(node.Name, $"{planned.Name} is exported, but not cleaned up. {warning}"),
+                    node.Name
+                );
+            else
+                work.Output.WriteWarning($"{node.Name}: {warning}");
+        }
         if (info.State != HandoverStatus.Succeeded)
             throw Failure(planned, info);
         TimeSpan? pause = info.PauseMilliseconds is { } milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : null;

@@ -84,6 +84,10 @@ internal sealed class RecipeImport(Recipe recipe, PlannedHandover planned, strin
             Clustered = isClustered,
             Files = [],
         };
+        // The originals may be private. The files must stay readable, because a guest gets their modes.
+        Directory.CreateDirectory(folder);
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         foreach ((string name, string text) in Files)
             new RecipeFile(name, System.Text.Encoding.UTF8.GetBytes(text)).WriteTo(folder);
         var builder = new ReleaseBuilder(folder)

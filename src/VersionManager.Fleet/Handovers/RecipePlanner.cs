@@ -19,7 +19,7 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
                 $"the module has no {RecipeProgram.Name} for {info.Architecture}. Install a module that supports this node."
             );
         var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
-        string script = program.Find + request.Script;
+        string script = program.Find + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
         try
         {
             return await AskAsync(script).ConfigureAwait(false);
@@ -58,6 +58,16 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
                 Plan = plan with { Warnings = [.. plan.Warnings ?? [], Warning] },
             }
             : request;
+    }
+
+    // The daemons of 0.4.0 and earlier do not set this variable.
+    private async Task<string> NameGuestAsync(HandoverRequest request)
+    {
+        if (request.Kind != HandoverKind.Export)
+            return "";
+        IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
+        GuestInfo? own = guests.FirstOrDefault(guest => guest.Application == application && guest.Version == request.Version);
+        return $"export VM_GUEST_PID=${{VM_GUEST_PID:-{own?.Pid ?? 0}}}\n";
     }
 
     private async Task<string> UploadAsync(RecipeFile file)

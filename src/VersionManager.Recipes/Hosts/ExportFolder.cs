@@ -20,12 +20,11 @@ internal sealed record ExportFolder(string State, string Mount, string Target, b
 
     /// <param name="state">The folder's present path.</param>
     /// <param name="name">Its name if it must move.</param>
-    /// <param name="account">The server's user.</param>
-    public static ExportFolder Observe(string state, string name, Account account)
+    public static ExportFolder Observe(string state, string name)
     {
         string mount = Host.MountOf(state);
-        string target = Choose(state, name, account.Can("-w", state), mount == Host.MountOf("/var/lib") ? "/var/lib" : mount);
-        return new(state, mount, target, account.Can("-x", Path.GetDirectoryName(target)!));
+        string target = Choose(state, name, HostFiles.CanWrite(state), mount == Host.MountOf("/var/lib") ? "/var/lib" : mount);
+        return new(state, mount, target, HostFiles.CanExecute(Path.GetDirectoryName(target)!));
     }
 
     /// <summary>A folder on a granted disk leaves the daemon's part of it. One that the operator brought stays.</summary>

@@ -2,34 +2,34 @@ using VersionManager.Contracts.Control;
 
 namespace VersionManager.Recipes.Hosts;
 
-/// <summary>Takes over a server of the host. Each phase runs as root in a process of its own, and can be repeated.</summary>
+/// <summary>A recipe's part of an import. Each phase is a process of its own, with the rights of the server's account.</summary>
 internal interface IImport
 {
+    /// <summary>The server's account and data folders, from the plan's variables.</summary>
+    (string Account, string[] Data) Origin { get; }
+
     /// <summary>Changes nothing. Later phases get the plan's variables.</summary>
-    HostPlan Discover();
+    HostPlan Discover(ServerSearch search);
 
-    /// <summary>Runs before the pause, while the host's server still runs.</summary>
-    void Prepare();
+    /// <summary>The steps before the pause, while the host's server still runs.</summary>
+    IEnumerable<Step> Prepare();
 
-    /// <summary>Undoes any part of <see cref="Prepare"/>. The server may be stopped.</summary>
-    void Revert();
+    /// <summary>What a revert needs after it has undone those steps. It runs before the server's start, and after it.</summary>
+    IEnumerable<Step> Recover() => [];
 }
 
-/// <summary>Hands a version to the host. Each phase runs as root in a process of its own, and can be repeated.</summary>
+/// <summary>A recipe's part of an export. Each phase is a process of its own, with the rights of the release's user.</summary>
 internal interface IExport
 {
     /// <summary>Changes nothing. Later phases get the plan's variables.</summary>
     HostPlan Plan();
 
-    /// <summary>Runs before the pause, while the guest still runs.</summary>
-    void Prepare();
+    /// <summary>The steps before the pause, while the guest still runs.</summary>
+    IEnumerable<Step> Prepare();
 
-    /// <summary>Runs in the pause, while no server has the data.</summary>
-    void Adopt() { }
+    /// <summary>The steps in the pause, while no server has the data.</summary>
+    IEnumerable<Step> Adopt() => [];
 
-    /// <summary>Undoes any part of <see cref="Prepare"/> and <see cref="Adopt"/>.</summary>
-    void Revert();
-
-    /// <summary>Runs after the clients are released.</summary>
-    void Finish();
+    /// <summary>The steps after the clients are released. They are never undone.</summary>
+    IEnumerable<Step> Finish();
 }

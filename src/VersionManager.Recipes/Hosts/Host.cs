@@ -1,13 +1,19 @@
 using System.Collections.Immutable;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
-/// <summary>Runs the host's own programs as root.</summary>
+/// <summary>Runs the host's programs, with the rights that this process has.</summary>
 internal static class Host
 {
     public const string NodeData = "/var/lib/vmproxy";
+
+    public static readonly Rule ProgramOfGuests = Rule.Refusal(
+        "Guests can write to {program}, so the host must not run it.",
+        "Install it outside their state folders and shared folders."
+    );
 
     private static readonly string SearchPath = Environment.GetEnvironmentVariable("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin";
 
@@ -48,25 +54,28 @@ internal static class Host
             .Select(folder => Path.Combine(folder, program))
             .FirstOrDefault(path => File.Exists(path) && Libc.IsExecutable(path));
 
-    /// <summary>Compares device and inode, and so also works through /proc/PID/root.</summary>
-    public static bool IsSameFile(string first, string second) =>
-        Path.Exists(first) && Path.Exists(second) && Command("test", first, "-ef", second).TryText() is not null;
+    /// <summary>For a program or library that a release names, before an export runs it.</summary>
+    public static IEnumerable<Finding> CheckProgram(string path) =>
+        HostPath.IsInGuestFolder(path) || HostPath.IsInGuestFolder(Libc.Resolve(path)) ? [ProgramOfGuests.Of(path)] : [];
+
+    /// <summary>Whether nobody but root can change a file, or what its path leads to.</summary>
+    public static bool IsRoots(string path)
+    {
+        const UnixFileMode Shared = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
+        for (string? part = Libc.Resolve(path); part is not null; part = Path.GetDirectoryName(part))
+        {
+            if (FileStatus.Of(part) is not { Owner: 0 } status || (status.Permissions & Shared) != 0)
+                return false;
+        }
+        return Libc.Resolve(path) == path;
+    }
 
     public static string MountOf(string path) =>
-        Run("findmnt", "--noheadings", "--output", "TARGET", "--target", path).Split('\n')[^1];
+        Identity.AsRoot(() => Run("findmnt", "--noheadings", "--output", "TARGET", "--target", path)).Split('\n')[^1];
 
     /// <summary>Whether a folder can be renamed away, and another one to its path.</summary>
     public static bool CanReplace(string folder, string other) =>
         MountOf(other) is var mount
         && mount == MountOf(Path.GetDirectoryName(folder)!)
         && (!Path.Exists(folder) || mount == MountOf(folder));
-
-    /// <summary>Replaces a file durably, in a folder to which only root can write. The mode is octal.</summary>
-    public static void Install(string path, string raw, string mode, string owner = "root", string group = "root")
-    {
-        Command("install", "-T", "-m", mode, "-o", owner, "-g", group, "--", "/dev/stdin", $"{path}.new").Run(raw);
-        Files.Sync($"{path}.new");
-        File.Move($"{path}.new", path, overwrite: true);
-        Files.Sync(Path.GetDirectoryName(path)!);
-    }
 }

@@ -6,37 +6,35 @@ using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
 
-/// <summary><c>vmrecipe RECIPE host PHASE</c>. Standard output has only the plan.</summary>
+/// <summary>
+/// <c>vmrecipe RECIPE host PHASE</c>: gives up root's rights, and then plans, applies or undoes a recipe's steps. Standard output
+/// has only the plan.
+/// </summary>
 internal static class HostPhases
 {
     public const string Command = "host";
 
     /// <summary>Returns the exit status.</summary>
-    public static int Run(Hook hook, string[] arguments, Func<IImport> import, Func<IExport> export)
+    public static int Run(Hook hook, string[] arguments, Func<Hook, IImport> import, Func<Hook, IExport> export)
     {
-        void Discover()
+        switch (arguments)
         {
-            Container.Observe(hook).SelectMany(process => process.Check()).Require();
-            Print(import().Discover());
+            case ["discover"]:
+                Print(Discover(hook, import));
+                break;
+            case ["prepare" or "revert"]:
+                Import(import(hook), isRevert: arguments[0] == "revert");
+                break;
+            case ["plan-export"]:
+                Print(PlanExport(hook, export));
+                break;
+            case ["prepare-export" or "adopt" or "revert-export" or "finish-export"]:
+                ExportedRelease.Enter(hook);
+                Export(export(hook), ExportedRelease.Marker(hook), arguments[0]);
+                break;
+            default:
+                throw new HookException($"Unknown phase '{string.Join(' ', arguments)}'.");
         }
-        void PlanExport()
-        {
-            Finding[] packages = ReleasePackages.Observe(hook).Check().Require();
-            Print(export().Plan().With(packages));
-        }
-        Action phase = arguments switch
-        {
-            ["discover"] => Discover,
-            ["prepare"] => import().Prepare,
-            ["revert"] => import().Revert,
-            ["plan-export"] => PlanExport,
-            ["prepare-export"] => export().Prepare,
-            ["adopt"] => export().Adopt,
-            ["revert-export"] => export().Revert,
-            ["finish-export"] => export().Finish,
-            _ => throw new HookException($"Unknown phase '{string.Join(' ', arguments)}'."),
-        };
-        phase();
         return 0;
     }
 
@@ -51,6 +49,96 @@ internal static class HostPhases
             Warnings = [.. plan.Warnings ?? [], .. all.Texts(Severity.Warning)],
         };
     }
+
+    /// <summary>Runs every action, because one that fails must not leave the others' changes behind.</summary>
+    /// <exception cref="HookException">It names all failures.</exception>
+    public static void RunAll(IEnumerable<Action> actions)
+    {
+        List<string> failures = [];
+        foreach (Action action in actions)
+        {
+            try
+            {
+                action();
+            }
+            catch (Exception error) when (Hook.IsExpected(error))
+            {
+                failures.Add(error.Message);
+            }
+        }
+        if (failures.Count > 0)
+            throw new HookException(string.Join(' ', failures.Distinct()));
+    }
+
+    private static HostPlan Discover(Hook hook, Func<Hook, IImport> import)
+    {
+        var search = ServerSearch.Observe(hook["VM_UNIT"], hook["VM_PORT"]);
+        search.Check().Require();
+        Identity.Enter(search.Process?.Account ?? Account.Find("nobody"));
+        HostPlan plan = import(hook).Discover(search);
+        Step[] steps = [.. import(After(plan, hook)).Prepare()];
+        string[] created = [.. steps.OfType<CreateFolder>().Select(step => step.Folder)];
+        return plan.With([
+            .. (plan.Folders ?? []).Where(grant => !created.Contains(grant.HostPath)).SelectMany(HostRules.CheckGrant),
+            .. steps.SelectMany(step => step.Check()),
+            .. Describe(steps),
+        ]);
+    }
+
+    private static void Import(IImport import, bool isRevert)
+    {
+        Array.ForEach(import.Origin.Data, folder => HostPath.AddGuestFolder(folder, isOpened: false));
+        Identity.Enter(Account.Find(import.Origin.Account));
+        if (isRevert)
+            RunAll(Undo(import.Prepare()).Concat(Apply(import.Recover())));
+        else
+            ApplyInOrder(import.Prepare());
+    }
+
+    private static HostPlan PlanExport(Hook hook, Func<Hook, IExport> export)
+    {
+        ExportedRelease.Enter(hook);
+        Finding[] packages = ReleasePackages.Observe(hook).Check().Require();
+        HostPlan plan = export(hook).Plan();
+        IExport planned = export(After(plan, hook));
+        Step[] steps = [.. planned.Prepare(), .. planned.Adopt(), .. planned.Finish()];
+        return plan.With([.. packages, .. steps.SelectMany(step => step.Check()), .. Describe(steps)]);
+    }
+
+    private static void Export(IExport export, Step marker, string phase)
+    {
+        if (phase == "prepare-export")
+            ApplyInOrder(export.Prepare().Prepend(marker));
+        else if (phase == "adopt")
+            ApplyInOrder(export.Adopt());
+        else if (phase == "finish-export")
+            RunAll(Apply(export.Finish()).Append(marker.Undo));
+        else if (ExportedRelease.IsUnfinished)
+        {
+            RunAll(Undo(export.Prepare().Concat(export.Adopt())));
+            marker.Undo();
+        }
+    }
+
+    private static void ApplyInOrder(IEnumerable<Step> steps)
+    {
+        foreach (Step step in steps)
+            step.Apply();
+    }
+
+    private static IEnumerable<Action> Apply(IEnumerable<Step> steps) => steps.Select<Step, Action>(step => step.Apply);
+
+    private static IEnumerable<Action> Undo(IEnumerable<Step> steps) => steps.Reverse().Select<Step, Action>(step => step.Undo);
+
+    private static IEnumerable<Finding> Describe(Step[] steps) =>
+        steps.Select(step => step.Description).OfType<string>().Select(Finding.Note);
+
+    // The variables that the daemon gives to the later phases.
+    private static Hook After(HostPlan plan, Hook hook) =>
+        (plan.Variables ?? new Dictionary<string, string>()).Aggregate(
+            hook.With("VM_UNIT", plan.Unit ?? ""),
+            (later, variable) => later.With(variable.Key, variable.Value)
+        );
 
     private static void Print(HostPlan plan) => Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.HostPlan));
 }

@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
@@ -9,11 +10,33 @@ internal static class HostRules
 
     public static readonly Rule Occupied = Rule.Refusal("{path} exists already.", "Move it away.");
 
+    public static readonly Rule FolderOutOfReach = Rule.Refusal(
+        "The server names the folder {folder}, which does not exist or is closed to {user}.",
+        "Correct the setting, or create the folder for that user."
+    );
+
     /// <summary>Refuses paths that would need quoting in a unit, a configuration file or VM_STATE.</summary>
     public static IEnumerable<Finding> Plain(params IEnumerable<string> paths) =>
         from path in paths
-        where path is not ['/', _, ..] || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_./+@-".Contains(c))
+        where !IsNormal(path) || !path.All(c => char.IsAsciiLetterOrDigit(c) || "_./+@-".Contains(c))
         select SpecialPath.Of(path);
+
+    public static bool IsNormal(string path) => path is ['/', _, ..] && !path.Split('/').Contains("..");
+
+    /// <summary>For a path that root is to create.</summary>
+    public static IEnumerable<Finding> CheckRootPath(string path)
+    {
+        Identity.AsRoot(() => HostPath.Resolve(path, followsLast: false));
+        return Plain(path);
+    }
+
+    /// <summary>The server names these paths, and the daemon mounts them as root, whatever their parents allow.</summary>
+    public static IEnumerable<Finding> CheckGrant(FolderGrant grant)
+    {
+        string folder = grant.Kind == FolderKind.Socket ? Path.GetDirectoryName(grant.HostPath)! : grant.HostPath;
+        bool isAllowed = grant.Kind == FolderKind.Shared ? HostFiles.CanExecute(folder) : HostFiles.CanWrite(folder);
+        return isAllowed ? [] : [FolderOutOfReach.Of(folder, Account.Current.User)];
+    }
 }
 
 /// <summary>The mount points of a server's data and of the node's data folder.</summary>
@@ -41,7 +64,10 @@ internal sealed record SocketFolder(string Path, bool IsOpen)
     public static SocketFolder Observe(string path) =>
         new(
             path,
-            Host.Command("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "test", "-x", path).TryText() is not null
+            Identity.AsRoot(() =>
+                Host.Command("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "test", "-x", path).TryText()
+            )
+                is not null
         );
 
     /// <param name="socketMode">In octal.</param>

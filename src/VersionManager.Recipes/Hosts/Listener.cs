@@ -10,7 +10,7 @@ namespace VersionManager.Recipes.Hosts;
 /// <param name="Process">Its id.</param>
 internal sealed partial record Listener(string Address, int Port, string Program, int Process)
 {
-    public static Listener[] All() => Parse(Host.Run("ss", "-Hltxnp"));
+    public static Listener[] All() => Parse(Identity.AsRoot(() => Host.Run("ss", "-Hltxnp")));
 
     /// <summary>The host's global addresses, without the one that only guests use.</summary>
     public static string[] HostAddresses(bool includesIPv6 = false) =>

@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
@@ -21,7 +20,7 @@ internal sealed record ReleasePackages(string[] OfRelease, string[] OfHost)
 
     public static ReleasePackages Observe(Hook hook)
     {
-        string[] own = Lines(hook["VM_ROOT"] is null ? "" : Files.ReadOrEmpty(Path.Join(hook.Require("VM_PATH"), List)));
+        string[] own = Lines(hook["VM_ROOT"] is null ? "" : HostFiles.ReadOrEmpty(Path.Join(hook.Require("VM_PATH"), List)));
         string? known = own is [] ? "" : Host.Command("dpkg-query", "-Wf", "${db:Status-Status} ${Package}\n").TryText();
         return new(own, [.. from line in Lines(known ?? "") where line.Split(' ') is ["installed", _] select line.Split(' ')[1]]);
     }

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Hosts;
 
-/// <summary>Finds and installs units. The daemon starts and stops them, and compares and carries over their directives.</summary>
+/// <summary>Asks systemd about units, and writes their text. The daemon starts and stops them.</summary>
 internal static partial class Systemd
 {
     public static bool IsRunning => Directory.Exists("/run/systemd/system");
@@ -12,60 +12,61 @@ internal static partial class Systemd
     public static string FileOf(string unit) => $"/etc/systemd/system/{unit}";
 
     public static string Property(string unit, string name) =>
-        Host.Run("systemctl", "show", "--property", name, "--value", "--", unit);
+        Identity.AsRoot(() => Host.Run("systemctl", "show", "--property", name, "--value", "--", unit));
 
     /// <summary>Returns 0 if the unit is not running.</summary>
     public static int MainProcess(string unit) =>
         int.TryParse(Property(unit, "MainPID"), CultureInfo.InvariantCulture, out int id) ? id : 0;
 
-    /// <summary>The service whose control group has the process, or null.</summary>
+    /// <summary>The service whose control group has the process, or null. It may be a user's own.</summary>
     public static string? UnitOf(int process) =>
-        IsRunning && Service().Match(Files.ReadOrEmpty($"/proc/{process}/cgroup")) is { Success: true } match
+        IsRunning && Service().Match(HostProcess.Text(process, "cgroup")) is { Success: true } match
             ? match.Groups["unit"].Value
             : null;
 
-    public static void Reload()
-    {
-        if (IsRunning)
-            Host.Run("systemctl", "daemon-reload");
-    }
+    /// <summary>The value of a directive such as ExecStart, in which each word stays text (systemd.service(5)).</summary>
+    public static string Command(params IEnumerable<string> words) =>
+        string.Join(' ', words.Select(word => PlainWord().IsMatch(word) ? word : $"\"{string.Concat(word.Select(Escape))}\""));
 
-    /// <summary>Writes a unit, and flushes it together with the configuration files in /etc.</summary>
-    public static void Install(string unit, string text)
-    {
-        Host.Install(FileOf(unit), RawText.From(text), "644");
-        Files.SyncFileSystem("/etc");
-        Reload();
-    }
+    /// <summary>The lines of a new service.</summary>
+    public static string[] Describe(string description, Account account, string data, params IEnumerable<string> directives) =>
+        [
+            "[Unit]",
+            $"Description={description.Replace("%", "%%")}",
+            "After=network-online.target",
+            "Wants=network-online.target",
+            $"RequiresMountsFor={data}",
+            "",
+            "[Service]",
+            $"User={account.User}",
+            $"Group={account.Group}",
+            .. directives,
+            "",
+            "[Install]",
+            "WantedBy=multi-user.target",
+        ];
 
-    /// <summary>Has a unit start at boot in place of another, whose package may have been removed.</summary>
-    public static void Enable(string unit, string? replaced = null)
-    {
-        Host.Run("systemctl", "enable", "--quiet", "--", unit);
-        if (replaced is not null && Host.Command("systemctl", "is-enabled", "--", replaced).TryText() is not null)
-            Host.Run("systemctl", "disable", "--quiet", "--", replaced);
-        Files.SyncFileSystem("/etc");
-    }
+    /// <exception cref="HookException">A line would start another one, or continue into the next.</exception>
+    public static string Join(IEnumerable<string> lines) =>
+        string.Concat(
+            lines.Select(line =>
+                line.Any(char.IsControl) || line.EndsWith('\\')
+                    ? throw new HookException($"The value of {line.Split('=')[0]} cannot be written to a unit.")
+                    : $"{line}\n"
+            )
+        );
 
-    /// <summary>The text of a service. All values must be plain: see <see cref="HostRules.Plain"/>.</summary>
-    public static string Describe(string description, Account account, string data, params IEnumerable<string> directives) =>
-        $"""
-            [Unit]
-            Description={description}
-            After=network-online.target
-            Wants=network-online.target
-            RequiresMountsFor={data}
-
-            [Service]
-            User={account.User}
-            Group={account.Group}
-            {string.Join('\n', directives)}
-
-            [Install]
-            WantedBy=multi-user.target
-
-            """;
+    private static string Escape(char c) =>
+        c switch
+        {
+            '%' or '$' => $"{c}{c}",
+            '"' or '\\' => $"\\{c}",
+            _ => char.IsControl(c) ? $"\\u{(int)c:x4}" : $"{c}",
+        };
 
     [GeneratedRegex(@"(^0:|name=systemd):.*/(?<unit>[^/\n]+\.service)$", RegexOptions.Multiline)]
     private static partial Regex Service();
+
+    [GeneratedRegex(@"^[A-Za-z0-9_./+@=:,-]+\z")]
+    private static partial Regex PlainWord();
 }

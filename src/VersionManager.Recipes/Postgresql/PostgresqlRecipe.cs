@@ -18,7 +18,7 @@ internal static class PostgresqlRecipe
     public static int Run(Hook hook, string command, string[] arguments)
     {
         if (command == HostPhases.Command)
-            return HostPhases.Run(hook, arguments, () => new Import(hook), () => new Export(hook));
+            return HostPhases.Run(hook, arguments, later => new Import(later), later => new Export(later));
         if (command == HookServer.Command && arguments is [string marker])
             return PauseHooks.Serve(hook, marker, Console.In);
         if (command == "pooler-start")

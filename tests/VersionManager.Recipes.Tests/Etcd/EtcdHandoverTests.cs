@@ -120,16 +120,15 @@ public sealed class EtcdHandoverTests
 
         Assert.Equal("ImportWithoutUnit", findings.Ids());
         Assert.Equal("32379", import.Settings!["ETCD_CLIENT_PORT"]);
-        Assert.Equal(import.Start, facts.DecideReturn("/data").Plan.Start);
-        Assert.Equal("", facts.DecideReturn("/data").Findings.Ids());
-        Finding changed = (facts with { Member = With("CORS=a") }).DecideReturn("/data").Findings[^1];
+        Assert.Equal(import.Start, facts.DecideReturn().Plan.Start);
+        Assert.Equal("", facts.DecideReturn().Findings.Ids());
+        Finding changed = (facts with { Member = With("CORS=a") }).DecideReturn().Findings[^1];
         Assert.EndsWith("ETCD_CORS ETCD_HEARTBEAT_INTERVAL ETCD_NAME. [SettingsRevert]", $"{changed}");
     }
 
     [Theory]
     [InlineData("kv-2.0.service", false, 0, "", null)]
     [InlineData("kv-2.0.service", false, 1, "Occupied", null)]
-    [InlineData("kv-2.0.service", false, 3, "", null)]
     [InlineData(null, false, 0, "ExportWithoutSystemd", "ETCD_DATA_DIR=/var/lib/kv/data")]
     [InlineData(null, true, 0, "ExportWithoutSystemd", "ETCD_DATA_DIR=/var/lib/kv")]
     public void Export_OfALaterVersion_ReplacesOnlyItsOwnFiles(string? unit, bool isImported, int files, string ids, string? data)

@@ -48,7 +48,7 @@ public sealed class MysqlExportTests
     [InlineData("/tmp/mysql/s", "")]
     public void Unit_OwnsOnlyARuntimeFolderOfMysql(string socket, string folder) =>
         Assert.Contains(
-            $"\nRuntimeDirectory={folder}\n",
+            $"RuntimeDirectory={folder}",
             (Service with { Server = Service.Server with { Socket = socket } }).DescribeUnit("db")
         );
 

@@ -13,11 +13,15 @@ public sealed class MysqlImportTests
     [Fact]
     public void Service_MustBeAUnitsMysqld()
     {
-        var process = new HostProcess(9, "/usr/sbin/mysqld", false, "/", [], [], Facts.Server.Account, "mysql.service");
-        static string AtPort(HostProcess? found) => new ServiceFacts(true, null, "3306", found).Check().Ids();
+        var process = new HostProcess(9, "/usr/sbin/mysqld", false, "/", [], [], Facts.Server.Account, "mysql.service")
+        {
+            Name = "mysqld",
+        };
+        static string AtPort(HostProcess? found) =>
+            ImportRules.CheckSearch(new(true, null, "3306", found is null ? [] : [found])).Ids();
 
-        Assert.Equal("ImportNeedsSystemd", new ServiceFacts(false, "mysql", null, null).Check().Ids());
-        Assert.Equal("UnitNotRunning", new ServiceFacts(true, "mysql", null, null).Check().Ids());
+        Assert.Equal("ImportNeedsSystemd", ImportRules.CheckSearch(new(false, "mysql", null, [])).Ids());
+        Assert.Equal("UnitNotRunning", ImportRules.CheckSearch(new(true, "mysql", null, [])).Ids());
         Assert.Equal("", AtPort(process));
         Assert.Equal("NoServerAtPort", AtPort(null));
         Assert.Equal("NotMainProcess", AtPort(process with { Unit = null }));

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.ImportCases;
@@ -132,10 +133,30 @@ public sealed class PostgresqlExportTests
     public void Unit_StartsTheServerOrItsPatroni()
     {
         Assert.Contains(
-            "=/opt/bin/postgres -D /etc/postgresql-18-my_db\n",
+            "ExecStart=/opt/bin/postgres -D /etc/postgresql-18-my_db",
             FilesOf(New with { HasDebianPrograms = false }).Unit()
         );
-        Assert.Contains("=/usr/bin/patroni /etc/patroni-18-my_db/patroni.yml\nKillMode=process\n", FilesOf(Patroni).Unit());
+        Assert.Contains("ExecStart=/usr/bin/patroni /etc/patroni-18-my_db/patroni.yml", FilesOf(Patroni).Unit());
+    }
+
+    [Theory]
+    [InlineData("/run/postgresql", true)]
+    [InlineData("/run/tmpfiles.d", false)]
+    [InlineData("/etc/systemd/system/ssh.service.d", false)]
+    public void Unit_CreatesOnlyASocketFolderOfPostgresql(string folder, bool isCreated) =>
+        Assert.Equal(
+            isCreated,
+            FilesOf(New with { Version = Later with { HostSockets = folder } }).Unit().Any(line => line.Contains(folder))
+        );
+
+    [Fact]
+    public void PatroniStop_KeepsAProgramFolderAsText()
+    {
+        var hook = new Hook(new Dictionary<string, string> { ["VM_UNIT"] = "patroni.service" }, TextWriter.Null);
+
+        string text = Systemd.Join(new PatroniUnit(hook).KeepLeaderAtStop("/a'\nExecStop=+/x %h $y \"", "/data").Lines());
+
+        Assert.Contains(""" "/a'\u000aExecStop=+/x %%h $$y \"/pg_ctl" /data""" + "\n", text);
     }
 
     private static Origin OriginOf(ImportFacts facts) => Origin.Parse(new Hook(facts.Planned().Variables!, TextWriter.Null))!;

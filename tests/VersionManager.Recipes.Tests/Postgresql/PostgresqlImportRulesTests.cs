@@ -129,11 +129,10 @@ public sealed class PostgresqlImportRulesTests
     }
 
     [Theory]
-    [InlineData(null, false, 1, "")]
-    [InlineData(null, false, 0, "NoServerOnPort")]
-    [InlineData(null, false, 2, "SecondServerOnPort")]
-    [InlineData("postgresql.service", false, 0, "NoServerInUnit")]
-    [InlineData("patroni.service", true, 0, "NoServerInPatroni")]
-    public void Search_NeedsOneServerOfTheHost(string? unit, bool hasPatroni, int found, string ids) =>
+    [InlineData(null, false, true, "")]
+    [InlineData(null, false, false, "NoServerOnPort")]
+    [InlineData("postgresql.service", false, false, "NoServerInUnit")]
+    [InlineData("patroni.service", true, false, "NoServerInPatroni")]
+    public void Search_NeedsAServer(string? unit, bool hasPatroni, bool found, string ids) =>
         Assert.Equal(ids, ServerProcess.CheckSearch(unit, "5432", hasPatroni, found).Ids());
 }

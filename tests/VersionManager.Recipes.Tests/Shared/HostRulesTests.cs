@@ -29,23 +29,32 @@ public sealed class HostRulesTests
         Assert.Equal(ids, new ReleasePackages(packages.Split(' '), ["postgresql-17"]).Check().Ids());
 
     [Theory]
-    [InlineData("redis-server", false, "")]
-    [InlineData("redis-server", true, "ServerInContainer")]
-    [InlineData("docker-proxy", false, "ServerInContainer")]
-    [InlineData("conmon", false, "ServerInContainer")]
-    public void Container_IsRefused(string program, bool hasOwnProcessIds, string ids) =>
-        Assert.Equal(ids, new Container(program, hasOwnProcessIds).Check().Ids());
+    [InlineData("redis-server", false, false)]
+    [InlineData("redis-server", true, true)]
+    [InlineData("docker-proxy", false, true)]
+    [InlineData("conmon", false, true)]
+    public void Container_IsRecognized(string program, bool hasOwnProcessIds, bool expected) =>
+        Assert.Equal(expected, ServerSearch.IsContainer(program, hasOwnProcessIds));
 
     [Fact]
-    public void Container_ObservesTheListenerOfAPort()
+    public void Search_NeedsOneServerOfTheHost()
+    {
+        var process = new HostProcess(9, "/bin/server", false, "/", [], [], new("db", "db"), null);
+
+        Assert.Equal("", new ServerSearch(true, null, "1", [process]).Check().Ids());
+        Assert.Equal("SecondServerOnPort", new ServerSearch(true, null, "1", [process, process]).Check().Ids());
+        Assert.Equal("ServerInContainer", new ServerSearch(true, null, "1", [], IsInContainer: true).Check().Ids());
+    }
+
+    [Fact]
+    public void Search_FindsTheListenerOfAPort()
     {
         using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
         listener.Start();
-        Dictionary<string, string> variables = new() { ["VM_PORT"] = $"{((System.Net.IPEndPoint)listener.LocalEndpoint).Port}" };
 
-        Assert.Contains(
-            new Container(File.ReadAllText("/proc/self/comm").TrimEnd('\n'), HasOwnProcessIds: false),
-            Container.Observe(new(variables, TextWriter.Null))
+        Assert.Equal(
+            Environment.ProcessId,
+            ServerSearch.Observe(null, $"{((System.Net.IPEndPoint)listener.LocalEndpoint).Port}").Process?.Id
         );
     }
 

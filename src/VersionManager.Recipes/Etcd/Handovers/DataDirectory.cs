@@ -18,26 +18,23 @@ internal sealed record DataDirectory(string? Folder, bool HasLog, bool HasMounts
     );
     public static readonly Rule ReservedName = Rule.Refusal("The recipe needs the name {path}.", "Move that file away.");
 
-    public static DataDirectory Observe(int process)
+    public static DataDirectory Observe(HostProcess process)
     {
         const string Database = "/member/snap/db";
-        List<string> files = [];
-        // A descriptor may be closed meanwhile.
-        foreach (string link in Directory.GetFileSystemEntries($"/proc/{process}/fd"))
-            Attempt.Succeeds(() => files.Add(new FileInfo(link).LinkTarget ?? ""));
+        List<string> files = [.. process.OpenFiles()];
         string? data = files.Find(file => file.EndsWith(Database, StringComparison.Ordinal))?[..^Database.Length];
-        if (data is null || !Host.IsSameFile(data, $"/proc/{process}/root{data}"))
+        if (data is null || !HostProcess.Leads(process.Id, $"root{data}", data))
             return new(null, false, false, []);
         return new(
             data,
             files.Any(file => file.StartsWith($"{data}/member/wal/", StringComparison.Ordinal) && file.Contains(".wal")),
             IsMount($"{data}/member") || IsMount($"{data}/member/wal"),
-            [.. StateFolder.RecipeFiles.Where(new StateFolder(data).Has)]
+            [.. StateFolder.RecipeFiles.Where(name => HostFiles.Exists($"{data}/{name}"))]
         );
     }
 
-    public static void RemoveRecipeFiles(Account account, string folder) =>
-        account.Delete(StateFolder.RecipeFiles.Select(name => $"{folder}/{name}"));
+    public static void RemoveRecipeFiles(string folder) =>
+        HostFiles.Delete(StateFolder.RecipeFiles.Select(name => $"{folder}/{name}"));
 
     public IEnumerable<Finding> Decide() =>
         Folder is null ? [NoDataDirectory.Of()]

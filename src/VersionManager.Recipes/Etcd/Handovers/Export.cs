@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
@@ -17,7 +18,7 @@ internal sealed class Export(Hook hook) : IExport
 
     private bool IsOrigin => _origin is not null && _new.Version == hook["VM_ORIGIN_VERSION"];
 
-    private bool IsImported => Path.Exists($"{_state}/imported");
+    private bool IsImported => HostFiles.Exists($"{_state}/imported");
 
     public HostPlan Plan()
     {
@@ -28,59 +29,57 @@ internal sealed class Export(Hook hook) : IExport
             : Systemd.IsRunning ? _new.Unit
             : null
         );
-        var facts = new ExportFacts(member, service, _origin, _originUnit, IsImported, [.. _new.Paths.Where(Path.Exists)]);
+        string[] taken = ExportedRelease.IsUnfinished ? [] : [.. _new.Paths.Where(HostFiles.Exists)];
+        var facts = new ExportFacts(member, service, _origin, _originUnit, IsImported, taken);
         (HostPlan plan, List<Finding> findings) = IsOrigin
-            ? facts.DecideReturn(_state)
-            : facts.DecideNew(_new, ExportFolder.Observe(_state, _new.Name, member.Process.Account));
+            ? facts.DecideReturn()
+            : facts.DecideNew(_new, ExportFolder.Observe(_state, _new.Name));
         return plan.With([.. quorum, .. findings]);
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare()
+    {
+        RunningMember? member = null;
+        yield return new ServiceStep(null, () => member = PassLeadership());
+        if (IsOrigin || !Systemd.IsRunning)
+            yield break;
+        yield return new InstallFile(
+            _new.OptionsFile,
+            "600",
+            () => RawText.From(NewService.Format(NewService.OptionsOf(member!, _state, IsImported)))
+        );
+        yield return new InstallUnit(Systemd.FileOf(_new.Unit), () => _new.Describe(member!, _state));
+    }
+
+    public IEnumerable<Step> Finish()
+    {
+        if (!IsOrigin && Systemd.IsRunning)
+            yield return new EnableUnit(_new.Unit, _originUnit);
+        yield return new ServiceStep(Step.RemovesRecipeFiles, () => DataDirectory.RemoveRecipeFiles(_state));
+    }
+
+    // Members on hosts cannot connect to a leader whose ports are held, so their writes would fail until it had stopped.
+    private RunningMember PassLeadership()
     {
         (RunningMember member, MemberClient client) = ObserveGuest();
         client.RequireQuorum();
-        // Members on hosts cannot connect to a leader whose ports are held, so their writes would fail until it had stopped.
         if (Attempt.Failure(client.MoveLeader) is string cause)
             hook.Print($"The leadership was not moved. {cause}");
-        if (IsOrigin || !Systemd.IsRunning)
-            return;
-        Files.Replace(_new.Marker, "");
-        Host.Install(_new.OptionsFile, RawText.From(NewService.Format(NewService.OptionsOf(member, _state, IsImported))), "600");
-        Systemd.Install(_new.Unit, _new.Describe(member, _state));
-    }
-
-    public void Revert()
-    {
-        if (!File.Exists(_new.Marker))
-            return;
-        Array.ForEach(_new.Paths, Files.Delete);
-        Systemd.Reload();
-    }
-
-    public void Finish()
-    {
-        if (File.Exists(_new.Marker))
-        {
-            Systemd.Enable(_new.Unit, _originUnit);
-            File.Delete(_new.Marker);
-            Files.SyncFileSystem("/etc");
-        }
-        DataDirectory.RemoveRecipeFiles(Account.Find(hook["VM_USER"] ?? "root"), _state);
+        return member;
     }
 
     private (RunningMember, MemberClient) ObserveGuest()
     {
-        // The last phase needs this user.
-        Account.Find(hook["VM_USER"] ?? "root");
-        string inside = hook.Require("VM_STATE").Split(':')[0];
-        bool IsServer(int id) =>
-            Host.IsSameFile($"/proc/{id}/root{inside}", _state)
-            && Files.ReadOrEmpty($"/proc/{id}/cmdline").Split('\0').Contains("--data-dir");
-
-        int process = HostProcess.Named("etcd").LastOrDefault(IsServer);
-        if (process == 0)
-            throw new HookException($"etcd does not run in the guest of {_new.Application} {_new.Version}. See Get-AppTraffic.");
-        var member = RunningMember.Observe(process);
+        HostProcess process =
+            HostProcess.InGuest(hook, "etcd").LastOrDefault(each => each.Arguments.Contains("--data-dir"))
+            ?? throw new HookException(
+                $"etcd does not run in the guest of {_new.Application} {_new.Version}. See Get-AppTraffic."
+            );
+        // The guest chooses which file it runs, so the host's program is the one that the release names.
+        string? bin = Variable.Bin.Text(hook);
+        string program = IsOrigin ? _origin!.Program : Host.Locate("etcd", bin) ?? Path.Join(bin ?? "/usr/bin", "etcd");
+        (IsOrigin ? [] : Host.CheckProgram(program)).Require();
+        var member = RunningMember.Observe(process with { Program = program, Account = Account.Current });
         member.DecideOptions().Require();
         var client = new MemberClient(hook, member);
         member.DecideProgram(client.ReadVersion()).Require();

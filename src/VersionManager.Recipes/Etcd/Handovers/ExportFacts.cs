@@ -22,14 +22,11 @@ internal sealed record ExportFacts(
     );
 
     /// <summary>For the imported version.</summary>
-    public (HostPlan Plan, List<Finding> Findings) DecideReturn(string state)
+    public (HostPlan Plan, List<Finding> Findings) DecideReturn()
     {
         (MemberOptions now, MemberOptions before) = (Member.Options, Origin!.Options);
         string service = Service.Unit ?? "The member";
-        List<Finding> findings =
-        [
-            Finding.Note($"{service} starts again with its own configuration, and the recipe's files in {state} are removed."),
-        ];
+        List<Finding> findings = [Finding.Note($"{service} starts again with its own configuration.")];
         string[] changed = [.. now.Keys.Union(before.Keys).Where(name => now.Find(name) != before.Find(name))];
         if (changed is not [])
             findings.Add(SettingsRevert.Of(string.Join(' ', changed.Order(StringComparer.Ordinal))));
@@ -42,15 +39,14 @@ internal sealed record ExportFacts(
         MemberOptions options = NewService.OptionsOf(Member, folder.Target, IsImported);
         List<Finding> findings =
         [
-            .. Existing.Contains(service.Marker) ? [] : Existing.Select(path => HostRules.Occupied.Of(path)),
+            .. Existing.Select(path => HostRules.Occupied.Of(path)),
             .. folder.Check(account),
             Finding.Note(
                 $"{program} runs as {account.User} with its present options, and its data in {options["ETCD_DATA_DIR"]}."
             ),
-            Service.Unit is null
-                ? ExportWithoutSystemd.Of()
-                : Finding.Note($"The unit {Service.Unit} and {service.OptionsFile} are written, and the unit is enabled."),
         ];
+        if (Service.Unit is null)
+            findings.Add(ExportWithoutSystemd.Of());
         string blocked = OriginUnit is null ? "" : $", and {OriginUnit} stays blocked";
         if (Origin is not null)
             findings.Add(Finding.Note($"Stale data stays in {Origin.Data}{blocked}."));

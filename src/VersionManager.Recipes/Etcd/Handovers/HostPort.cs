@@ -17,7 +17,7 @@ namespace VersionManager.Recipes.Etcd.Handovers;
 /// Connects from the host to a member. Requests only ask for versions, members and health, often at an address that no
 /// certificate has, so the server is not verified. A password goes only to 127.0.0.1.
 /// </summary>
-internal static partial class HostPort
+internal static class HostPort
 {
     /// <param name="to">A wildcard address means loopback.</param>
     /// <param name="identity">Null for a port without TLS.</param>
@@ -37,7 +37,9 @@ internal static partial class HostPort
             {
                 handler.ConnectCallback = (_, cancellation) =>
                     Port.ConnectAsync(
-                        CreateSocket(address.AddressFamily, process),
+                        process is int id
+                            ? HostProcess.CreateSocket(id, address.AddressFamily)
+                            : new(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp),
                         from is null ? null : IPAddress.Parse(from),
                         new(address, to.Port),
                         cancellation
@@ -46,22 +48,21 @@ internal static partial class HostPort
                     handler.SslOptions = Tls.Create(identity, [], (_, _) => true);
             }
         );
-        // This process is root's, and the server may be a guest's.
+        // The server may be a guest's.
         port.Client.MaxResponseContentBufferSize = 4 << 20;
         return port;
     }
 
-    /// <summary>A guest chooses these paths, so they are read as its user.</summary>
-    public static SslStreamCertificateContext Load(Account account, string file, string? key)
+    public static SslStreamCertificateContext Load(string file, string? key)
     {
         try
         {
-            string text = account.Read(file);
+            string text = HostFiles.Read(file);
             X509Certificate2Collection chain = [];
             chain.ImportFromPem(text);
             Tls.IgnoreSystemRoots();
             return SslStreamCertificateContext.Create(
-                X509Certificate2.CreateFromPem(text, account.Read(key ?? file)),
+                X509Certificate2.CreateFromPem(text, HostFiles.Read(key ?? file)),
                 chain,
                 offline: true
             );
@@ -71,35 +72,4 @@ internal static partial class HostPort
             throw new HookException($"Cannot use the key {key ?? file} with the certificate {file}: {error.Message}");
         }
     }
-
-    // A socket stays in the network of the thread that made it. That thread does nothing else.
-    private static Socket CreateSocket(AddressFamily family, int? process)
-    {
-        Socket Create() => new(family, SocketType.Stream, ProtocolType.Tcp);
-
-        Socket Enter()
-        {
-            const int Network = 0x40000000;
-            using SafeFileHandle network = Libc.OpenForReading($"/proc/{process}/ns/net");
-            return !network.IsInvalid && SetNamespace(network, Network) == 0
-                ? Create()
-                : throw new IOException(
-                    $"Cannot enter the network of process {process}: {Marshal.GetLastPInvokeErrorMessage()}."
-                );
-        }
-
-        // Threads that .NET may start for its first socket must not inherit the other network.
-        Socket own = Create();
-        if (process is null)
-            return own;
-        own.Dispose();
-        var task = new Task<Socket>(Enter);
-        var thread = new Thread(() => task.RunSynchronously(TaskScheduler.Default));
-        thread.Start();
-        thread.Join();
-        return task.GetAwaiter().GetResult();
-    }
-
-    [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
-    private static partial int SetNamespace(SafeFileHandle file, int kind);
 }

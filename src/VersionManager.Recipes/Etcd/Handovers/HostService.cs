@@ -16,7 +16,7 @@ internal sealed record HostService(string? Unit, string? Type)
 
     /// <summary>Starts etcd in a folder. The words are its variables, its program and its arguments.</summary>
     public static string[] StartCommand(Account account, string folder, string log, string[] words) =>
-        ["env", "-C", folder, .. account.Words(["sh", "-c", """exec setsid -f env -i "$@" >>"$0" 2>&1""", log, .. words])];
+        account.Words(["sh", "-c", """cd "$1" || cd /; shift; exec setsid -f env -i "$@" >>"$0" 2>&1""", log, folder, .. words]);
 
     // A unit of type notify has started only when the member has rejoined. Nothing else can tell that while the ports are held.
     public HostPlan Plan(int clientPort, IReadOnlyList<string>? start) =>

@@ -10,60 +10,54 @@ namespace VersionManager.Recipes.Etcd.Handovers;
 /// <summary>The phases of an import.</summary>
 internal sealed class Import(Hook hook) : IImport
 {
-    public HostPlan Discover()
+    public (string Account, string[] Data) Origin => (Stored.Account, [Stored.Data]);
+
+    private Origin Stored => field ??= Handovers.Origin.Read(hook);
+
+    public HostPlan Discover(ServerSearch search)
     {
-        ImportFacts facts = Observe();
+        ImportFacts facts = Observe(Require(search));
         (HostPlan plan, List<Finding> findings) = facts.Decide(hook.Require("VM_APPLICATION"));
         return plan.With(findings).With(new MemberClient(hook, facts.Member).RequireQuorum());
     }
 
-    public void Prepare()
-    {
-        var origin = Origin.Read(hook);
-        var account = Account.Find(origin.Account);
-        new MemberClient(hook, account, origin.Options, origin.Client, origin.Peer, process: null).RequireQuorum();
-        account.Command("touch", $"{origin.Data}/imported", $"{origin.Data}/initialized").Run();
-        account.Command("sync", origin.Data).Run();
-    }
+    public IEnumerable<Step> Prepare() =>
+        [
+            new ServiceStep(null, () => new MemberClient(hook, Stored.Options, Stored.Client, Stored.Peer, null).RequireQuorum()),
+            new ServiceStep(
+                $"The recipe adds a few files to {Stored.Data}.",
+                () => Array.ForEach(["imported", "initialized"], name => HostFiles.Write($"{Stored.Data}/{name}", "")),
+                () =>
+                {
+                    if (HostFiles.Exists($"{Stored.Data}/imported"))
+                        DataDirectory.RemoveRecipeFiles(Stored.Data);
+                }
+            ),
+        ];
 
-    public void Revert()
-    {
-        var origin = Origin.Read(hook);
-        if (Path.Exists($"{origin.Data}/imported"))
-            DataDirectory.RemoveRecipeFiles(Account.Find(origin.Account), origin.Data);
-    }
+    private static HostProcess Require(ServerSearch search) =>
+        search switch
+        {
+            { Process: { Name: "etcd" } process } => process,
+            { Unit: null } => throw new HookException($"No etcd listens on port {search.Port}."),
+            { HasSystemd: false } => throw new HookException("The host has no systemd. Name the member with -Port."),
+            { Process: null } => throw new HookException($"{search.Unit} is not running."),
+            _ => throw new HookException($"{search.Unit} runs {search.Process.Name}, not etcd."),
+        };
 
-    public ImportFacts Observe()
+    private ImportFacts Observe(HostProcess process)
     {
-        var member = RunningMember.Observe(FindProcess());
-        HostProcess process = member.Process;
-        var data = DataDirectory.Observe(process.Id);
+        var member = RunningMember.Observe(process);
+        var data = DataDirectory.Observe(process);
         member.DecideOptions().Concat(data.Decide()).Require();
         member.DecideProgram(new MemberClient(hook, member).ReadVersion()).Require();
         return new(
             member,
             data.Folder!,
             DataDisk.Observe(data.Folder!),
-            HostService.Observe(hook["VM_UNIT"] ?? process.Unit),
+            HostService.Observe(process.Unit),
             Listener.HostAddresses(includesIPv6: true),
-            member.Config is null ? "" : Programs.ReadHelp(process.Account.Command(process.Program))
+            member.Config is null ? "" : Programs.ReadHelp(Host.Command(process.Program))
         );
-    }
-
-    private int FindProcess()
-    {
-        if (hook["VM_UNIT"] is not string unit)
-        {
-            string port = hook.Require("VM_PORT");
-            return Listener.All().FirstOrDefault(socket => socket.Program == "etcd" && $"{socket.Port}" == port)?.Process
-                ?? throw new HookException($"No etcd listens on port {port}.");
-        }
-        if (!Systemd.IsRunning)
-            throw new HookException("The host has no systemd. Name the member with -Port.");
-        int id = Systemd.MainProcess(unit);
-        string name = Files.ReadOrEmpty($"/proc/{id}/comm").TrimEnd('\n');
-        return name == "etcd"
-            ? id
-            : throw new HookException(name == "" ? $"{unit} is not running." : $"{unit} runs {name}, not etcd.");
     }
 }

@@ -61,9 +61,7 @@ internal sealed partial record ImportFacts(
             .. DecideOptions(Member.Options),
             .. Member.Config is null ? [] : DecideFile(options),
             .. Disk.Check(application),
-            Finding.Note(
-                $"The member keeps its id and its name. The recipe adds a few files to {Data}, and the log moves to Get-VmLog."
-            ),
+            Finding.Note("The member keeps its id and its name. The log moves to Get-VmLog."),
             Finding.Note($"Make the next release with New-AppRelease -Recipe etcd -User {user} -Port tcp/{client}, tcp/{peer}."),
         ];
         if (Service.Unit is null)

@@ -13,19 +13,12 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Etcd.Handovers;
 
 /// <summary>Requests from the host to a member and its peers.</summary>
-internal sealed class MemberClient(
-    Hook hook,
-    Account account,
-    MemberOptions options,
-    Endpoint client,
-    Endpoint peer,
-    int? process
-)
+internal sealed class MemberClient(Hook hook, MemberOptions options, Endpoint client, Endpoint peer, int? process)
 {
     private SslStreamCertificateContext? _identity;
 
     public MemberClient(Hook hook, RunningMember member)
-        : this(hook, member.Process.Account, member.Options, member.Client, member.Peer, member.Process.Id) { }
+        : this(hook, member.Options, member.Client, member.Peer, member.Process.Id) { }
 
     private bool HasPeerTls => options.SchemeOf(MemberOptions.PeerUrls) == "https";
 
@@ -119,7 +112,7 @@ internal sealed class MemberClient(
     }
 
     private SslStreamCertificateContext Load(string prefix) =>
-        HostPort.Load(account, options.Find($"{prefix}_CERT_FILE") ?? "", options.Find($"{prefix}_KEY_FILE"));
+        HostPort.Load(options.Find($"{prefix}_CERT_FILE") ?? "", options.Find($"{prefix}_KEY_FILE"));
 
     // Finds a certificate that the client port accepts.
     private SslStreamCertificateContext? FindIdentity()
@@ -131,7 +124,7 @@ internal sealed class MemberClient(
             SslStreamCertificateContext? identity = null;
             cause = Attempt.Failure(() =>
             {
-                identity = root is null ? Load(prefix) : HostPort.Load(account, root, Variable.RootKey.Text(hook));
+                identity = root is null ? Load(prefix) : HostPort.Load(root, Variable.RootKey.Text(hook));
                 using Port port = HostPort.Open(client, identity, process);
                 port.ReadVersion();
             });
@@ -140,7 +133,7 @@ internal sealed class MemberClient(
         }
         throw new HookException(
             $"The client port does not respond: {cause?.TrimEnd('.')}. If it needs another certificate, set ETCD_ROOT_CERT_FILE "
-                + $"and ETCD_ROOT_KEY_FILE with Set-AppSetting, to files that {account.User} can read."
+                + $"and ETCD_ROOT_KEY_FILE with Set-AppSetting, to files that {Account.Current.User} can read."
         );
     }
 }

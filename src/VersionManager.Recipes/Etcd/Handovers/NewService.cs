@@ -12,11 +12,7 @@ internal sealed partial record NewService(string Application, string Version)
 
     public string OptionsFile => $"/etc/default/{Name}";
 
-    /// <summary>Exists while the files are those of an export that has not finished.</summary>
-    public string Marker => $"{OptionsFile}.exporting";
-
-    /// <summary>In the order of their removal.</summary>
-    public string[] Paths => [Systemd.FileOf(Unit), OptionsFile, Marker];
+    public string[] Paths => [Systemd.FileOf(Unit), OptionsFile];
 
     /// <summary>With this cluster state, etcd does not start empty if its data is missing.</summary>
     public static MemberOptions OptionsOf(RunningMember member, string state, bool isImported) =>
@@ -30,7 +26,7 @@ internal sealed partial record NewService(string Application, string Version)
     public static string Format(MemberOptions options) =>
         string.Concat(options.Select(option => $"{option.Key}=\"{Special().Replace(option.Value, @"\$0")}\"\n"));
 
-    public string Describe(RunningMember member, string state) =>
+    public string[] Describe(RunningMember member, string state) =>
         Systemd.Describe(
             $"{Application} (etcd {member.Version})",
             member.Process.Account,

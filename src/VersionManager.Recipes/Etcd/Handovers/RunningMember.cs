@@ -46,18 +46,17 @@ internal sealed record RunningMember(
     [JsonIgnore]
     public Endpoint Peer => Options.EndpointOf(MemberOptions.PeerUrls)!;
 
-    public static RunningMember Observe(int id)
+    public static RunningMember Observe(HostProcess process)
     {
-        var process = HostProcess.Read(id);
-        (Account account, string program) = (process.Account, process.Program);
-        bool isEtcd = Path.GetFileName(program) == "etcd" && Libc.IsExecutable(program);
+        string program = process.Program;
+        bool isEtcd = Path.GetFileName(program) == "etcd" && HostFiles.CanExecute(program);
         string? version = null;
         if (isEtcd)
-            Attempt.Succeeds(() => version = Programs.ReadVersion(account.Command(program)));
+            Attempt.Succeeds(() => version = Programs.ReadVersion(Host.Command(program)));
         (string? config, string raw) = (MemberOptions.ConfigFileOf(process), "");
         if (config is not null)
             Attempt.Require(
-                () => raw = account.Read(Path.Combine(process.Folder, config)),
+                () => raw = HostFiles.Read(Path.Combine(process.Folder, config)),
                 $"Cannot read the configuration file {config}."
             );
         var options = MemberOptions.Of(process, config is null ? null : ConfigFile.Parse(RawText.Decode(raw), config), version);
@@ -68,8 +67,8 @@ internal sealed record RunningMember(
             },
             options,
             config,
-            [.. options.TlsFileNames.Where(name => !account.Can("-r", options[name]))],
-            isEtcd && Libc.IsExecutable($"{program}ctl"),
+            [.. options.TlsFileNames.Where(name => !HostFiles.CanRead(options[name]))],
+            isEtcd && HostFiles.CanExecute($"{program}ctl"),
             version
         );
     }

@@ -69,58 +69,34 @@ internal sealed class Export : IExport
             .. _new?.Check(facts!).Concat(ObserveRuntime(client).Check())
                 ?? origin?.Check()
                 ?? [Finding.Note($"{unit} starts again with its own option files, and without MYSQL_NODE_CONFIG.")],
-            Finding.Note("The account vmproxy and the recipe's files are removed."),
         ]);
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare()
     {
-        var client = HostClient.OfRecipe(_server);
-        ObserveRestart(client).Persist(client);
-        _origin?.Prepare();
-        if (_new is null)
-            return;
-        IEnumerable<string> kept = _server.IsMariaDb
-            ?
-            [
-                "ignore_db_dirs = .vmproxy",
-                .. ObserveRuntime(client).Lines(),
-                .. MariaDbStart.Forced(Configuration.Parse(HostOptions.ReadRelease(_server, _hook))),
-            ]
-            : [];
-        string options = _new.DescribeOptions(
-            NewService.ReadRelease(_hook),
-            string.Join('\n', [Options.NodeConfig.Text(_hook), .. kept])
+        yield return new ServiceStep(
+            null,
+            () => ObserveRestart(HostClient.OfRecipe(_server)).Persist(HostClient.OfRecipe(_server))
         );
-        Host.Run("install", "-d", "-g", _server.Account.Group, "-m", "750", _new.Folder);
-        File.WriteAllText(_new.Marker, "");
-        Host.Install(_new.OptionFile, options, "640", group: _server.Account.Group);
-        Systemd.Install(_new.Unit, _new.DescribeUnit(_hook.Require("VM_APPLICATION")));
+        if (_origin is not null)
+            yield return _origin.KeepSettings();
+        if (_new is null)
+            yield break;
+        yield return new CreateFolder(_new.Folder, "750", IsRoots: true);
+        yield return new InstallFile(_new.OptionFile, "640", () => DescribeOptions(_new));
+        yield return new InstallUnit(Systemd.FileOf(_new.Unit), () => _new.DescribeUnit(_hook.Require("VM_APPLICATION")));
     }
 
-    public void Revert()
+    public IEnumerable<Step> Finish()
     {
-        _origin?.Revert();
-        if (_new is null || !File.Exists(_new.Marker))
-            return;
-        Files.Delete(Systemd.FileOf(_new.Unit));
-        Files.DeleteFolder(_new.Folder);
-        Systemd.Reload();
-    }
-
-    public void Finish()
-    {
+        yield return new ServiceStep($"The accounts {string.Join(", ", Server.Accounts)} are dropped.", DropAccounts);
+        yield return new ServiceStep(Step.RemovesRecipeFiles, _server.RemoveRecipeFiles);
         if (_new is not null)
-        {
-            Files.Delete(_new.Marker);
-            Systemd.Enable(_new.Unit, _hook["VM_ORIGIN_UNIT"]);
-        }
+            yield return new EnableUnit(_new.Unit, _hook["VM_ORIGIN_UNIT"]);
         if (ReplacesOrigin)
-            Systemd.Enable(_hook.Require("VM_ORIGIN_UNIT"));
-        _origin?.Finish();
-        if (File.Exists(new StateFolder(_server.Data).Login))
-            DropAccount(HostClient.OfRecipe(_server, usesSocket: true));
-        _server.RemoveRecipeFiles();
+            yield return new EnableUnit(_hook.Require("VM_ORIGIN_UNIT"));
+        if (_origin is not null)
+            yield return new ServiceStep(null, _origin.SetDebianFlag);
     }
 
     // After the plan, VM_HOST_STATE is where the daemon has moved the folder.
@@ -131,32 +107,48 @@ internal sealed class Export : IExport
         string name = $"{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}";
         string? bin = Options.Bin.Text(hook);
         string? prefix = Path.GetFileName(bin) == "bin" ? Path.GetDirectoryName(bin) : bin;
-        bool isMariaDb = File.Exists(Path.Join(DataOf(hook), "aria_log_control"));
+        bool isMariaDb = HostFiles.IsFile(Path.Join(DataOf(hook), "aria_log_control"));
         string server = isMariaDb ? "mariadbd" : "mysqld";
         string? program = bin is null
             ? Host.Locate(server) ?? Host.Locate(server, "/usr/libexec")
             : Host.Locate(server, $"{bin}:{Path.Join(prefix, "sbin")}:{Path.Join(prefix, "libexec")}");
         string socket = hook["ORIGIN_SOCKET"] ?? Options.SocketPath.Text(hook) ?? $"/run/mysql-{name}/mysqld.sock";
         NewService.CheckHost(Systemd.IsRunning, bin, program, socket).Require();
-        var account = Account.Find(hook["VM_USER"] ?? "root");
+        Host.CheckProgram(program!).Require();
         string port = hook.Require("VM_PORTS").Split(' ')[0].Replace("tcp/", "");
-        return new(name, program!, new(account, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, isMariaDb));
+        return new(name, program!, new(Account.Current, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, isMariaDb));
     }
 
-    private void DropAccount(HostClient client)
+    private string DescribeOptions(NewService service)
     {
-        string drop = $"SET sql_log_bin = 0; DROP USER IF EXISTS {string.Join(", ", Server.Accounts)}";
+        IEnumerable<string> kept = _server.IsMariaDb
+            ?
+            [
+                "ignore_db_dirs = .vmproxy",
+                .. ObserveRuntime(HostClient.OfRecipe(_server)).Lines(),
+                .. MariaDbStart.Forced(Configuration.Parse(HostOptions.ReadRelease(_server, _hook))),
+            ]
+            : [];
+        return service.DescribeOptions(
+            NewService.ReadRelease(_hook),
+            string.Join('\n', [Options.NodeConfig.Text(_hook), .. kept])
+        );
+    }
+
+    private void DropAccounts()
+    {
         try
         {
-            client.Execute(
-                _server.IsMariaDb
-                    ? drop
-                    : $"SET @was = @@super_read_only, GLOBAL super_read_only = OFF; {drop}; SET GLOBAL super_read_only = @was"
-            );
+            if (HostFiles.Exists(new StateFolder(_server.Data).Login))
+                HostClient.OfRecipe(_server, usesSocket: true).DropRecipeAccounts(_server.IsMariaDb);
         }
         catch (HookException error) when (error.Message.Contains("ERROR 1045 ", StringComparison.Ordinal))
         {
             // The login is denied, so an earlier attempt has dropped the account.
+        }
+        catch (HookException error)
+        {
+            throw new HookException($"Drop the accounts {string.Join(", ", Server.Accounts)} yourself. {error.Message}");
         }
     }
 
@@ -172,12 +164,12 @@ internal sealed class Export : IExport
     {
         Dictionary<string, string> globals = client.Globals("version", "system_time_zone");
         return new(
-            (Path.Exists(service.Folder) || Path.Exists(Systemd.FileOf(service.Unit))) && !File.Exists(service.Marker),
+            (HostFiles.Exists(service.Folder) || HostFiles.Exists(Systemd.FileOf(service.Unit))) && !ExportedRelease.IsUnfinished,
             globals["version"],
-            _server.Account.Command(service.Program, "--no-defaults", "--version").Text(),
+            Host.Command(service.Program, "--no-defaults", "--version").Text(),
             globals["system_time_zone"],
             Host.Run("date", "+%Z"),
-            ExportFolder.Observe(_server.Data, service.Name, _server.Account)
+            ExportFolder.Observe(_server.Data, service.Name)
         );
     }
 }

@@ -3,24 +3,22 @@ using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
-/// <summary>
-/// Reads the recipe's files as root, because the server's user cannot enter the node's data folder. A guest can plant a link or
-/// a pipe there, so reading is bounded, and no message shows what was read.
-/// </summary>
+/// <summary>Reads the recipe's files in a data folder. The guest has written them, so no message shows what was read.</summary>
 internal static partial class GuestFiles
 {
     /// <summary>The guest gets to see the result, so only a password of the recipe's own form is taken.</summary>
     public static string ReadPassword(StateFolder state) =>
-        Password().Match(Read(state.Login, 200)) is { Success: true } match
+        Password().Match(HostFiles.ReadOrEmpty(state.Login)) is { Success: true } match
             ? match.Value
             : throw new HookException($"{state.Data} has no login of the recipe.");
 
     /// <summary>The values that a start gives the variables, as NAME=VALUE.</summary>
     public static List<string> ReadConfigured(StateFolder state) =>
-        ParseConfigured(Read(state.Started, 1 << 20), Read(state.Stated, 1 << 20))
+        ParseConfigured(Read(state.Started), Read(state.Stated))
         ?? throw new HookException($"Cannot read the server's variables in {state.Started}.");
 
     /// <summary>Returns null if the text is damaged.</summary>
@@ -43,8 +41,7 @@ internal static partial class GuestFiles
         }
     }
 
-    private static string Read(string path, int bytes) =>
-        Host.Command("head", "-c", $"{bytes}", "--", path).TryText(TimeSpan.FromSeconds(10)) ?? "";
+    private static string Read(string path) => RawText.Decode(HostFiles.ReadOrEmpty(path));
 
     [GeneratedRegex("aZ1-[0-9A-F]{28}")]
     private static partial Regex Password();

@@ -6,17 +6,17 @@ using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
-/// <summary>
-/// Runs statements with MySQL's own client. Unlike MySqlConnector, it has every way to log in on a socket, and can talk to a
-/// guest without being root.
-/// </summary>
-internal sealed partial class HostClient(Tool mysql, string password)
+/// <summary>Runs statements with MySQL's own client. Unlike MySqlConnector, it has every way to log in on a socket.</summary>
+/// <param name="mysql">The client with its login.</param>
+/// <param name="password">That login's password.</param>
+/// <param name="rootSocket">The server's socket, if the system's root is to connect to it, as auth_socket needs.</param>
+internal sealed partial class HostClient(Tool mysql, string password, string? rootSocket = null)
 {
-    /// <summary>As root, so that auth_socket works.</summary>
     public static HostClient Administrator(Hook hook, string program, string socket) =>
         new(
-            Host.Command(program, "--no-defaults", $"--socket={socket}", $"--user={Options.RootUser.Text(hook)}"),
-            Options.RootPassword.Text(hook) ?? ""
+            Host.Command(program, "--no-defaults", $"--user={Options.RootUser.Text(hook)}"),
+            Options.RootPassword.Text(hook) ?? "",
+            socket
         );
 
     public static HostClient OfRecipe(HostServer server, bool usesSocket = false)
@@ -24,7 +24,7 @@ internal sealed partial class HostClient(Tool mysql, string password)
         string[] address = usesSocket
             ? ["--host=localhost", "--protocol=socket", $"--socket={server.Socket}"]
             : [$"--host={Server.Loopback}", $"--port={server.Port}"];
-        Tool mysql = server.Account.Command(
+        Tool mysql = Host.Command(
             HostServer.ClientIn(server.Programs, server.IsMariaDb),
             "--no-defaults",
             $"--user={Server.Account}"
@@ -44,7 +44,9 @@ internal sealed partial class HostClient(Tool mysql, string password)
             .With("--binary-mode", "--batch", $"--column-names={(hasHeading ? 1 : 0)}", "--default-character-set=utf8mb4")
             .WithVariable("MYSQL_PWD", password)
             .WithVariable("MYSQL_TEST_LOGIN_FILE", "/nonexistent");
-        return Parse(RawText.Decode(client.Run(RawText.From(sql + "\n"), TimeSpan.FromSeconds(60))));
+        return rootSocket is null ? Run(client) : RootSocket.Lend(rootSocket, socket => Run(client.With($"--socket={socket}")));
+
+        List<string[]> Run(Tool tool) => Parse(RawText.Decode(tool.Run(RawText.From(sql + "\n"), TimeSpan.FromSeconds(60))));
     }
 
     /// <summary>Each row by the names of its columns.</summary>
@@ -58,6 +60,16 @@ internal sealed partial class HostClient(Tool mysql, string password)
         ).Count;
 
     public void Execute(string sql) => Rows(sql);
+
+    public void DropRecipeAccounts(bool isMariaDb)
+    {
+        string drop = $"SET sql_log_bin = 0; DROP USER IF EXISTS {string.Join(", ", Server.Accounts)}";
+        Execute(
+            isMariaDb
+                ? drop
+                : $"SET @was = @@super_read_only, GLOBAL super_read_only = OFF; {drop}; SET GLOBAL super_read_only = @was"
+        );
+    }
 
     public List<string> Column(string sql) => [.. Rows(sql).Select(row => row[0])];
 

@@ -24,8 +24,7 @@ internal static partial class HostOptions
     /// <summary>The options of a server's files and command line. MariaDB's program knows its own groups: --mysqld.</summary>
     public static string[] Read(HostServer server, string[] arguments, params string[] groups)
     {
-        string printed = server
-            .Account.Command($"{server.Programs}/my_print_defaults")
+        string printed = Host.Command($"{server.Programs}/my_print_defaults")
             .With(arguments.Where(argument => ChoosesFiles().IsMatch(argument)))
             .With(groups)
             .WithVariable("HOME", Host.Run("getent", "passwd", "--", server.Account.User).Split(':')[5])
@@ -37,12 +36,11 @@ internal static partial class HostOptions
     public static string[] ReadRelease(HostServer server, Hook hook) =>
         [
             .. WithFile(
-                server.Account,
                 NewService.JoinOptions(NewService.ReadRelease(hook), Options.NodeConfig.Text(hook)),
                 folder => Read(server, [$"--defaults-file={folder}/my.cnf"], "--mysqld")
             ),
             // Data that a rollback has replaced stays, and would look like a database.
-            .. Directory.Exists(new StateFolder(server.Data)["replaced"]) ? [HideState] : Array.Empty<string>(),
+            .. HostFiles.IsFolder(new StateFolder(server.Data)["replaced"]) ? [HideState] : Array.Empty<string>(),
         ];
 
     /// <summary>Names only the first problem, because the word after a password's option may be the password.</summary>
@@ -86,12 +84,12 @@ internal static partial class HostOptions
     public static bool IsOfNode(string line) => OfNode().IsMatch(line);
 
     /// <summary>The values that a start with these lines gives the variables, as NAME=VALUE.</summary>
-    public static List<string> ReadConfigured(Account account, string mysqld, string lines, HostClient client)
+    public static List<string> ReadConfigured(string mysqld, string lines, HostClient client)
     {
         Dictionary<string, string> server = client.Globals("character_set_server", "collation_server");
         return
         [
-            .. ParseHelp(WithFile(account, RawText.From($"[mysqld]\n{lines}\n"), ReadHelp)),
+            .. ParseHelp(WithFile(RawText.From($"[mysqld]\n{lines}\n"), ReadHelp)),
             // The help lacks these, which dumps and drivers set for their sessions.
             .. "foreign_key_checks=ON unique_checks=ON sql_notes=ON sql_quote_show_create=ON".Split(' '),
             .. "client connection results".Split(' ').Select(use => $"character_set_{use}={server["character_set_server"]}"),
@@ -101,8 +99,13 @@ internal static partial class HostOptions
         // Its exit status does not matter: a variable that the help lacks is persisted.
         string ReadHelp(string folder)
         {
-            using RunningTool help = account
-                .Command("env", $"--chdir={folder}", mysqld, "--defaults-file=my.cnf", $"--datadir={folder}")
+            using RunningTool help = Host.Command(
+                    "env",
+                    $"--chdir={folder}",
+                    mysqld,
+                    "--defaults-file=my.cnf",
+                    $"--datadir={folder}"
+                )
                 .With("--verbose", "--help")
                 .Start();
             help.CloseInput();
@@ -123,19 +126,12 @@ internal static partial class HostOptions
             var (name, value) => $"{name}={value}",
         };
 
-    private static T WithFile<T>(Account account, string raw, Func<string, T> read)
-    {
-        string folder = account.Command("mktemp", "-d").Text();
-        try
+    private static T WithFile<T>(string raw, Func<string, T> read) =>
+        HostFiles.WithTemporaryFolder(folder =>
         {
-            account.Command("dd", $"of={folder}/my.cnf").Run(raw);
+            HostFiles.Write($"{folder}/my.cnf", raw);
             return read(folder);
-        }
-        finally
-        {
-            account.Delete(folder);
-        }
-    }
+        });
 
     private static string NameOf(string option) => option.Split('=')[0][2..].Replace('-', '_');
 

@@ -64,14 +64,13 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
     public void RemoveRecipeFiles()
     {
         var state = new StateFolder(Data);
-        Account.Delete([state.Lineage, .. RecipeFiles.Select(name => state[name])]);
-        if (!Directory.Exists(state[""]))
-            return;
-        // These have a version in their names. The first is a link to the data.
-        Account.Delete([
-            .. Directory.GetFileSystemEntries(state[""], "data-*"),
-            .. Directory.GetFiles(state[""], "uuid-short-*"),
+        HostFiles.Delete([
+            state.Lineage,
+            .. RecipeFiles.Select(name => state[name]),
+            // These have a version in their names. The first is a link to the data.
+            .. HostFiles.Entries(state[""], "data-*"),
+            .. HostFiles.Entries(state[""], "uuid-short-*"),
         ]);
-        Account.Command("rmdir", "--ignore-fail-on-non-empty", state[""]).Run();
+        HostFiles.DeleteIfEmpty(state[""]);
     }
 }

@@ -26,14 +26,15 @@ internal sealed class Import(Hook hook) : IImport
         "Set MYSQL_ROOT_PASSWORD, and MYSQL_ROOT_USER for another account, with Set-AppSetting."
     );
 
-    public HostPlan Discover()
+    public (string Account, string[] Data) Origin => (hook.Require("ORIGIN_ACCOUNT"), [hook.Require("ORIGIN_DATA")]);
+
+    public HostPlan Discover(ServerSearch search)
     {
-        var service = ServiceFacts.Observe(hook);
-        service.Check().Require();
-        return Discover(Observe(service.Process!));
+        ImportRules.CheckSearch(search).Require();
+        return Discover(Observe(search.Process!));
     }
 
-    public HostPlan Discover(ImportFacts facts)
+    private HostPlan Discover(ImportFacts facts)
     {
         // The next step runs mysqld with the options, so they must be supported.
         Finding[] findings = ImportRules.Check(facts, hook.Require("VM_APPLICATION")).Require();
@@ -48,35 +49,47 @@ internal sealed class Import(Hook hook) : IImport
         };
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare()
     {
         var server = HostServer.Origin(hook);
         if (!server.IsMariaDb)
-        {
-            GtidAdoption.Begin(ClientOf(server), hook["IMPORT_ROLE"] == "replica", hook["IMPORT_REPLICAS"]);
-            ObserveRestart(server, hook.Require("IMPORT_SERVER"), hook["IMPORT_OPTIONS"] ?? "").Persist(ClientOf(server));
-        }
-        server.RemoveRecipeFiles();
+            yield return new ServiceStep(null, () => PersistSettings(server));
+        // The guest adds them. An earlier import may have left its own files.
+        yield return new ServiceStep(
+            $"The recipe adds the local account vmproxy with all privileges. Its files and tmpdir are in {server.Data}/.vmproxy.",
+            server.RemoveRecipeFiles,
+            server.RemoveRecipeFiles
+        );
     }
 
-    /// <summary>The server may be stopped, so it keeps the recipe's account. The only copy of that password is deleted.</summary>
-    public void Revert() => HostServer.Origin(hook).RemoveRecipeFiles();
-
-    public ImportFacts Observe(HostProcess process)
+    public IEnumerable<Step> Recover()
     {
-        string banner = process.Account.Command(process.Program, "--no-defaults", "--version").Text();
+        var server = HostServer.Origin(hook);
+        if (RootSocket.IsServed(server.Socket))
+            yield return new ServiceStep(null, () => ClientOf(server).DropRecipeAccounts(server.IsMariaDb));
+    }
+
+    private void PersistSettings(HostServer server)
+    {
+        GtidAdoption.Begin(ClientOf(server), hook["IMPORT_ROLE"] == "replica", hook["IMPORT_REPLICAS"]);
+        ObserveRestart(server, hook.Require("IMPORT_SERVER"), hook["IMPORT_OPTIONS"] ?? "").Persist(ClientOf(server));
+    }
+
+    private ImportFacts Observe(HostProcess process)
+    {
+        string banner = Host.Command(process.Program, "--no-defaults", "--version").Text();
         StartRules.CheckVersion(banner).Require();
         Version version = StartRules.ParseVersion(banner)!;
         bool isMariaDb = banner.Contains("MariaDB", StringComparison.Ordinal);
         Listener[] listeners = [.. Listener.All().Where(listener => listener.Process == process.Id)];
         string programs = HostServer.ProgramsOf(process.Program);
-        string socket = Libc.Resolve(FindSocket(HostServer.ClientIn(programs, isMariaDb), listeners));
+        string socket = HostFiles.RealPath(FindSocket(HostServer.ClientIn(programs, isMariaDb), listeners));
         var client = HostClient.Administrator(hook, HostServer.ClientIn(programs, isMariaDb), socket);
         Dictionary<string, string> globals = isMariaDb ? MariaDbServer.Globals(client) : client.Globals(Globals.Split(' '));
         var server = new HostServer(
             process.Account,
             programs,
-            Libc.Resolve(globals["datadir"]),
+            HostFiles.RealPath(globals["datadir"]),
             globals["port"],
             socket,
             isMariaDb
@@ -96,12 +109,12 @@ internal sealed class Import(Hook hook) : IImport
             isMariaDb ? MariaDbServer.FindPrimary(client) : client.Column(Primary).Find(uuid => uuid != ""),
             [
                 .. from log in logs
-                select new LogFile(log.Key, log.Value, Host.IsSameFile(Path.GetDirectoryName(log.Value) ?? "", server.Data)),
+                select new LogFile(log.Key, log.Value, HostFiles.IsSame(Path.GetDirectoryName(log.Value) ?? "", server.Data)),
             ],
             [
                 .. from folder in client.Rows(WrittenFiles)[0].Select(Path.GetDirectoryName)
-                where Path.IsPathRooted(folder) && Directory.Exists(folder)
-                select Libc.Resolve(folder!),
+                where Path.IsPathRooted(folder) && HostFiles.IsFolder(folder)
+                select HostFiles.RealPath(folder!),
             ],
             isMariaDb ? MariaDbServer.Find(client) : Probe.Observe(ImportRules.Probes, client.Column),
             SocketFolder.Observe(Path.GetDirectoryName(socket)!),
@@ -117,7 +130,7 @@ internal sealed class Import(Hook hook) : IImport
     private RestartFacts ObserveRestart(HostServer server, string mysqld, string lines) =>
         server.IsMariaDb
             ? RestartFacts.OfMariaDb(ClientOf(server))
-            : RestartFacts.Observe(ClientOf(server), HostOptions.ReadConfigured(server.Account, mysqld, lines, ClientOf(server)));
+            : RestartFacts.Observe(ClientOf(server), HostOptions.ReadConfigured(mysqld, lines, ClientOf(server)));
 
     private string FindSocket(string client, Listener[] listeners)
     {

@@ -73,7 +73,6 @@ internal static class ImportPlan
         string[] notes =
         [
             "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",
-            $"The recipe adds the local account vmproxy with all privileges. Its files and tmpdir are in {data}/.vmproxy.",
             server.IsMariaDb
                 ? "An upgrade copies the data with mariadb-backup."
                 : "The server loads the clone plugin, with which an upgrade copies it.",

@@ -16,6 +16,16 @@ internal static class ImportRules
     // An allowance for the guest's agent, hooks, and the second mysqld of a copy.
     private const int RecipeTasks = 100;
 
+    public static readonly Rule ImportNeedsSystemd = Rule.Refusal("The mysql recipe imports only a server that systemd runs.");
+    public static readonly Rule UnitNotRunning = Rule.Refusal("{unit} is not running.");
+    public static readonly Rule NoServerAtPort = Rule.Refusal("No mysqld listens on port {port}.");
+    public static readonly Rule NotMainProcess = Rule.Refusal("The server at port {port} is not the main process of a unit.");
+    public static readonly Rule ProgramReplaced = Rule.Refusal(
+        "The server's program has been replaced.",
+        "Restart the server first."
+    );
+    public static readonly Rule OtherProgram = Rule.Refusal("The unit runs {program}, not mysqld or mariadbd.");
+
     public static readonly Rule GtidsOff = Rule.Refusal(
         "The server has no binary log, or its GTIDs were turned off after an earlier import.",
         "Restart it with log_bin, and see 'Enabling GTID Transactions Online' in MySQL's manual."
@@ -68,6 +78,21 @@ internal static class ImportRules
             """
         ),
     ];
+
+    public static Finding[] CheckSearch(ServerSearch search) =>
+        search switch
+        {
+            { HasSystemd: false } => [ImportNeedsSystemd.Of()],
+            { Unit: null, Process: not { Name: "mysqld" or "mariadbd" } } => [NoServerAtPort.Of(search.Port)],
+            { Process: null } => [UnitNotRunning.Of(search.Unit)],
+            { Process.Unit: null } => [NotMainProcess.Of(search.Port)],
+            { Process.IsReplaced: true } => [ProgramReplaced.Of()],
+            { Process.Program: var program } when Path.GetFileName(program) is not ("mysqld" or "mariadbd") =>
+            [
+                OtherProgram.Of(program),
+            ],
+            _ => [],
+        };
 
     public static Finding[] Check(ImportFacts facts, string application) =>
         [

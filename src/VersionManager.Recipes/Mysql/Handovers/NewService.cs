@@ -39,9 +39,6 @@ internal sealed record NewService(string Name, string Program, HostServer Server
 
     public string OptionFile => $"{Folder}/my.cnf";
 
-    /// <summary>While this file exists, the folder and the unit belong to an unfinished export.</summary>
-    public string Marker => $"{Folder}/exporting";
-
     public static IEnumerable<Finding> CheckHost(bool hasSystemd, string? bin, string? program, string socket) =>
         !hasSystemd ? [ExportNeedsSystemd.Of()]
         : program is null ? [NoHostProgram.Of(bin ?? "PATH")]
@@ -71,13 +68,13 @@ internal sealed record NewService(string Name, string Program, HostServer Server
 
     /// <summary>The raw text of the release's my.cnf.</summary>
     public static string ReadRelease(Hook hook) =>
-        Path.Join(hook.Require("VM_PATH"), "my.cnf") is var file && File.Exists(file) ? RawText.ReadFile(file) : "";
+        Path.Join(hook.Require("VM_PATH"), "my.cnf") is var file && HostFiles.IsFile(file) ? HostFiles.Read(file) : "";
 
     /// <inheritdoc cref="DescribeOptions"/>
     public static string JoinOptions(string release, string? node) =>
         $"{(release is ['\u00EF', '\u00BB', '\u00BF', .. var rest] ? rest : release)}\n" + RawText.From($"[mysqld]\n{node}\n");
 
-    public string DescribeUnit(string application)
+    public string[] DescribeUnit(string application)
     {
         // systemd changes the owner of a runtime directory, so that must be MySQL's own.
         string runtime =

@@ -15,7 +15,7 @@ internal sealed class OriginService(Hook hook, HostServer server)
     private readonly string _program = hook.Require("ORIGIN_SERVER");
 
     private string? OptionFile =>
-        OptionFolders.FirstOrDefault(Directory.Exists) is { } folder
+        OptionFolders.FirstOrDefault(HostFiles.IsFolder) is { } folder
             ? $"{folder}/zz-vmproxy-{hook.Require("VM_APPLICATION")}.cnf"
             : null;
 
@@ -33,12 +33,12 @@ internal sealed class OriginService(Hook hook, HostServer server)
             unit,
             OptionFile,
             hook.Require("ORIGIN_DATA"),
-            Directory.Exists(hostData) ? Libc.Resolve(hostData) : hostData,
+            HostFiles.IsFolder(hostData) ? HostFiles.RealPath(hostData) : hostData,
             StartRules.ParseVersion(globals["version"]) ?? throw new HookException("The server has given no version."),
             installed,
             hook.Require("VM_VERSION") == hook["VM_ORIGIN_VERSION"],
             options,
-            HostOptions.ReadConfigured(server.Account, _program, string.Join('\n', HostOptions.ToLines(options)), client),
+            HostOptions.ReadConfigured(_program, string.Join('\n', HostOptions.ToLines(options)), client),
             HostOptions.ReadRelease(server, hook),
             RuntimeOptions.Observe(client, isGuest: true),
             Path.GetFileName(globals["log_bin_basename"]),
@@ -46,38 +46,47 @@ internal sealed class OriginService(Hook hook, HostServer server)
         );
     }
 
-    public void Prepare()
+    /// <summary>Adds an option file if the host's own lack some settings. <see cref="OriginFacts.Check"/> describes it.</summary>
+    public Step KeepSettings() => new ServiceStep(null, WriteMissingOptions, RemoveOptionFile);
+
+    /// <summary>By the flag, Debian's package recognizes its data, and keeps an older server away from it.</summary>
+    public void SetDebianFlag()
+    {
+        if (
+            server.Data != "/var/lib/mysql"
+            || !HostFiles.IsFile("/etc/mysql/debian-start")
+            || InstalledVersion() is not { } version
+        )
+            return;
+        string flag = $"{server.Data}/debian-{version.ToString(2)}.flag";
+        // The package's own flag is root's.
+        if (!HostFiles.Exists(flag))
+            HostFiles.Write(flag, "");
+        HostFiles.Delete(HostFiles.Entries(server.Data, "debian-*.flag").Except([flag]));
+    }
+
+    private void WriteMissingOptions()
     {
         // An earlier attempt's lines must not count as the host's own.
-        Revert();
+        RemoveOptionFile();
         OriginFacts facts = Observe();
         facts.Check().Require();
         if (facts.MissingLines() is not [_, ..] lines)
             return;
         string text = $"# Settings that {hook["VM_APPLICATION"]} had at its export.\n[mysqld]\n{string.Join('\n', lines)}\n";
-        Host.Install(OptionFile!, RawText.From(text), "640", group: server.Account.Group);
+        new InstallFile(OptionFile!, "640", () => RawText.From(text)).Apply();
         // The unit may name other files, or override them.
         (Observe() with { OptionFile = null })
             .Check()
             .Require();
     }
 
-    public void Revert()
+    private void RemoveOptionFile()
     {
         if (OptionFile is { } file)
-            Files.Delete(file);
-    }
-
-    /// <summary>By the flag, Debian's package recognizes its data, and keeps an older server away from it.</summary>
-    public void Finish()
-    {
-        if (server.Data != "/var/lib/mysql" || !File.Exists("/etc/mysql/debian-start") || InstalledVersion() is not { } version)
-            return;
-        string flag = $"{server.Data}/debian-{version.ToString(2)}.flag";
-        server.Account.Command("touch", "--", flag).Run();
-        server.Account.Delete(Directory.GetFiles(server.Data, "debian-*.flag").Where(other => other != flag));
+            new InstallFile(file, "640", () => "").Undo();
     }
 
     private Version? InstalledVersion() =>
-        StartRules.ParseVersion(server.Account.Command(_program, "--no-defaults", "--version").TryText() ?? "");
+        StartRules.ParseVersion(Host.Command(_program, "--no-defaults", "--version").TryText() ?? "");
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;

@@ -9,12 +9,14 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// <param name="IsIndirect">Whether the command leaves its folders to another file.</param>
 internal sealed record ArchiverFacts(string[] Scripts, ArchiveFolder[] Folders, bool IsIndirect)
 {
-    public static ArchiverFacts Observe(Account account, string command)
+    public static ArchiverFacts Observe(string command)
     {
         string[] scripts =
         [
             .. Paths(command)
-                .Where(path => IsProgram(path) || (File.Exists(path) && Path.GetExtension(path) is ".sh" or ".py" or ".conf")),
+                .Where(path =>
+                    IsProgram(path) || (HostFiles.IsFile(path) && Path.GetExtension(path) is ".sh" or ".py" or ".conf")
+                ),
         ];
         string text = command + Grep("-Iv", @"^\s*#", scripts);
         if (text.Contains("pgbackrest", StringComparison.Ordinal))
@@ -22,25 +24,23 @@ internal sealed record ArchiverFacts(string[] Scripts, ArchiveFolder[] Folders, 
             string[] files =
             [
                 "/etc/pgbackrest.conf",
-                .. HostPaths.Entries("/etc/pgbackrest", "*.conf"),
-                .. HostPaths.Entries("/etc/pgbackrest/conf.d", "*.conf"),
+                .. HostFiles.Entries("/etc/pgbackrest", "*.conf"),
+                .. HostFiles.Entries("/etc/pgbackrest/conf.d", "*.conf"),
             ];
             text += " /var/lib/pgbackrest/ /var/log/pgbackrest/ /var/spool/pgbackrest/" + Grep("-h", @"^[^#]*-path\s*=", files);
         }
         IEnumerable<ArchiveFolder> folders =
             from path in Paths(text)
             let known = path.Split('%', '$')[0]
-            let folder = (known == path && Directory.Exists(path) ? path : HostPaths.Parent(known)).TrimEnd('/')
-            where
-                !IsProgram(path)
-                && account.Command("test", "-d", folder, "-a", "-w", folder, "-a", "!", "-e", $"{folder}/PG_VERSION").TryText()
-                    is not null
+            let folder = (known == path && HostFiles.IsFolder(path) ? path : HostPaths.Parent(known)).TrimEnd('/')
+            where !IsProgram(path) && HostFiles.IsFolder(folder) && HostFiles.CanWrite(folder)
+            where !HostFiles.Exists($"{folder}/PG_VERSION")
             select new ArchiveFolder(folder, Names(command, path));
         return new(scripts, [.. folders.Distinct()], text != command);
 
         string Grep(string options, string pattern, string[] files) =>
             string.Concat(
-                files.Select(file => "\n" + account.Command("grep", options, pattern, file).TryText(TimeSpan.FromSeconds(30)))
+                files.Select(file => "\n" + Host.Command("grep", options, pattern, file).TryText(TimeSpan.FromSeconds(30)))
             );
     }
 
@@ -50,7 +50,7 @@ internal sealed record ArchiverFacts(string[] Scripts, ArchiveFolder[] Folders, 
     /// <summary>A prefix of another path, such as that of the command's script, does not count.</summary>
     public static bool Names(string command, string path) => Paths(command).Contains(path);
 
-    private static bool IsProgram(string path) => File.Exists(path) && Libc.IsExecutable(path);
+    private static bool IsProgram(string path) => HostFiles.IsFile(path) && HostFiles.CanExecute(path);
 }
 
 internal sealed record ArchiveFolder(string Folder, bool IsInCommand);

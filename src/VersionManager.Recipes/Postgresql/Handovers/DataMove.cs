@@ -42,15 +42,12 @@ internal sealed record DataMove(
 
     public static DataMove Observe(ExportedVersion version)
     {
-        JsonNode manifest = version.ReadManifest();
-        string data = $"./{version.Relative}";
+        JsonNode manifest = ExportedRelease.Manifest;
+        string data = version.HostData;
         string? major =
-            version.Account.Head($"{data}/PG_VERSION", version.HostState) is [{ Length: > 0 and <= 8 } text]
-            && text.All(char.IsAsciiDigit)
-                ? text
-                : null;
+            HostPaths.Head($"{data}/PG_VERSION") is [{ Length: > 0 and <= 8 } text] && text.All(char.IsAsciiDigit) ? text : null;
         string debian = $"/usr/lib/postgresql/{major}/bin";
-        string bin = version.Bin ?? (Directory.Exists(debian) ? debian : $"/usr/pgsql-{major}/bin");
+        string bin = version.Bin ?? (HostFiles.IsFolder(debian) ? debian : $"/usr/pgsql-{major}/bin");
         string[] places =
         [
             version.HostState,
@@ -65,21 +62,21 @@ internal sealed record DataMove(
             [
                 .. ExportedFiles
                     .Sources.Append("recipe")
-                    .Where(file => new FileInfo($"{version.Release}/{file}").LinkTarget is not null),
+                    .Where(file => HostFiles.LinkTarget($"{version.Release}/{file}") is not null),
             ],
             major,
-            major is not null
-                && version.InState("find", $"{data}/pg_wal", "-ignore_readdir_race", "-maxdepth", "1", "-type", "l").Text() != "",
+            HostFiles.LinkTarget($"{data}/pg_wal") is not null
+                || HostFiles.Entries($"{data}/pg_wal").Any(file => HostFiles.LinkTarget(file) is not null),
             bin,
-            Libc.IsExecutable($"{bin}/postgres"),
+            HostFiles.CanExecute($"{bin}/postgres"),
             [
                 .. from path in places
                 let existing = Nearest(path)
-                select new Place(path, Host.MountOf(existing), version.Account.Can("-x", existing)),
+                select new Place(path, Host.MountOf(existing), HostFiles.CanExecute(existing)),
             ]
         );
 
-        static string Nearest(string path) => Directory.Exists(path) ? path : Nearest(Path.GetDirectoryName(path)!);
+        static string Nearest(string path) => HostFiles.IsFolder(path) ? path : Nearest(Path.GetDirectoryName(path)!);
     }
 
     public IEnumerable<Finding> Check(ExportedVersion version) =>

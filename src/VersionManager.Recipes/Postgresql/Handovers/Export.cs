@@ -24,16 +24,16 @@ internal sealed class Export : IExport
         _tablespaces = new(_version, hook);
     }
 
-    private Account Account => _version.Account;
-
     private Origin Origin => _version.Origin ?? throw new HookException("The plan names no server.");
 
-    private ServerLock ServerLock => new(_version.Application, Origin, Account);
+    private string Data => _new?.Data ?? Origin.Data;
+
+    private ServerLock ServerLock => new(_version.Application, Origin, _version.OriginUnit);
 
     public HostPlan Plan()
     {
         DataMove? move = _version.Imported is null ? DataMove.Observe(_version) : null;
-        move?.Check(_version).Require();
+        move?.Check(_version).Concat(Host.CheckProgram($"{move.Bin}/postgres")).Require();
         _tablespaces.Check().Require();
         (HostPlan plan, List<Finding> findings) = ExportPlan.Decide(ExportFacts.Observe(_version, move));
         if (_hook["POOLER_PORT"] is string pooler)
@@ -41,116 +41,92 @@ internal sealed class Export : IExport
         return plan.With([.. findings, .. ExportedLibraries.Check(_hook, _version, move?.Bin ?? Origin.Bin)]);
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare() =>
+        [
+            .. _new is null && _version.Origin?.Patroni is { } patroni ? _unit.StartOnSocket(patroni) : [],
+            .. _version.Origin?.Patroni is null ? [] : (Step[])[_unit.KeepLeaderAtStop(_new?.Bin ?? Origin.Bin, Data)],
+            .. _new is null ? [new ServiceStep(null, WaitForLowerLimits)] : Create(_new),
+        ];
+
+    public IEnumerable<Step> Adopt()
     {
-        if (_version.Origin?.Patroni is { } patroni)
-        {
-            if (_new is null)
-                _unit.StartOnSocket(patroni);
-            _unit.KeepLeaderAtStop(Account.User, _new?.Bin ?? Origin.Bin, _new?.Data ?? Origin.Data);
-        }
-        if (_new is not null)
-            Create(_new);
-        else if (Origin is { Patroni: null, Limits: string limits } && _version.IsStandby())
-            WaitForLowerLimits(limits);
+        yield return new ServiceStep(null, () => HostService.RemoveStaleLock(Data));
+        yield return new ServiceStep(null, () => _tablespaces.Adopt(_new), () => _tablespaces.Revert(_new));
+        foreach (Step step in _new is null ? ServerLock.Unlock() : [])
+            yield return step;
+        if (_new?.Cluster is not null)
+            yield return new ServiceStep(null, () => HostFiles.Write($"{_new.Folder}/start.conf", "auto\n"));
     }
 
-    public void Adopt()
+    public IEnumerable<Step> Finish()
     {
-        HostService.RemoveStaleLock(Account, _new?.Data ?? Origin.Data);
-        _tablespaces.Adopt(_new);
-        if (_new is null)
-            ServerLock.Unlock();
-        else if (_new.Cluster is not null)
-            Account.Write($"{_new.Folder}/start.conf", "auto\n");
-    }
-
-    public void Revert()
-    {
-        _unit.Restore();
-        if (_new is null)
-            ServerLock.Lock();
-        else if (Path.Exists(_new.Marker))
-        {
-            if (_new.OwnUnit is not null)
-                Files.Delete(Systemd.FileOf(_new.OwnUnit));
-            Clear(_new);
-            HostPaths.Root.Delete(_new.Folder);
-            Files.SyncFileSystem("/etc");
-        }
-        Systemd.Reload();
-        _tablespaces.Revert(_new);
-    }
-
-    public void Finish()
-    {
-        _unit.Restore();
-        if (_new is not null)
-        {
-            // pg_dropcluster may delete the stale data now.
-            if (_version.Origin?.Cluster is not null)
-                ServerLock.Unlock("disabled # Its data is out of date.");
-            // Keeps apt from removing the programs as unused.
-            if (_new.Cluster is not null)
-                Host.Run("/usr/share/postgresql-common/pg_updateaptconfig");
-            else if (_new.Unit is not null)
-                Systemd.Enable(_new.Unit);
-            Files.Delete(_new.Marker);
-        }
-        Systemd.Reload();
+        foreach (Step step in _version.Origin?.Patroni is null ? [] : _unit.Restore())
+            yield return step;
+        // pg_dropcluster may delete the stale data now.
+        foreach (Step step in _new is not null && _version.Origin?.Cluster is not null ? ServerLock.Unlock(isStale: true) : [])
+            yield return step;
+        if (_new?.Cluster is not null)
+            yield return new KeepClusterPackages();
+        else if (_new?.Unit is not null)
+            yield return new EnableUnit(_new.Unit);
+        yield return new ReloadUnits();
         // The folder itself is still granted.
-        HostPaths.Root.Delete(HostPaths.Entries(HostPaths.VersionSockets(_version.Application)));
+        yield return new ServiceStep(
+            null,
+            () => HostFiles.Delete(HostFiles.Entries(HostPaths.VersionSockets(_version.Application)))
+        );
     }
 
-    // The marker stays, so that a repetition still knows the folder as its own.
-    private static void Clear(NewServer server) =>
-        Host.Run("find", server.Folder, "-mindepth", "1", "!", "-path", server.Marker, "-delete");
+    private IEnumerable<Step> Create(NewServer server)
+    {
+        // After a revert, Debian's generator must forget the cluster.
+        yield return new ReloadUnits().Reversed();
+        yield return new CreateFolder(server.Folder, "755");
+        yield return new ServiceStep(null, () => WriteFiles(server));
+        yield return server.OwnUnit is null
+            ? new ReloadUnits()
+            : new InstallUnit(Systemd.FileOf(server.OwnUnit), () => ExportedFiles.Read(_version, server).Unit());
+    }
 
-    private void Create(NewServer server)
+    private void WriteFiles(NewServer server)
     {
         var files = ExportedFiles.Read(_version, server);
-        void Write(string name, string raw, string mode = "644") => Host.Install($"{server.Folder}/{name}", raw, mode);
-        HostPaths.CreateOpen(server.Folder);
-        Host.Run("chown", "root:", server.Folder);
-        if (!Path.Exists(server.Marker))
-            File.Open(server.Marker, FileMode.CreateNew).Dispose();
-        Clear(server);
+        void Write(string name, string raw, string mode = "644") => HostFiles.Write($"{server.Folder}/{name}", raw, mode);
+        HostFiles.Delete(HostFiles.Entries(server.Folder));
         if (server.Cluster is not null)
         {
             Write("start.conf", "disabled\n");
             Write("environment", $"PGBACKREST_PG1_PATH = '{server.Data}'\n");
         }
         string release = $"{server.Folder}/release";
-        Host.Run("cp", "-RP", "--preserve=mode", _version.Release, release);
-        HostPaths.Root.Delete(ExportedFiles.Sources.Select(name => $"{release}/{name.Split('/')[0]}"));
-        Host.Run("rmdir", "--ignore-fail-on-non-empty", release);
+        Host.Command("cp", "-RP", "--preserve=mode", ".", release).In(_version.Release).Run();
+        HostFiles.Delete(ExportedFiles.Sources.Select(name => $"{release}/{name.Split('/')[0]}"));
+        Host.Run("sync", "--file-system", release);
+        HostFiles.DeleteIfEmpty(release);
         Write("pg_hba.conf", files.Rules(), "640");
         Write("pg_ident.conf", files.Maps(), "640");
-        // It may have the password of a standby's connection.
-        string settingsMode = _version.NodeConfiguration is null ? "644" : "640";
+        bool wasPrivate = HostFiles.Status(_version.Origin?.Config)?.Permissions.HasFlag(UnixFileMode.OtherRead) == false;
+        string settingsMode =
+            wasPrivate || (_version.NodeConfiguration ?? _version.SecretConfiguration) is not null ? "600" : "644";
         Write("postgresql.conf", files.Settings(), settingsMode);
         if (server.Scope is not null)
         {
             Write("postgresql.base.conf", files.Settings(), settingsMode);
             Write("patroni.yml", files.PatroniSettings(), "600");
         }
-        Host.Run("chown", "-Rh", $"{Account.User}:", server.Folder);
-        Files.SyncFileSystem(server.Folder);
-        if (HostService.ConfigurationError(Account, server.Bin, "-D", server.Folder) is string error)
+        if (HostService.ConfigurationError(server.Bin, "-D", server.Folder) is string error)
             throw new HookException($"The server would not start on the host: {error}");
-        if (server.OwnUnit is not null)
-            Systemd.Install(server.OwnUnit, files.Unit());
-        else
-            Systemd.Reload();
     }
 
-    private void WaitForLowerLimits(string imported)
+    private void WaitForLowerLimits()
     {
+        if (Origin is not { Patroni: null, Limits: string imported } || !_version.IsStandby())
+            return;
         Dictionary<string, string> limits = imported
             .Split('\n')
             .Select(line => line.Split('='))
-            .ToDictionary(pair => pair[0], pair => Origin.Setting(Account, pair[0]) ?? pair[1]);
-        Tool controlData = Account.Command($"{Origin.Bin}/pg_controldata", Origin.Data);
+            .ToDictionary(pair => pair[0], pair => Origin.Setting(pair[0]) ?? pair[1]);
+        Tool controlData = Host.Command($"{Origin.Bin}/pg_controldata", Origin.Data);
         var waited = Stopwatch.StartNew();
         while (ExportPlan.CheckLimits(limits, controlData.TryText() ?? "").ToArray() is [_, ..] refusals)
         {

@@ -32,32 +32,29 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
 
     public static ExportFacts Observe(ExportedVersion version, DataMove? move)
     {
-        Account account = version.Account;
         ExportFacts facts = new(version, move);
         facts = facts with
         {
             HasSystemd = Systemd.IsRunning,
-            CanUseUsualSockets = account.Can("-w", UsualSockets),
+            CanUseUsualSockets = HostFiles.CanWrite(UsualSockets),
             IsStandby = version.IsStandby(),
-            HasUnloggedTables =
-                facts.HasPatroni && HostService.HasUnloggedTables(version.Imported?.Data ?? version.HostState + version.Relative),
+            HasUnloggedTables = facts.HasPatroni && HostService.HasUnloggedTables(version.HostData),
             HasDebianPrograms =
-                Host.IsSameFile(facts.Bin, $"/usr/lib/postgresql/{facts.Major}/bin") && Host.Locate("pg_ctlcluster") is not null,
+                HostFiles.IsSame(facts.Bin, $"/usr/lib/postgresql/{facts.Major}/bin") && Host.Locate("pg_ctlcluster") is not null,
             Scope =
-                facts.HasPatroni && account.Head("patroni/membership", version.HostState) is [[_, ..] scope, ..] ? scope : null,
+                facts.HasPatroni && HostPaths.Head($"{version.HostState}/patroni/membership") is [[_, ..] scope, ..]
+                    ? scope
+                    : null,
         };
-        if (version.Imported is { } origin && new ServerLock(version.Application, origin, account).HasServer())
-        {
-            string slots = account.Command("ls", $"{origin.Data}/pg_replslot").TryText() ?? "";
-            return facts with { HasOwnServer = true, Slots = slots.Split('\n') };
-        }
+        if (version.Imported is { } origin && new ServerLock(version.Application, origin, null).HasServer())
+            return facts with { HasOwnServer = true, Slots = HostFiles.Entries($"{origin.Data}/pg_replslot") };
         NewServer server = facts.ChooseServer();
-        return Path.Exists(server.Marker)
+        return ExportedRelease.IsUnfinished
             ? facts
             : facts with
             {
-                IsFolderTaken = File.Exists(server.Folder) || HostPaths.Entries(server.Folder) is not [],
-                IsUnitTaken = server.Unit is not null && Path.Exists(Systemd.FileOf(server.Unit)),
+                IsFolderTaken = HostFiles.IsFile(server.Folder) || HostFiles.Entries(server.Folder) is not [],
+                IsUnitTaken = server.Unit is not null && HostFiles.Exists(Systemd.FileOf(server.Unit)),
             };
     }
 

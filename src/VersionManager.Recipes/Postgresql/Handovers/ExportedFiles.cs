@@ -26,9 +26,9 @@ internal sealed partial class ExportedFiles(
             version,
             server,
             Sources
-                .Where(name => File.Exists($"{version.Release}/{name}"))
-                .ToDictionary(name => name, name => RawText.ReadFile($"{version.Release}/{name}")),
-            RawText.From(version.ReadManifest()["path"]?.ToString() ?? "/app")
+                .Where(name => HostFiles.IsFile($"{version.Release}/{name}"))
+                .ToDictionary(name => name, name => HostFiles.Read($"{version.Release}/{name}")),
+            RawText.From(ExportedRelease.Manifest["path"]?.ToString() ?? "/app")
         );
 
     /// <summary>In the same order as in a guest.</summary>
@@ -45,6 +45,7 @@ internal sealed partial class ExportedFiles(
             isStale ? null : $"include_if_exists '{server.Data}/postgresql.conf'",
             .. Source("recipe/defaults.conf").Split('\n').Where(line => line != "" && char.IsAsciiLetter(line[0])),
             int.Parse(server.Major, CultureInfo.InvariantCulture) >= 18 ? "max_active_replication_origins = 32" : null,
+            version.SecretConfiguration,
             $"\n# From version {version.Version} of {version.Application}. Later lines override earlier ones.",
         ]);
         string after = Lines(
@@ -69,11 +70,20 @@ internal sealed partial class ExportedFiles(
 
     public string Maps() => Source("pg_ident.conf");
 
-    public string Unit()
+    public string[] Unit()
     {
         string[] start = server.Scope is null
-            ? [$"ExecStart={server.Bin}/postgres -D {server.Folder}", "KillMode=mixed", "KillSignal=SIGINT"]
-            : [$"ExecStart={version.Origin!.Patroni!.Program} {server.Folder}/patroni.yml", "KillMode=process"];
+            ?
+            [
+                $"ExecStart={Systemd.Command($"{server.Bin}/postgres", "-D", server.Folder)}",
+                "KillMode=mixed",
+                "KillSignal=SIGINT",
+            ]
+            :
+            [
+                $"ExecStart={Systemd.Command(version.Origin!.Patroni!.Program, $"{server.Folder}/patroni.yml")}",
+                "KillMode=process",
+            ];
         return Systemd.Describe(
             $"PostgreSQL {server.Major} ({version.Application})",
             version.Account,
@@ -86,7 +96,9 @@ internal sealed partial class ExportedFiles(
                 "Restart=on-failure",
                 "OOMScoreAdjust=-900",
                 $"Environment=PG_OOM_ADJUST_FILE=/proc/self/oom_score_adj PGBACKREST_PG1_PATH={server.Data}",
+                // A release may name any folder, and root must give none of the system's to the service.
                 .. from folder in server.Sockets.Split(',')
+                where RuntimeFolder().IsMatch(folder)
                 select $"ExecStartPre=+/bin/sh -c 'test -d {folder} || install -d -m 755 -o {version.Account.User} {folder}'",
             ]
         );
@@ -121,6 +133,9 @@ internal sealed partial class ExportedFiles(
     // PostgreSQL rejects a byte order mark, and the last line may lack its end.
     private string Source(string name) =>
         release.TryGetValue(name, out string? raw) ? (raw is ['\u00ef', '\u00bb', '\u00bf', ..] ? raw[3..] : raw) + "\n" : "";
+
+    [GeneratedRegex(@"^(/var)?/run/(postgres|pg|patroni)[A-Za-z0-9_-]*\z")]
+    private static partial Regex RuntimeFolder();
 
     [GeneratedRegex(@"^[ \t]*include\w*[ \t]*=?[ \t]*'(?!/)", RegexOptions.Multiline)]
     private static partial Regex RelativeInclude();

@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Rules;
 
@@ -13,12 +14,12 @@ internal static class ExportedLibraries
     /// <param name="bin">The folder of the host's programs.</param>
     public static Finding[] Check(Hook hook, ExportedVersion version, string bin)
     {
-        string folder = version.State.Contains(version.Data) ? "." : $".{version.Relative}";
-        string? raw = version.InState("head", "-c", "16M", $"{folder}/{LibraryRecord.Name}").TryText(TimeSpan.FromSeconds(30));
-        var host = new Libraries(bin, localePath: null, arguments => version.Account.Command(["env", .. arguments]));
+        string folder = version.State.Contains(version.Data) ? version.HostState : version.HostState + version.Relative;
+        string record = RawText.Decode(HostFiles.ReadOrEmpty($"{folder}/{LibraryRecord.Name}"));
+        var host = new Libraries(bin, localePath: null, arguments => Host.Command("env", arguments));
         return CollationDecision.Export(
             version.Version,
-            LibraryRecord.Parse(raw ?? ""),
+            LibraryRecord.Parse(record),
             host.Observe(),
             hook["VM_ROOT"] is not null,
             version.IsStandby()

@@ -28,6 +28,7 @@ internal sealed record ExportedVersion(
     public required string Data { get; init; }
     public string? Bin { get; init; }
     public string? HostSockets { get; init; }
+    public string? SecretConfiguration { get; init; }
     public string? NodeConfiguration { get; init; }
     public string? PatroniConfiguration { get; init; }
     public Origin? Origin { get; init; }
@@ -43,13 +44,16 @@ internal sealed record ExportedVersion(
     /// <summary>The data directory's path in the first state folder, such as "/data".</summary>
     public string Relative => Data.IsAtOrBelow(State[0]) ? Data[State[0].Length..] : Data;
 
+    /// <summary>The data directory's present path on the host.</summary>
+    public string HostData => Imported?.Data ?? HostState + Relative;
+
     public static ExportedVersion Observe(Hook hook)
     {
         string[] state = hook.Require("VM_STATE").Split(':');
         return new(
             hook.Require("VM_APPLICATION"),
             hook.Require("VM_VERSION"),
-            Account.Find(hook.Require("VM_USER").Split(':')[0]),
+            Account.Current,
             hook.Require("VM_PATH"),
             state,
             hook.Require("VM_HOST_STATE").Split(':')[0]
@@ -61,6 +65,7 @@ internal sealed record ExportedVersion(
             Data = hook["PGDATA"] ?? $"{state[0]}/data",
             Bin = hook["POSTGRES_BIN"],
             HostSockets = hook["POSTGRES_HOST_SOCKETS"],
+            SecretConfiguration = hook["POSTGRES_SECRET_CONFIG"],
             NodeConfiguration = hook["POSTGRES_NODE_CONFIG"],
             PatroniConfiguration = hook["POSTGRES_PATRONI"],
             Origin = Origin.Parse(hook),
@@ -72,10 +77,5 @@ internal sealed record ExportedVersion(
     public IEnumerable<Finding> Check() =>
         Account.User == "root" || !Port.All(char.IsAsciiDigit) ? [UnexportableUserOrPort.Of()] : [];
 
-    /// <summary>Runs in the first state folder, whose parents may be closed to the user.</summary>
-    public Tool InState(params string[] command) => Account.Command(command) with { Folder = HostState };
-
-    public bool IsStandby() => InState("test", "-e", $"{Imported?.Data ?? $".{Relative}"}/standby.signal").TryText() is not null;
-
-    public JsonNode ReadManifest() => JsonNode.Parse(File.ReadAllText($"{Release}/../release.json"))!;
+    public bool IsStandby() => HostFiles.Exists($"{HostData}/standby.signal");
 }

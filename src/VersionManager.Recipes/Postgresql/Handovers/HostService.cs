@@ -25,11 +25,11 @@ internal sealed record HostService(string Bin, string Data, string Config, strin
         new(origin.Bin, origin.Data, origin.Config, origin.Cluster, unit, origin.Patroni is not null);
 
     /// <summary>Why a server would not start with these arguments, or null.</summary>
-    public static string? ConfigurationError(Account account, string bin, params string[] arguments)
+    public static string? ConfigurationError(string bin, params string[] arguments)
     {
         try
         {
-            Tool server = account.Command([$"{bin}/postgres", "-C", "port", .. arguments]);
+            Tool server = Host.Command($"{bin}/postgres", ["-C", "port", .. arguments]);
             (server with { Folder = "/", Explain = lines => lines is [string first, ..] ? first : null }).Run();
             return null;
         }
@@ -40,17 +40,14 @@ internal sealed record HostService(string Bin, string Data, string Config, strin
     }
 
     public static bool HasUnloggedTables(string data) =>
-        Host.Command("find", $"{data}/base", "-ignore_readdir_race", "-name", "*_init", "-print", "-quit").TryText() is [_, ..];
+        Host.Command("find", "base", "-ignore_readdir_race", "-name", "*_init", "-print", "-quit").In(data).TryText() is [_, ..];
 
     /// <summary>The process id that a killed guest left may belong to another process of the host.</summary>
-    public static void RemoveStaleLock(Account account, string data)
+    public static void RemoveStaleLock(string data)
     {
         string file = $"{data}/postmaster.pid";
-        if (
-            !int.TryParse(account.Head(file).FirstOrDefault(), out int id)
-            || account.Command("test", $"/proc/{id}/cwd", "-ef", data).TryText() is null
-        )
-            account.Delete(file);
+        if (!int.TryParse(HostPaths.Head(file).FirstOrDefault(), out int id) || !HostProcess.Leads(id, "cwd", data))
+            HostFiles.Delete(file);
     }
 
     /// <summary>How the daemon stops, starts and probes it.</summary>

@@ -13,13 +13,15 @@ internal sealed class Import(Hook hook) : IImport
     private readonly string _application = hook.Require("VM_APPLICATION");
     private readonly PatroniUnit _unit = new(hook);
 
-    private Origin Origin => field ??= Origin.Parse(hook) ?? throw new HookException("The plan names no server.");
+    public (string Account, string[] Data) Origin => (Stored.User, [Stored.Data]);
 
-    private Account Account => field ??= Account.Find(Origin.User);
+    private Origin Stored => field ??= Handovers.Origin.Parse(hook) ?? throw new HookException("The plan names no server.");
 
-    public HostPlan Discover()
+    private Tool Psql => ServerFacts.Psql(hook, Stored.Bin, Stored.Socket, Stored.Port);
+
+    public HostPlan Discover(ServerSearch search)
     {
-        var process = ServerProcess.Observe(hook["VM_UNIT"], hook["VM_PORT"]);
+        var process = ServerProcess.Observe(search);
         process.Check().Require();
         var server = ServerFacts.Observe(hook, process);
         ImportPlan.CheckVersion(server).Require();
@@ -27,40 +29,35 @@ internal sealed class Import(Hook hook) : IImport
         return plan.With(findings);
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare()
     {
         if (hook["IMPORT_REFUSAL"] is string refusal)
-            throw new HookException(refusal);
-        Tool psql = ServerFacts.Psql(hook, Account, Origin.Bin, Origin.Socket, Origin.Port);
-        if (Origin.Streams is int standbys)
-            WaitForStandbys(psql.With("-c", ServerFacts.CountStreams), standbys);
-        string sockets = HostPaths.VersionSockets(_application);
-        Host.Run("install", "-d", "-m", "700", "-o", Account.User, sockets);
-        Files.Sync(HostPaths.Parent(sockets));
-        TablespaceImport.Create(hook[TablespaceImport.NewFolders], Account);
-        var serverLock = new ServerLock(_application, Origin, Account);
-        serverLock.Lock();
-        if (Origin.Patroni is not null)
+            yield return new ServiceStep(null, () => throw new HookException(refusal));
+        if (Stored.Streams is int standbys)
+            yield return new ServiceStep(null, () => WaitForStandbys(Psql.With("-c", ServerFacts.CountStreams), standbys));
+        yield return new CreateFolder(HostPaths.VersionSockets(_application), "700");
+        foreach (string folder in hook[TablespaceImport.NewFolders]?.Split(':') ?? [])
+            yield return new CreateFolder(folder, "700", MayHaveData: true);
+        var serverLock = new ServerLock(_application, Stored, hook["VM_UNIT"]);
+        foreach (Step step in serverLock.Lock())
+            yield return step;
+        if (Stored.Patroni is { } patroni)
         {
-            PatroniProcess.AllowUpgrades(hook.Require("VM_UNIT"), Origin.Patroni.Limits);
+            yield return new ServiceStep(null, () => PatroniProcess.AllowUpgrades(hook.Require("VM_UNIT"), patroni.Limits));
             // Patroni rewrites the file that the lock has edited, and may have done so already.
-            _unit.KeepLeaderAtStop(Account.User, Origin.Bin, Origin.Data, _unit.AppendAtStop(Origin.Config, serverLock.Lines));
+            yield return _unit.KeepLeaderAtStop(Stored.Bin, Stored.Data, (Stored.Config, serverLock.Lines));
         }
         // This only shortens the stop.
-        psql.With("-c", "CHECKPOINT").TryText();
+        yield return new ServiceStep(null, () => Psql.With("-c", "CHECKPOINT").TryText());
     }
 
-    public void Revert()
-    {
-        HostService.RemoveStaleLock(Account, Origin.Data);
-        new ServerLock(_application, Origin, Account).Unlock();
-        _unit.Restore();
-        if (Origin.Patroni is not null && Host.Command("systemctl", "is-active", "--", hook.Require("VM_UNIT")).TryText() is null)
-            _unit.StartOnSocket(Origin.Patroni);
-        Systemd.Reload();
-        HostPaths.Root.Delete(HostPaths.VersionSockets(_application));
-        TablespaceImport.Remove(hook[TablespaceImport.NewFolders]);
-    }
+    public IEnumerable<Step> Recover() =>
+        [
+            new ServiceStep(null, () => HostService.RemoveStaleLock(Stored.Data)),
+            .. Stored.Patroni is not { } patroni ? [new ReloadUnits()]
+            : Systemd.MainProcess(hook.Require("VM_UNIT")) == 0 ? _unit.StartOnSocket(patroni)
+            : _unit.Restore(),
+        ];
 
     // The standbys have just restarted in their guests. One that cannot connect from there must stop the import.
     private static void WaitForStandbys(Tool count, int standbys)

@@ -42,6 +42,10 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
     public bool HasUnloggedTables { get; init; }
     public PoolerImport[] Poolers { get; init; } = [];
     public bool HasPoolerPort { get; init; }
+    public bool HasSecretConfiguration { get; init; }
+
+    /// <summary>The configuration files that not every user can read.</summary>
+    public string[] PrivateFiles { get; init; } = [];
 
     /// <summary>Where the other facts' paths and their parents lead, if they have links.</summary>
     public Dictionary<string, string> RealPaths { get; init; } = [];
@@ -58,10 +62,10 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
 
     public static ImportFacts Observe(Hook hook, ServerProcess process, ServerFacts server)
     {
-        (Account account, string data) = (process.Account, process.Data);
+        string data = process.Data;
         Listener[] listeners = [.. Listener.All().Where(listener => $"{listener.Port}" == process.Port)];
         ILookup<bool, string> addresses = Listener.HostAddresses().ToLookup(address => listeners.Any(l => l.Serves(address)));
-        string[] hidden = HostPaths.Entries(HostPaths.Home, ".*");
+        string[] hidden = HostFiles.Entries(HostPaths.Home, ".*");
         ImportFacts facts = new(hook.Require("VM_APPLICATION"), process, server, DataDisk.Observe(data))
         {
             Standbys = int.TryParse(hook["IMPORT_REPLICAS"], out int standbys) ? standbys : 0,
@@ -70,7 +74,6 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             Served = [.. addresses[true]],
             Unserved = [.. addresses[false]],
             ConfigurationError = HostService.ConfigurationError(
-                account,
                 process.Bin,
                 "-D",
                 data,
@@ -80,20 +83,23 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             Maps = ReadRules(server["ident_file"]),
             Links =
             [
-                .. from link in HostPaths.Entries($"{data}/pg_tblspc").Prepend($"{data}/pg_wal")
-                where new FileInfo(link).LinkTarget is not null
-                let target = Libc.Resolve(link)
+                .. from link in HostFiles.Entries($"{data}/pg_tblspc").Prepend($"{data}/pg_wal")
+                where HostFiles.LinkTarget(link) is not null
+                let target = HostFiles.RealPath(link)
                 select TablespaceImport.Observe(new(link, target, Host.Command("stat", "-c", "%U", target).TryText()), data),
             ],
-            Sockets = [.. server.SocketFolders().Where(Path.IsPathRooted).Select(Libc.Resolve).Select(SocketFolder.Observe)],
-            Archiver = server["archive_mode"] == "off" ? null : ArchiverFacts.Observe(account, server.Archiver()),
-            HomeFolders = [.. hidden.Where(Directory.Exists)],
-            HomeFiles = [.. hidden.Where(File.Exists)],
+            Sockets =
+            [
+                .. server.SocketFolders().Where(Path.IsPathRooted).Select(HostFiles.RealPath).Select(SocketFolder.Observe),
+            ],
+            Archiver = server["archive_mode"] == "off" ? null : ArchiverFacts.Observe(server.Archiver()),
+            HomeFolders = [.. hidden.Where(HostFiles.IsFolder)],
+            HomeFiles = [.. hidden.Where(HostFiles.IsFile)],
             Credentials =
             [
                 .. from option in server.Connection()
                 where option is ("passfile" or "sslcert" or "sslkey" or "sslrootcert" or "sslcrl", ['/', ..])
-                where Path.Exists(option.Value)
+                where HostFiles.Exists(option.Value)
                 select option.Value,
             ],
             // libpq ignores a file that others can read.
@@ -102,26 +108,35 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
                     ? Read(ClusterImport.Pgpass)
                     : null,
             Poolers = PoolerImport.Observe(hook, process),
+            HasSecretConfiguration = hook["POSTGRES_SECRET_CONFIG"] is not null,
+            PrivateFiles = [.. server.Entries.Select(entry => entry.File).OfType<string>().Distinct().Where(IsPrivate)],
             HasPoolerPort = hook["POOLER_PORT"] is not null,
             HasUnloggedTables = process.Patroni is not null && HostService.HasUnloggedTables(data),
         };
         return facts with
         {
             HasClusterBackups =
-                facts.Cluster is { } cluster && Directory.Exists($"/var/backups/postgresql/{cluster.Replace('/', '-')}"),
+                facts.Cluster is { } cluster && HostFiles.IsFolder($"/var/backups/postgresql/{cluster.Replace('/', '-')}"),
             RealPaths = facts
                 .NamedPaths()
                 .SelectMany(path => (string[])[path, HostPaths.Parent(path)])
                 .Where(Path.IsPathRooted)
                 .Distinct()
-                .Where(path => Libc.Resolve(path) != path)
-                .ToDictionary(path => path, Libc.Resolve),
+                .Where(path => HostFiles.RealPath(path) != path)
+                .ToDictionary(path => path, HostFiles.RealPath),
         };
 
-        string Read(string file) => account.Can("-r", file) ? RawText.Decode(account.Read(file)).TrimEnd('\n') : "";
+        string Read(string file) => HostFiles.CanRead(file) ? RawText.Decode(HostFiles.Read(file)).TrimEnd('\n') : "";
+
+        bool IsPrivate(string file) =>
+            file.IsBelow(data) || HostFiles.Status(file)?.Permissions.HasFlag(UnixFileMode.OtherRead) != true;
 
         string ReadRules(string file) => RuleText.Anchor(Read(file), HostPaths.Parent(file));
     }
+
+    /// <summary>Whether a setting's last entry is in one of the <see cref="PrivateFiles"/>.</summary>
+    public bool IsPrivate(string setting) =>
+        PrivateFiles.Contains(Server.Entries.LastOrDefault(entry => entry.Name == setting)?.File);
 
     public string Real(string path) => RealPaths.GetValueOrDefault(path, path);
 

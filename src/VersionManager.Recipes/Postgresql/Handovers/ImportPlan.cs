@@ -107,12 +107,10 @@ internal static partial class ImportPlan
         draft.AddIf(server.HasSubscriptions, LocalSubscription);
         draft.AddIf(server.HasSubscriptions, SubscriptionBlocksSwitch);
         draft.AddIf(facts.HasClusterBackups, ClusterBackups);
-        draft.Note(
-            facts.Cluster is null
-                ? $"Until it is exported, a line in {server["config_file"]} keeps pg_ctl from starting the server."
-                : $"Until it is exported, the cluster {facts.Cluster} is disabled in start.conf. Debian's tools get a "
-                    + "placeholder as its data directory, so that pg_dropcluster and a purge delete no data."
-        );
+        if (facts.Cluster is not null)
+            draft.Note(
+                "Debian's tools get a placeholder as the data directory, so that pg_dropcluster and a purge delete no data."
+            );
     }
 
     // The server's variables, from its unit or from Debian's file "environment", become settings of the application.

@@ -15,9 +15,6 @@ internal sealed record NewServer(
     string? Scope = null
 )
 {
-    /// <summary>While this file exists, the folder and the unit belong to an unfinished export.</summary>
-    public string Marker => $"{Folder}/.exporting";
-
     /// <summary>The unit, if the export writes it.</summary>
     public string? OwnUnit => Cluster is null ? Unit : null;
 

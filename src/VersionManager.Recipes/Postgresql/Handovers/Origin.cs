@@ -58,8 +58,8 @@ internal sealed record Origin(string Data, string User, string Bin, string Socke
             .ToDictionary(pair => $"IMPORTED_{pair.Key}", pair => $"{pair.Value}");
 
     /// <summary>A setting as the host's server would have it, or null if its configuration is invalid.</summary>
-    public string? Setting(Account account, string name) =>
-        account.Command($"{Bin}/postgres", "-C", name, "-D", Data, $"--config-file={Config}").TryText();
+    public string? Setting(string name) =>
+        Host.Command($"{Bin}/postgres", "-C", name, "-D", Data, $"--config-file={Config}").TryText();
 }
 
 /// <summary>Patroni's program, its unit's command, and words NAME=VALUE for its dynamic configuration.</summary>

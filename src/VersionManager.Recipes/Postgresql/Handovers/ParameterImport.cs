@@ -1,12 +1,14 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Instance;
+using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
 /// <summary>Decides on the imported release's postgresql.conf, and on the limits that upgrades need.</summary>
-internal static class ParameterImport
+internal static partial class ParameterImport
 {
     public static readonly Rule ReplicasKept = Rule.Warning(
         "Replicas and slots are kept, but a switch refuses them unless you import the standbys in this command.",
@@ -112,15 +114,31 @@ internal static class ParameterImport
             where facts.Process.Patroni is not null && entry.File == server["config_file"]
             select entry.Name,
         ];
-        return string.Join(
-            '\n',
-            Enumerable
-                .Reverse(entries)
-                .ExceptBy(omitted, entry => entry.Name, StringComparer.OrdinalIgnoreCase)
-                .OrderBy(entry => entry.Name.ToLowerInvariant(), StringComparer.Ordinal)
-                .Select(entry => Line(entry.Name, entry.Value))
-        );
+        ILookup<bool, string> lines = Enumerable
+            .Reverse(entries)
+            .ExceptBy(omitted, entry => entry.Name, StringComparer.OrdinalIgnoreCase)
+            .OrderBy(entry => entry.Name.ToLowerInvariant(), StringComparer.Ordinal)
+            .ToLookup(
+                entry => IsSecret(entry.Name, entry.Value, facts.IsPrivate(entry.Name)),
+                entry => Line(entry.Name, entry.Value)
+            );
+        // A value from an earlier import must not stay.
+        if (lines.Contains(true) || facts.HasSecretConfiguration)
+            draft.Secrets[Variable.SecretConfig.Name] = string.Join('\n', lines[true].DefaultIfEmpty("# no secret settings"));
+        if (lines[true].Select(line => line.Split(' ')[0]).ToArray() is [_, ..] names)
+            draft.Note(
+                $"The secret {Variable.SecretConfig.Name} gets the settings that may hold a password: {string.Join(", ", names)}."
+            );
+        return string.Join('\n', lines[false]);
     }
+
+    /// <summary>A command or a custom setting can hold a password in any form, so a private file is reason enough.</summary>
+    public static bool IsSecret(string name, string value, bool isInPrivateFile) =>
+        value != ""
+        && (
+            name.Equals("ssl_passphrase_command", StringComparison.OrdinalIgnoreCase)
+            || (FreeText().IsMatch(name) && (isInPrivateFile || Password().IsMatch($"{name}={value}")))
+        );
 
     private static bool IsLow(Parameter parameter) =>
         Defaults.TryGetValue(parameter.Name, out string? needed)
@@ -141,4 +159,10 @@ internal static class ParameterImport
         facts.Standbys == 0 && (facts.Server.HasSendersOrSlots || facts.Server["synchronous_standby_names"] != "");
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    [GeneratedRegex(@"\.|_(command|conninfo)$", RegexOptions.IgnoreCase)]
+    private static partial Regex FreeText();
+
+    [GeneratedRegex("pass|secret|token|credential|key|://[^/]*:[^/]*@", RegexOptions.IgnoreCase)]
+    private static partial Regex Password();
 }

@@ -60,14 +60,12 @@ internal sealed partial record PatroniProcess(
             sys.exit("The dynamic configuration was changed meanwhile. Try again.")
         """;
 
-    /// <summary>Returns null if the unit's main process is not Patroni.</summary>
-    public static PatroniProcess? Observe(string unit)
+    /// <summary>Returns null if a unit's main process is not a Patroni of the service's account.</summary>
+    public static PatroniProcess? Observe(HostProcess? process)
     {
-        int id = Systemd.MainProcess(unit);
-        string[] programs = [.. Words(id).Where(word => Path.GetFileName(word) == "patroni")];
-        if (programs is [])
+        string[] programs = [.. Words(process).Where(word => Path.GetFileName(word) == "patroni")];
+        if (process is not { Unit: string unit } || programs is [] || process.Account.User != Account.Current.User)
             return null;
-        var process = HostProcess.Read(id);
         string output;
         try
         {
@@ -79,36 +77,34 @@ internal sealed partial record PatroniProcess(
         }
         PatroniConfiguration configuration = JsonSerializer.Deserialize(output, HandoverJson.Default.PatroniConfiguration)!;
         return new(
-            id,
-            int.TryParse(process.Account.Head($"{configuration.Data}/postmaster.pid").FirstOrDefault(), out int server)
-                ? server
-                : 0,
-            programs.FirstOrDefault(Path.IsPathRooted) is { } program && Libc.IsExecutable($"{program}ctl") ? program : null,
+            process.Id,
+            int.TryParse(HostPaths.Head($"{configuration.Data}/postmaster.pid").FirstOrDefault(), out int server) ? server : 0,
+            programs.FirstOrDefault(Path.IsPathRooted) is { } program && HostFiles.CanExecute($"{program}ctl") ? program : null,
             StartCommand().Replace(Systemd.Property(unit, "ExecStart"), "$1"),
-            HostPaths
-                .Entries($"/proc/{id}/fd")
-                .Any(file => new FileInfo(file).LinkTarget?.StartsWith("/dev/watchdog", StringComparison.Ordinal) == true),
+            process.OpenFiles().Any(file => file.StartsWith("/dev/watchdog", StringComparison.Ordinal)),
             configuration
         );
     }
 
     /// <summary>Patroni drops slots that it does not know, and takes some limits only from its dynamic configuration.</summary>
     public static void AllowUpgrades(string unit, string limits) =>
-        Python(HostProcess.Read(Systemd.MainProcess(unit)), Configure, limits);
+        Python(
+            HostProcess.Find(Systemd.MainProcess(unit)) ?? throw new HookException($"{unit} is not running."),
+            Configure,
+            limits
+        );
 
-    private static string[] Words(int id) => RawText.Decode(Files.ReadOrEmpty($"/proc/{id}/cmdline")).Split('\0')[..^1];
+    private static string[] Words(HostProcess? process) => process is null ? [] : [process.Command, .. process.Arguments];
 
     // Runs Python as that Patroni runs, so that its own library reads its configuration.
     private static string Python(HostProcess process, string code, params string[] arguments)
     {
-        string[] words = Words(process.Id);
-        Tool python = Account
-            .Find(process.Account.User)
-            .Command("timeout", "60", "env", $"--chdir={process.Folder}")
+        string[] words = Words(process);
+        Tool python = Host.Command("timeout", "60", "env", $"--chdir={process.Folder}")
             .With(process.Environment.Where(entry => entry.StartsWith("PATH=", StringComparison.Ordinal)))
             .With([words[0], "-c", $"{Prelude}\n{code}", words[^1], .. arguments]);
         return (python with { Explain = lines => lines is [.., string last] ? last : null }).Run(
-            RawText.ReadFile($"/proc/{process.Id}/environ")
+            RawText.From(string.Join('\0', process.Environment))
         );
     }
 

@@ -65,33 +65,35 @@ internal sealed record PoolerImport(
         int port = listeners.First(listener => listener.Port > 0).Port;
         try
         {
-            HostProcess process = HostProcess.Read(listeners[0].Process);
-            string socket = HostPaths.Parent(
-                listeners.FirstOrDefault(listener => listener.Port == 0)?.Address ?? "/nonexistent/"
-            );
-            PoolerConsole At(string host, string user, string password) =>
-                new(
-                    host,
-                    PoolerConsole.Login(process.Account.Command($"{server.Bin}/psql"), host, $"{port}", user, password),
-                    []
-                );
-            PoolerConsole console = At(socket, "pgbouncer", "");
-            Dictionary<string, string> settings = console.Show("CONFIG").ToDictionary(row => row["key"], row => row["value"]);
-            string file = Path.Combine(process.Folder, settings["auth_file"]);
-            string users = process.Account.Can("-f", file) ? RawText.Decode(process.Account.Read(file)) : "";
-            (string? admin, string password) = (
-                from user in settings["admin_users"].Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
-                where user == (hook["PGBOUNCER_USER"] ?? user)
-                let secret = hook["PGBOUNCER_PASSWORD"] ?? PasswordIn(users, user) ?? hook["POSTGRES_PASSWORD"] ?? ""
-                where At("127.0.0.1", user, secret).Psql.With("-c", "SHOW VERSION").TryText() is not null
-                select (user, secret)
-            ).FirstOrDefault();
-            return new(port, console.Show("DATABASES"), settings["pool_mode"], admin, password ?? "");
+            HostProcess process = HostProcess.Find(listeners[0].Process) ?? throw new IOException();
+            // Another account must not run the server's program, and any user can call a process pgbouncer.
+            bool isOwn = process.Account.User == server.Account.User;
+            string psql = isOwn || Host.IsRoots($"{server.Bin}/psql") ? $"{server.Bin}/psql" : throw new IOException();
+            return process.Visit(() => Observe(hook, psql, process, port, listeners));
         }
         catch (Exception error) when (Hook.IsExpected(error))
         {
             return new(port, Databases: null);
         }
+    }
+
+    private static PoolerImport Observe(Hook hook, string psql, HostProcess process, int port, Listener[] listeners)
+    {
+        string socket = HostPaths.Parent(listeners.FirstOrDefault(listener => listener.Port == 0)?.Address ?? "/nonexistent/");
+        PoolerConsole At(string host, string user, string password) =>
+            new(host, PoolerConsole.Login(Host.Command(psql), host, $"{port}", user, password), []);
+        PoolerConsole console = At(socket, "pgbouncer", "");
+        Dictionary<string, string> settings = console.Show("CONFIG").ToDictionary(row => row["key"], row => row["value"]);
+        string file = Path.Combine(process.Folder, settings["auth_file"]);
+        string users = HostFiles.IsFile(file) ? RawText.Decode(HostFiles.Read(file)) : "";
+        (string? admin, string password) = (
+            from user in settings["admin_users"].Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
+            where user == (hook["PGBOUNCER_USER"] ?? user)
+            let secret = hook["PGBOUNCER_PASSWORD"] ?? PasswordIn(users, user) ?? hook["POSTGRES_PASSWORD"] ?? ""
+            where At("127.0.0.1", user, secret).Psql.With("-c", "SHOW VERSION").TryText() is not null
+            select (user, secret)
+        ).FirstOrDefault();
+        return new(port, console.Show("DATABASES"), settings["pool_mode"], admin, password ?? "");
     }
 
     private void PlanOne(ImportFacts facts, ImportDraft draft)

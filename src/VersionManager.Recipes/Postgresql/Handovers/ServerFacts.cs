@@ -84,9 +84,9 @@ internal sealed record ServerFacts(
     public string this[string name] => Parameters.First(parameter => parameter.Name == name).Value;
 
     /// <summary>Logs in as the hooks will. Peer authentication needs a process of the server's user, so this is psql.</summary>
-    public static Tool Psql(Hook hook, Account account, string bin, string socket, string port) =>
-        (account.Command($"{bin}/psql", "-XAtqw", "-v", "ON_ERROR_STOP=1") with { Explain = ToolMessages.Explain })
-            .With("-h", socket, "-p", port, "-U", hook["POSTGRES_USER"] ?? account.User, "-d", "postgres")
+    public static Tool Psql(Hook hook, string bin, string socket, string port) =>
+        (Host.Command($"{bin}/psql", "-XAtqw", "-v", "ON_ERROR_STOP=1") with { Explain = ToolMessages.Explain })
+            .With("-h", socket, "-p", port, "-U", hook["POSTGRES_USER"] ?? Account.Current.User, "-d", "postgres")
             .WithVariable("PGPASSWORD", hook["POSTGRES_PASSWORD"] ?? "")
             .WithVariable("PGPASSFILE", "/nonexistent")
             .WithVariable("PGCLIENTENCODING", "SQL_ASCII")
@@ -97,7 +97,7 @@ internal sealed record ServerFacts(
     {
         try
         {
-            string raw = Psql(hook, process.Account, process.Bin, process.Socket, process.Port).Run(Query);
+            string raw = Psql(hook, process.Bin, process.Socket, process.Port).Run(Query);
             return JsonSerializer.Deserialize(RawText.Decode(raw), HandoverJson.Default.ServerFacts)!;
         }
         catch (HookException error)

@@ -7,7 +7,7 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// Keeps the host's tools away from imported data. They would take a guest's server for dead, because its process id is not the
 /// host's. Hosts that earlier releases imported have the same lines and links.
 /// </summary>
-internal sealed partial class ServerLock(string application, Origin origin, Account account)
+internal sealed partial class ServerLock(string application, Origin origin, string? unit)
 {
     /// <summary>Ends the lines that an import adds.</summary>
     public const string Tag = "# VersionManager";
@@ -26,8 +26,6 @@ internal sealed partial class ServerLock(string application, Origin origin, Acco
 
     private string StartFile => $"/etc/postgresql/{origin.Cluster}/start.conf";
 
-    private string DataLink => $"/etc/postgresql/{origin.Cluster}/pgdata";
-
     /// <summary>Adds lines in place of those added before.</summary>
     public static string WithLines(string text, string lines)
     {
@@ -42,52 +40,58 @@ internal sealed partial class ServerLock(string application, Origin origin, Acco
 
     /// <summary>Whether the host still has the server. A cluster that was dropped and created again has other data.</summary>
     public bool HasServer() =>
-        File.Exists(origin.Config)
+        HostFiles.IsFile(origin.Config)
         && (
-            TaggedLine().IsMatch(Editor(origin.Config).Read(origin.Config))
-            || Host.IsSameFile(origin.Setting(account, "data_directory") ?? "", origin.Data)
+            TaggedLine().IsMatch(HostFiles.Read(origin.Config))
+            || HostFiles.IsSame(origin.Setting("data_directory") ?? "", origin.Data)
         );
 
-    public void Lock()
+    public IEnumerable<Step> Lock() => Steps(startMode: null);
+
+    /// <param name="isStale">Whether the cluster stays disabled, because a later version has the data.</param>
+    public IEnumerable<Step> Unlock(bool isStale = false) =>
+        Steps(isStale ? "disabled # Its data is out of date." : null).Reverse().Select(step => step.Reversed());
+
+    private IEnumerable<Step> Steps(string? startMode)
     {
-        if (origin.Cluster is not null && File.Exists(origin.Config))
+        if (origin.Cluster is not null)
         {
             // start.conf stops every command but "stop" and pg_dropcluster. Without an external_pid_file those try the socket,
             // and refuse. If nothing serves it, they delete only these links. No server starts in a folder of this mode.
-            Host.Run("install", "-d", "-m", "755", "-o", account.User, "-g", account.Group, Placeholder);
             string[] names = ["PG_VERSION", "global", "postgresql.auto.conf", "postmaster.pid"];
-            account.Command("ln", "-sfn", "-t", Placeholder).With(names.Select(name => $"{origin.Data}/{name}")).Run();
+            yield return new CreateFolder(Placeholder, "755");
+            yield return new ServiceStep(
+                null,
+                () => Array.ForEach(names, name => HostFiles.Link($"{Placeholder}/{name}", $"{origin.Data}/{name}"))
+            );
             // Without pg_dropcluster, the package's purge deletes this link's target instead of the default data directory.
-            if (new FileInfo(DataLink).LinkTarget is null)
-                File.CreateSymbolicLink(DataLink, Placeholder);
-            Host.Run("sync", Placeholder, HostPaths.Parent(Placeholder));
-            if (!File.Exists(StartFile))
-                Host.Run("install", "-T", "-m", "644", "/dev/null", StartFile);
-            Edit(StartFile, text => Disable(text == "" ? "auto\n" : text));
+            yield return new CreateLink($"/etc/postgresql/{origin.Cluster}/pgdata", Placeholder);
+            if (HostFiles.IsFile(origin.Config) && !HostFiles.Exists(StartFile))
+                yield return new InstallFile(StartFile, "644", () => "auto\n");
+            yield return new EditFile(
+                StartFile,
+                startMode is null ? "the line that disables the cluster" : null,
+                text => Disable(text == "" ? "auto\n" : text),
+                text => Enable(text, startMode)
+            )
+            {
+                IsOfServer = text => text == "" || StartMode().IsMatch(text) || DisabledMode().IsMatch(text),
+            };
         }
-        Edit(origin.Config, text => WithLines(text, Lines));
+        yield return new EditFile(
+            origin.Config,
+            "the lines that keep the host's tools from starting the server",
+            text => WithLines(text, Lines),
+            text => WithLines(text, "")
+        )
+        {
+            Unit = unit,
+            IsOfServer = text => DataDirectory().Matches(text).Any(match => HostFiles.IsSame(match.Groups[1].Value, origin.Data)),
+        };
     }
 
-    /// <inheritdoc cref="Enable"/>
-    public void Unlock(string? mode = null)
-    {
-        Edit(origin.Config, text => WithLines(text, ""));
-        if (origin.Cluster is null)
-            return;
-        if (new FileInfo(DataLink).LinkTarget == Placeholder)
-            File.Delete(DataLink);
-        Edit(StartFile, text => Enable(text, mode));
-        HostPaths.Root.Delete(Placeholder);
-    }
-
-    // A guest can plant links in the data directory. Files elsewhere may belong to root.
-    private Account Editor(string file) => file.IsBelow(origin.Data) ? account : HostPaths.Root;
-
-    private void Edit(string file, Func<string, string> change)
-    {
-        if (File.Exists(file))
-            Editor(file).Write(file, change(Editor(file).Read(file)));
-    }
+    [GeneratedRegex(@"^[ \t]*data_directory[ \t=]+'([^'\n]+)'", RegexOptions.Multiline)]
+    private static partial Regex DataDirectory();
 
     [GeneratedRegex($@"^.* {Tag}$\n?", RegexOptions.Multiline)]
     private static partial Regex TaggedLine();

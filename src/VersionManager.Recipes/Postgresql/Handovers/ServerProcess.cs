@@ -25,10 +25,6 @@ internal sealed record ServerProcess(
     );
     public static readonly Rule NoServerInPatroni = Rule.Refusal("The Patroni of {unit} runs no server.");
     public static readonly Rule NoServerOnPort = Rule.Refusal("No server listens on port {port}.");
-    public static readonly Rule SecondServerOnPort = Rule.Refusal(
-        "A second server listens on port {port}.",
-        "That is not supported."
-    );
     public static readonly Rule OtherProgram = Rule.Refusal("Process {id} is {program}, not a PostgreSQL server.");
     public static readonly Rule DataContainsHome = Rule.Refusal(
         $"The data directory is {{data}}. Only one below or beside {HostPaths.Home} is supported."
@@ -48,42 +44,35 @@ internal sealed record ServerProcess(
 
     public string Bin => HostPaths.Parent(Program);
 
-    public static ServerProcess Observe(string? named, string? port)
+    public static ServerProcess Observe(ServerSearch search)
     {
-        PatroniProcess? patroni = named is null ? null : PatroniProcess.Observe(named);
-        int[] found = named is null ? Listening(port) : [patroni?.Postmaster ?? Systemd.MainProcess(named)];
-        found = [.. found.Where(id => Directory.Exists($"/proc/{id}"))];
-        CheckSearch(named, port, patroni is not null, found.Length).Require();
-
-        var process = HostProcess.Read(found[0]);
-        var account = Account.Find(process.Account.User);
-        string? unit = Systemd.UnitOf(process.Id);
+        PatroniProcess? patroni = search.Unit is null ? null : PatroniProcess.Observe(search.Process);
+        // The account writes postmaster.pid, and could name another user's process there.
+        HostProcess? process = patroni is null ? search.Process : HostProcess.Find(patroni.Postmaster);
+        CheckSearch(search.Unit, search.Port, patroni is not null, process?.Account.User == Account.Current.User).Require();
+        string? unit = Systemd.UnitOf(process!.Id);
         if (unit is not null && process.Unit is null)
-            patroni ??= PatroniProcess.Observe(unit);
-        string[] lockFile = account.Head($"{process.Folder}/postmaster.pid");
+            patroni ??= PatroniProcess.Observe(HostProcess.Find(Systemd.MainProcess(unit)));
+        string[] lockFile = HostPaths.Head($"{process.Folder}/postmaster.pid");
         return new(
             process.Id,
             process.Program,
             process.Folder,
-            account,
+            Account.Find(process.Account.User),
             process.Environment,
             lockFile.ElementAtOrDefault(3) ?? "",
             lockFile.ElementAtOrDefault(4) ?? "",
             Systemd.IsRunning,
             unit is not null && Systemd.MainProcess(unit) == (patroni?.Id ?? process.Id) ? unit : null,
-            Path.Exists($"{process.Folder}/{Instance.Patroni.DynamicFile}"),
+            HostFiles.Exists($"{process.Folder}/{Instance.Patroni.DynamicFile}"),
             patroni
         );
     }
 
-    public static IEnumerable<Finding> CheckSearch(string? unit, string? port, bool hasPatroni, int found) =>
-        found switch
-        {
-            0 when unit is null => [NoServerOnPort.Of(port)],
-            0 => [(hasPatroni ? NoServerInPatroni : NoServerInUnit).Of(unit)],
-            1 => [],
-            _ => [SecondServerOnPort.Of(port)],
-        };
+    public static IEnumerable<Finding> CheckSearch(string? unit, string? port, bool hasPatroni, bool isFound) =>
+        isFound ? []
+        : unit is null ? [NoServerOnPort.Of(port)]
+        : [(hasPatroni ? NoServerInPatroni : NoServerInUnit).Of(unit)];
 
     public IEnumerable<Finding> Check() =>
         Path.GetFileName(Program) != "postgres" ? [OtherProgram.Of(Id, Program)]
@@ -92,20 +81,4 @@ internal sealed record ServerProcess(
         : HasSystemd && Unit is null ? [NoOwnUnit.Of()]
         : HasPatroniFile && Patroni is null ? [PatroniOutsideUnit.Of()]
         : HostRules.Plain(Data);
-
-    private static int[] Listening(string? port)
-    {
-        int[] holders =
-        [
-            .. Listener.All().Where(listener => $"{listener.Port}" == port).Select(listener => listener.Process).Distinct(),
-        ];
-        // A new session has the server's socket for a moment.
-        return
-        [
-            .. from id in holders
-            let status = Files.ReadOrEmpty($"/proc/{id}/status")
-            where status != "" && !holders.Any(parent => status.Contains($"\nPPid:\t{parent}\n", StringComparison.Ordinal))
-            select id,
-        ];
-    }
 }

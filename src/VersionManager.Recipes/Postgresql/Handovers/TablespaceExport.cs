@@ -16,7 +16,7 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
 
     private readonly string[] _shared = Options.Folders(Variable.TablespaceFolders.Text(hook));
 
-    private string Links => $"{version.Imported?.Data ?? $".{version.Relative}"}/pg_tblspc";
+    private string Links => $"{version.HostData}/pg_tblspc";
 
     /// <summary>Where a folder is after the state folder has got another path, or null if it is not affected.</summary>
     public static string? Moved(string folder, string from, string to, string[] shared) =>
@@ -28,7 +28,7 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
 
     public IEnumerable<Finding> Check() =>
         from link in Read()
-        let isOnHost = version.Account.Can("-d", link.Folder)
+        let isOnHost = HostFiles.IsFolder(link.Folder) && HostFiles.CanExecute(link.Folder)
         from finding in Judge(link.Folder, version.Imported is null ? version.State[0] : null, _shared, isOnHost)
         select finding;
 
@@ -40,19 +40,20 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
             Relink(folder => Moved(folder, version.State[0], state, [.. _shared, state]));
         // A later version of the same number would take them for its own stale copies.
         foreach (string marker in Markers())
-            version.Account.Write(marker, "A server of the host uses these tablespaces.\n");
+            HostFiles.Write(marker, "A server of the host uses these tablespaces.\n");
     }
 
     public void Revert(NewServer? server)
     {
         if (StateOf(server) is string state)
             Relink(folder => Moved(folder, state, version.State[0], _shared));
-        version.Account.Delete(Markers());
+        HostFiles.Delete(Markers());
     }
 
     private string[] Markers() =>
         [
             .. from root in Read().Select(link => HostPaths.Parent(link.Folder)).Distinct()
+            where HostRules.IsNormal(root)
             where _shared.Any(folder => root.StartsWith($"{folder}/{TablespaceRoots.Prefix}", StringComparison.Ordinal))
             select $"{root}/{TablespaceRoots.ExportedFile}",
         ];
@@ -64,18 +65,14 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
     {
         foreach ((string link, string folder) in Read())
         {
-            if (move(folder) is not string moved)
-                continue;
-            version.InState("ln", "-sfT", "--", moved, link).Run();
-            version.InState("sync", "--", Links).Run();
+            if (move(folder) is string moved)
+                HostFiles.Link(link, moved);
         }
     }
 
     private IEnumerable<(string Link, string Folder)> Read() =>
-        version
-            .InState("find", Links, "-ignore_readdir_race", "-maxdepth", "1", "-type", "l", "-printf", @"%p\0%l\0")
-            .Text()
-            .Split('\0', StringSplitOptions.RemoveEmptyEntries)
-            .Chunk(2)
-            .Select(pair => (pair[0], pair[1]));
+        from link in HostFiles.Entries(Links)
+        let folder = HostFiles.LinkTarget(link)
+        where folder is not null
+        select (link, folder);
 }

@@ -56,24 +56,4 @@ internal static class TablespaceImport
             IsMount = device != Device($"{link.Target}/.."),
         };
     }
-
-    /// <summary>The user may own the parent and have planted a link, so nothing that exists is changed.</summary>
-    public static void Create(string? folders, Account account)
-    {
-        foreach (string folder in folders?.Split(':') ?? [])
-        {
-            if (Host.Command("mkdir", "-m", "700", "--", folder).TryText() is not null)
-                Host.Run("chown", "-h", $"{account.User}:", "--", folder);
-            bool isUsable = Libc.Resolve(folder) == folder && Directory.Exists(folder) && account.Can("-w", folder);
-            (isUsable ? [] : (Finding[])[HostRules.Occupied.Of(folder)]).Require();
-            Files.SyncFileSystem(folder);
-        }
-    }
-
-    /// <summary>Removes those that are empty.</summary>
-    public static void Remove(string? folders)
-    {
-        foreach (string folder in folders?.Split(':') ?? [])
-            Host.Command("rmdir", "--", folder).TryText();
-    }
 }

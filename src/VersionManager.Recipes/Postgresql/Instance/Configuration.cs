@@ -74,6 +74,7 @@ internal sealed partial class Configuration(Options options, string[] arguments)
             text.AppendLine("stats_temp_directory = 'pg_stat_tmp'");
         if (options.DataMajor >= 18)
             text.AppendLine("max_active_replication_origins = 32");
+        text.AppendLine(RawText.From(Variable.SecretConfig.Text(options.Hook) ?? ""));
         if (ReleaseFile("postgresql.conf") is string stated)
             text.AppendLine(RelativeInclude().Replace(stated, include => $"{include.Value}{RawText.From(Release)}/"));
         text.AppendLine(RawText.From(Variable.NodeConfig.Text(options.Hook) ?? ""));

@@ -17,6 +17,7 @@ internal sealed class Launcher(Options options, string[] arguments)
         "POSTGRES_PREVIOUS_PASSWORD",
         "PGBOUNCER_PASSWORD",
         "POSTGRES_NODE_CONFIG",
+        "POSTGRES_SECRET_CONFIG",
         "POSTGRES_PGPASS",
         "POSTGRES_PATRONI",
     ];

@@ -99,6 +99,11 @@ internal static class Variable
         null,
         "shared folders for [tablespaces](#tablespaces), separated by `:`"
     );
+    public static readonly Option SecretConfig = new(
+        "POSTGRES_SECRET_CONFIG",
+        null,
+        "lines of `postgresql.conf` that hold passwords, before the release's"
+    );
     public static readonly Option NodeConfig = new(
         "POSTGRES_NODE_CONFIG",
         null,

@@ -1,5 +1,5 @@
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Handovers;
@@ -18,16 +18,8 @@ internal sealed record Candidate(string? Unit, int Port, bool HasSystemd, int Id
         ServerFacts.NameTheServer
     );
 
-    public static Candidate Observe(string? unit, int port)
-    {
-        int id =
-            unit is null ? Array.Find(Listener.All(), IsServer)?.Process ?? 0
-            : Systemd.IsRunning ? Systemd.MainProcess(unit)
-            : 0;
-        return new(unit, port, Systemd.IsRunning, id, Files.ReadOrEmpty($"/proc/{id}/comm").TrimEnd('\n'));
-
-        bool IsServer(Listener listener) => port > 0 && listener.Port == port && Service.Programs.Contains(listener.Program);
-    }
+    public static Candidate Of(ServerSearch search) =>
+        new(search.Unit, (int)Words.Number(search.Port), search.HasSystemd, search.Process?.Id ?? 0, search.Process?.Name ?? "");
 
     public IEnumerable<Finding> Check() =>
         Service.Programs.Contains(Name) ? []

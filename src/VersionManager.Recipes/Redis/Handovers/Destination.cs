@@ -42,8 +42,6 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         "A primary rejects writes until its replicas are in sync again."
     );
 
-    public string Marker => Path.Join(Service.ConfigFolder, Service.Exporting);
-
     public string AclFile => Path.Join(Service.ConfigFolder, "users.acl");
 
     public string? SentinelUnit => IsOrigin ? Origin!.SentinelUnit : $"{Name}-sentinel.service";
@@ -71,7 +69,7 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         // A purge of the package deletes the configuration. The imported version then gets a new service too.
         bool isImported = hook["VM_VERSION"] == hook["VM_ORIGIN_VERSION"];
         bool isOrigin =
-            File.Exists(origin?.Config)
+            HostFiles.IsFile(origin?.Config)
             && (isImported || (CanSucceed(origin!, program) && Host.CanReplace(origin!.Data, State())));
         string State() =>
             hook.Require("VM_HOST_STATE").Split(':').ElementAtOrDefault(index)
@@ -82,7 +80,7 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
                 Data = isImported ? origin.Data : State(),
             }
             : new(
-                Account.Find(hook["VM_USER"] ?? "root"),
+                Account.Current,
                 (program is null ? Service.Programs : [program])
                     .Select(file => Host.Locate(file, Variables.Bin.Text(hook)))
                     .OfType<string>()
@@ -92,7 +90,7 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
                 index == 0 ? Variables.Socket.Text(hook) : null,
                 Systemd.IsRunning ? $"{name}.service" : null
             );
-        return new(index, name, service, origin, isOrigin, Path.Exists(service.State.Sentinel))
+        return new(index, name, service, origin, isOrigin, HostFiles.Exists(service.State.Sentinel))
         {
             Succeeds = isOrigin && !isImported,
         };
@@ -165,7 +163,8 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
             $"{Service.Program} runs as {Service.Account.User}, with its data in {data}, "
                 + $"and its present settings and users in {Service.ConfigFolder}."
         );
-        yield return Service.Unit is null ? NoStartAtBoot.Of() : Finding.Note($"The unit {Service.Unit} is written and enabled.");
+        if (Service.Unit is null)
+            yield return NoStartAtBoot.Of();
         if (Origin is not null && Origin.Data != data)
             yield return Finding.Note(
                 $"{Origin.Unit ?? $"The server of {Origin.Config}"} can no longer start. Stale data stays in {Origin.Data}."

@@ -13,24 +13,29 @@ namespace VersionManager.Recipes.Redis.Handovers;
 internal static partial class Discovery
 {
     /// <summary>The named server, or all nodes of its cluster on this host in the order of their ports.</summary>
-    public static ImportFacts[] ObserveAll(Hook hook)
+    public static ImportFacts[] ObserveAll(Hook hook, ServerSearch search)
     {
-        ImportFacts named = Observe(hook, Candidate.Observe(hook["VM_UNIT"], (int)Words.Number(hook["VM_PORT"])));
+        ImportFacts named = Observe(hook, search);
         return
         [
-            .. named.LocalPorts.Select(port => port == named.Server.Port ? named : Observe(hook, Candidate.Observe(null, port))),
+            .. named.LocalPorts.Select(port =>
+                port == named.Server.Port ? named : Observe(hook, ServerSearch.Observe(null, $"{port}"))
+            ),
         ];
     }
 
-    private static ImportFacts Observe(Hook hook, Candidate candidate)
+    private static ImportFacts Observe(Hook hook, ServerSearch search)
     {
-        candidate.Check().Require();
-        var process = HostProcess.Read(candidate.Id);
+        search.Check().Require();
+        Candidate.Of(search).Check().Require();
+        HostProcess process = search.Process!;
+        if (process.Account != Account.Current)
+            throw new HookException($"{ImportPlanner.SiblingDiffers.Of(search.Port)}");
         var binding = Binding.Observe(process.Id);
         binding.Check().Require();
         // Debian's redis-server is a link to another program, which behaves according to its name.
-        string program = Path.Join(Path.GetDirectoryName(process.Program), candidate.Name);
-        string? unit = candidate.Unit is null ? process.Unit : Systemd.Property(candidate.Unit, "Id");
+        string program = Path.Join(Path.GetDirectoryName(process.Program), process.Name);
+        string? unit = process.Unit;
         var service = new Service(process.Account, program, "", process.Folder, null, unit);
         HostClient[] clients = [.. binding.Ports.Select(port => HostClient.For(hook, service, new([]), binding.Address, port))];
         // The port without TLS, or else the lowest.
@@ -40,9 +45,9 @@ internal static partial class Discovery
         string? socket = server["unixsocket"] is [_, ..] raw ? RawText.Decode(raw) : null;
         service = service with { Config = RawText.Decode(server.Info["config_file"]), Socket = socket };
         ImportFacts.CheckPaths(service).Require();
-        SocketFolder? folder = socket is null ? null : SocketFolder.Observe(Libc.Resolve(Path.GetDirectoryName(socket)!));
+        SocketFolder? folder = socket is null ? null : SocketFolder.Observe(HostFiles.RealPath(Path.GetDirectoryName(socket)!));
         service = service with { Socket = folder is null ? null : Path.Join(folder.Path, Path.GetFileName(socket)) };
-        var config = HostConfig.Read(service, service.Config);
+        var config = HostConfig.Read(service.Config);
         // Later phases connect as this file says.
         client = client with
         {
@@ -57,13 +62,13 @@ internal static partial class Discovery
             client.User,
             client.Password ?? "",
             server.IsCluster ? ClusterNode.Parse(client.Call("CLUSTER", "NODES")[0]) : [],
-            isMonitored ? [.. Sentinels(service)] : null,
-            [.. Service.RecipeFiles.Append(server.Snapshot).Where(name => Path.Exists(service.State[name]))],
+            isMonitored ? [.. Sentinels()] : null,
+            [.. Service.RecipeFiles.Append(server.Snapshot).Where(name => HostFiles.Exists(service.State[name]))],
             [.. Neighbours(process)],
-            service.Account.Can("-w", service.Data),
+            HostFiles.CanWrite(service.Data),
             folder,
             DataDisk.Observe(service.Data),
-            File.Exists("/var/lib/dpkg/info/redis-tools.postrm"),
+            HostFiles.IsFile("/var/lib/dpkg/info/redis-tools.postrm"),
             unit is null ? null : Systemd.Property(unit, "TimeoutStopUSec")
         );
     }
@@ -76,15 +81,15 @@ internal static partial class Discovery
         (HostClient client, Service service) = (first, first.Service);
         string[] usual = ["/etc/redis/*.conf", "/etc/valkey/*.conf", "/etc/redis.conf", "/etc/valkey.conf"];
         foreach (
-            string file in (service.Unit is null ? usual.SelectMany(ConfigFile.Expand) : ConfigsOf(service.Unit)).Where(
-                File.Exists
+            string file in (service.Unit is null ? usual.SelectMany(HostConfig.Expand) : ConfigsOf(service.Unit)).Where(
+                HostFiles.CanRead
             )
         )
         {
-            var config = HostConfig.Read(service, file);
+            var config = HostConfig.Read(file);
             if (service.Unit is null && config.Port != first.Port)
                 continue;
-            string acl = config.PathOf("aclfile", service.Data) is string path ? service.Read(path) : "";
+            string acl = config.PathOf("aclfile", service.Data) is string path ? HostFiles.Read(path) : "";
             client = first with { Config = config, Password = first.Password ?? config.PasswordOf(first.User, acl) };
             if (client.Try("PING").IsOk)
                 break;
@@ -95,24 +100,29 @@ internal static partial class Discovery
     // A child that is saving has the server's name and folder.
     private static IEnumerable<int> Neighbours(HostProcess server) =>
         from id in Service.Programs.SelectMany(HostProcess.Named)
-        where id != server.Id && Host.IsSameFile($"/proc/{id}/cwd", server.Folder)
-        where Files.ReadOrEmpty($"/proc/{id}/stat").Split(' ') is [_, _, _, var parent, ..] && parent != $"{server.Id}"
+        where id != server.Id && HostProcess.Leads(id, "cwd", server.Folder) && HostProcess.ParentOf(id) != server.Id
         select id;
 
-    private static IEnumerable<HostSentinel> Sentinels(Service service) =>
+    private static IEnumerable<HostSentinel> Sentinels() =>
         from id in Service.Programs.Concat(["redis-sentinel", "valkey-sentinel"]).SelectMany(HostProcess.Named)
-        where Files.ReadOrEmpty($"/proc/{id}/cmdline").Contains("sentinel", StringComparison.Ordinal)
-        where Host.IsSameFile($"/proc/{id}/ns/net", "/proc/self/ns/net")
-        let process = HostProcess.Read(id)
+        where HostProcess.Leads(id, "ns/net", "/proc/self/ns/net")
+        let process = HostProcess.Find(id)
+        where process?.Arguments.Prepend(process.Command).Any(word => word.Contains("sentinel", StringComparison.Ordinal)) == true
         let file = process.Unit is not null && ConfigsOf(process.Unit) is [var only] ? only : null
         select new HostSentinel(
             id,
             process.Account.User,
             process.Unit,
             file,
-            file is null ? "" : service.Read(file),
+            file is null ? "" : ReadConfig(process, file),
             Binding.Observe(id)
         );
+
+    // Without its file, a Sentinel of root may be the one that monitors this server.
+    private static string ReadConfig(HostProcess sentinel, string file) =>
+        HostFiles.CanRead(file) ? HostFiles.Read(file)
+        : sentinel.Account.User != "root" ? sentinel.Visit(() => HostFiles.Read(file))
+        : throw new HookException($"{HostSentinel.SentinelOfOtherUser.Of(sentinel.Unit, Account.Current.User)}");
 
     private static string[] ConfigsOf(string unit) =>
         [.. ConfigPath().Matches(Systemd.Property(unit, "ExecStart")).Select(match => match.Value)];

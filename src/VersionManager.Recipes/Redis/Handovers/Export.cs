@@ -2,6 +2,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -33,23 +34,19 @@ internal sealed class Export(Hook hook) : IExport
             (Service service, string? sentinel) = (to.Service, to.HasSentinel ? to.SentinelUnit : null);
             if (to.IsOrigin)
             {
-                findings.AddRange(UnsavedChanges.Observe(service, server, config, isImport: false).Check());
-                findings.Add(
-                    Finding.Note(
-                        $"{service.Unit ?? "The server"} starts again with {service.Config}, "
-                            + $"and the recipe's files in {to.Origin!.Data} are removed."
-                    )
-                );
+                var unsaved = UnsavedChanges.Observe(service, server, config, isImport: false);
+                findings.AddRange([.. unsaved.Check(), .. unsaved.Steps(false).SelectMany(step => step.Check())]);
+                findings.Add(Finding.Note($"{service.Unit ?? "The server"} starts again with {service.Config}."));
                 if (to.Succeeds)
-                    plan = plan with { State = [.. plan.State ?? [], to.Origin.Data], SetAside = true };
+                    plan = plan with { State = [.. plan.State ?? [], to.Origin!.Data], SetAside = true };
                 plan = service.AddTo(plan, server, sentinel);
             }
             else
             {
-                var folder = ExportFolder.Observe(service.Data, to.Name, service.Account);
-                bool exists = Path.Exists(service.ConfigFolder) || Path.Exists(Systemd.FileOf($"{to.Name}.service"));
+                var folder = ExportFolder.Observe(service.Data, to.Name);
+                bool exists = HostFiles.Exists(service.ConfigFolder) || HostFiles.Exists(Systemd.FileOf($"{to.Name}.service"));
                 findings.AddRange([
-                    .. to.CheckNew(folder.Target, exists && !Path.Exists(to.Marker)),
+                    .. to.CheckNew(folder.Target, exists && !ExportedRelease.IsUnfinished),
                     .. folder.Check(service.Account),
                     .. to.CheckPackageUnit(
                         config.Port,
@@ -74,85 +71,82 @@ internal sealed class Export(Hook hook) : IExport
         return plan.With(findings);
     }
 
-    public void Prepare()
-    {
-        foreach (Destination to in Destinations())
-        {
-            (ServerFacts server, HostConfig config, _) = RequireGuest(to);
-            if (to.IsOrigin)
-                UnsavedChanges.Observe(to.Service, server, config, isImport: false).Save(to.Origin!.IsGuarded);
-            else
-                Install(to, server, to.Configure(server, config, Probe.OfDefaults(to.Service, config)));
-        }
-    }
+    public IEnumerable<Step> Prepare() => Destinations().SelectMany(to => to.IsOrigin ? [SaveChanges(to)] : Install(to));
 
-    public void Adopt()
-    {
-        foreach (Destination to in Destinations())
-        {
-            (Service service, StateFolder state) = (to.Service, to.Service.State);
-            // The guest has stopped, so its role can no longer change.
-            if (Path.Exists(state.Role))
-                service.Write(
-                    service.Config,
-                    ConfigEdits.WithRole(service.Read(service.Config), service.Read(state.Role))
-                        ?? throw new HookException($"{state.Role} is damaged.")
-                );
-            to.CheckSentinel(File.Exists(to.SentinelConfig)).Require();
-            if (to.HasSentinel)
-            {
-                (string file, string text) = (to.SentinelConfig!, ConfigEdits.PortableSentinel(service.Read(state.Sentinel)));
-                service.Write(file, to.IsOrigin ? ConfigEdits.ReturnedSentinel(service.Read(file), text) : text);
-            }
-            if (to.IsOrigin)
-                to.Origin!.SetGuard(service.Account, isOn: false);
-            service.MakeRuntimeFolder();
-        }
-    }
+    public IEnumerable<Step> Adopt() =>
+        Destinations()
+            .SelectMany<Destination, Step>(to =>
+                [
+                    new ServiceStep(null, () => KeepRole(to)),
+                    .. to.IsOrigin ? to.Origin!.Guard().Select(step => step.Reversed()) : [],
+                    .. to.Service.CreateRuntimeFolder(),
+                ]
+            );
 
-    public void Revert()
+    public IEnumerable<Step> Finish()
     {
         foreach (Destination to in Destinations())
         {
-            to.Origin?.SetGuard(to.Service.Account, isOn: true);
-            if (to.IsOrigin || !Path.Exists(to.Marker))
+            yield return new ServiceStep(Step.RemovesRecipeFiles, () => RemoveRecipeFiles(to));
+            if (to is not { IsOrigin: false, Service.Unit: string unit })
                 continue;
-            Files.Delete(Systemd.FileOf($"{to.Name}.service"));
-            Files.Delete(Systemd.FileOf(to.SentinelUnit!));
-            Host.Run("rm", "-rf", "--", to.Service.ConfigFolder);
-            Systemd.Reload();
-        }
-    }
-
-    public void Finish()
-    {
-        foreach (Destination to in Destinations())
-        {
-            Service service = to.Service;
-            if (hook[to.Variable("SNAPSHOT")] is string snapshot)
-                service.Account.Command(service.Discarding(snapshot)).Run();
-            service.Account.Delete(service.State.Transient);
-            service.RemoveRecipeFiles(to.Origin?.Acl);
-            if (to.IsOrigin)
-                continue;
-            service.Account.Delete(to.Marker);
-            if (service.Unit is null)
-                continue;
-            Systemd.Enable(service.Unit, to.Origin?.Unit);
-            if (Path.Exists(to.SentinelConfig))
-                Systemd.Enable(to.SentinelUnit!, to.Origin?.SentinelUnit);
+            yield return new EnableUnit(unit, to.Origin?.Unit);
+            if (to.HasSentinel || HostFiles.Exists(to.SentinelConfig))
+                yield return new EnableUnit(to.SentinelUnit!, to.Origin?.SentinelUnit);
             else if (to.Origin?.SentinelUnit is string stale)
-                Systemd.Enable(service.Unit, stale);
+                yield return new EnableUnit(unit, stale);
         }
+    }
+
+    // The guest has stopped, so its role can no longer change.
+    private static void KeepRole(Destination to)
+    {
+        (Service service, StateFolder state) = (to.Service, to.Service.State);
+        string WithRole(string text) =>
+            ConfigEdits.WithRole(text, HostFiles.Read(state.Role)) ?? throw new HookException($"{state.Role} is damaged.");
+        if (HostFiles.Exists(state.Role))
+            service.Edit(service.Config, null, WithRole).Apply();
+        to.CheckSentinel(HostFiles.IsFile(to.SentinelConfig)).Require();
+        if (!to.HasSentinel)
+            return;
+        (string file, string guest) = (to.SentinelConfig!, ConfigEdits.PortableSentinel(HostFiles.Read(state.Sentinel)));
+        if (to.IsOrigin)
+            new EditFile(file, null, host => ConfigEdits.ReturnedSentinel(host, guest)) { Unit = to.SentinelUnit }.Apply();
+        else
+            HostFiles.Write(file, guest);
+    }
+
+    private ServiceStep SaveChanges(Destination to) =>
+        new(
+            null,
+            () =>
+            {
+                (ServerFacts server, HostConfig config, _) = RequireGuest(to);
+                UnsavedChanges.Observe(to.Service, server, config, isImport: false).Save(to.Origin!.IsGuarded);
+            }
+        );
+
+    private void RemoveRecipeFiles(Destination to)
+    {
+        Service service = to.Service;
+        if (hook[to.Variable("SNAPSHOT")] is string snapshot && HostFiles.Exists(service.State.Transient))
+            HostFiles.Delete(service.State[Path.GetFileName(snapshot)]);
+        HostFiles.Delete(service.State.Transient);
+        service.RemoveRecipeFiles(to.Origin?.Acl);
     }
 
     private IEnumerable<Destination> Destinations()
     {
         List<Origin> origins = Origin.ReadAll(hook);
-        for (int index = 0; index < Math.Max(1, origins.Count) || File.Exists(InRelease(Options.FurtherFile(index))); index++)
+        for (
+            int index = 0;
+            index < Math.Max(1, origins.Count) || HostFiles.IsFile(InRelease(Options.FurtherFile(index)));
+            index++
+        )
         {
             var to = Destination.Observe(hook, index, origins.ElementAtOrDefault(index), _program);
             to.CheckHost(Variables.Bin.Text(hook)).Require();
+            (to.IsOrigin ? [] : Host.CheckProgram(to.Service.Program)).Require();
             yield return to;
         }
     }
@@ -167,14 +161,17 @@ internal sealed class Export(Hook hook) : IExport
         [
             .. Destination.CheckGuest(server),
             .. server.CheckModules(client.Config),
-            .. to.CheckSentinel(File.Exists(to.SentinelConfig)),
+            .. client
+                .Config.Named("loadmodule")
+                .SelectMany(line => Host.CheckProgram(RawText.Decode(Words.Split(line).ElementAtOrDefault(1) ?? "/"))),
+            .. to.CheckSentinel(HostFiles.IsFile(to.SentinelConfig)),
         ];
         return (Destination.AsConfigured(server, client.Config), client.Config, findings.Require());
     }
 
     private HostClient OriginClient(Destination to)
     {
-        var config = HostConfig.Read(to.Service, to.Service.Config);
+        var config = HostConfig.Read(to.Service.Config);
         to.CheckPlace(config).Require();
         var client = HostClient.For(hook, to.Service, config, Binding.Loopback, to.Origin!.Port);
         if (!to.Succeeds)
@@ -192,30 +189,39 @@ internal sealed class Export(Hook hook) : IExport
             "redis.conf",
             "valkey.conf",
         ];
-        string? file = names.OfType<string>().Select(InRelease).FirstOrDefault(File.Exists);
+        string? file = names.OfType<string>().Select(InRelease).FirstOrDefault(HostFiles.IsFile);
         var config = new HostConfig([
             .. HostConfig.Parse(Variables.SecretConfig.Raw(hook) ?? "").Lines,
-            .. file is null ? [] : HostConfig.Read(to.Service, file, InRelease("")).Lines,
+            .. file is null ? [] : HostConfig.Read(file, InRelease("")).Lines,
         ]);
         int port = to.Index == 0 && Variables.Port.Number(hook) is > 0 and int given ? given : config.Port;
         var client = HostClient.For(hook, to.Service, config, Binding.Loopback, port);
         return client with { Password = client.Password ?? config["requirepass"] };
     }
 
-    private void Install(Destination to, ServerFacts server, string config)
+    private IEnumerable<Step> Install(Destination to)
     {
-        (Service service, string application) = (to.Service, hook.Require("VM_APPLICATION"));
+        (Service service, string application, string version) = (to.Service, hook.Require("VM_APPLICATION"), "");
         // The folder is the user's, so that CONFIG REWRITE and ACL SAVE work.
-        service.MakeFolder(service.ConfigFolder, "750");
-        service.Account.Command("touch", to.Marker).Run();
-        service.Account.Write(to.AclFile, ConfigEdits.Join(server.Users));
-        service.Account.Write(service.Config, config);
+        yield return new CreateFolder(service.ConfigFolder, "750");
+        yield return new ServiceStep(
+            null,
+            () =>
+            {
+                (ServerFacts server, HostConfig config, _) = RequireGuest(to);
+                HostFiles.Write(to.AclFile, ConfigEdits.Join(server.Users));
+                HostFiles.Write(service.Config, to.Configure(server, config, Probe.OfDefaults(service, config)));
+                version = server.Info.Release;
+            }
+        );
         if (service.Unit is null)
-            Files.SyncFileSystem("/etc");
-        else
-            Systemd.Install(service.Unit, service.Describe(application, server.Info.Release));
+            yield break;
+        yield return new InstallUnit(Systemd.FileOf(service.Unit), () => service.Describe(application, version));
         Service sentinel = service with { Config = to.SentinelConfig!, Socket = null };
         if (to.HasSentinel)
-            Systemd.Install(to.SentinelUnit!, sentinel.Describe(application, server.Info.Release, "--sentinel"));
+            yield return new InstallUnit(
+                Systemd.FileOf(to.SentinelUnit!),
+                () => sentinel.Describe(application, version, "--sentinel")
+            );
     }
 }

@@ -34,7 +34,7 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
             && file.StartsWith($"{Service.Data}/", StringComparison.Ordinal)
         )
             settings["cluster-config-file"] = file[(Service.Data.Length + 1)..];
-        string installed = Service.Account.Command(Service.Program, "--version").TryText() ?? "";
+        string installed = Host.Command(Service.Program, "--version").TryText() ?? "";
         var server = new ServerFacts(Port, info.Error, new(string.Concat(info.Values)), installed, settings, Ask("ACL", "LIST"));
         server.Check(Service.Program, hasOwnPrograms).Require();
         return server;
@@ -75,6 +75,5 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
         }
     }
 
-    private string ReadFile(string directive) =>
-        RawText.Decode(Service.Account.Read(Config.PathOf(directive, Service.Data) ?? ""));
+    private string ReadFile(string directive) => RawText.Decode(HostFiles.Read(Config.PathOf(directive, Service.Data) ?? ""));
 }

@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
@@ -20,18 +21,17 @@ internal sealed record HostConfig(string[] Lines)
     public string? this[string name] => Stated(name) is string text ? Words.Unquote(text) : null;
 
     /// <summary>Relative includes start at <paramref name="folder"/>.</summary>
-    public static HostConfig Read(Service service, string file, string folder = "/", int depth = 0) =>
+    public static HostConfig Read(string file, string folder = "/", int depth = 0) =>
         depth == 16
             ? throw new HookException($"{file} includes itself.")
             : Parse(
-                service.Read(file),
-                pattern =>
-                    ConfigFile
-                        .Expand(Path.Combine(folder, pattern))
-                        .Where(Path.Exists)
-                        .Order(StringComparer.Ordinal)
-                        .SelectMany(included => Read(service, included, folder, depth + 1).Lines)
+                HostFiles.Read(file),
+                pattern => Expand(Path.Combine(folder, pattern)).SelectMany(included => Read(included, folder, depth + 1).Lines)
             );
+
+    /// <summary>The existing paths that match a pattern, in order.</summary>
+    public static IEnumerable<string> Expand(string pattern) =>
+        ConfigFile.Expand(pattern, folder => HostFiles.Entries(folder)).Where(HostFiles.Exists).Order(StringComparer.Ordinal);
 
     public static HostConfig Parse(string raw, Func<string, IEnumerable<string>>? include = null) =>
         new([

@@ -18,24 +18,46 @@ internal sealed class Import(Hook hook) : IImport
     public static IEnumerable<Finding> CheckUnchanged(Origin origin, ServerFacts server) =>
         server.Fingerprint == origin.Hash ? [] : [ChangedSincePlan.Of()];
 
-    public HostPlan Discover()
+    public (string Account, string[] Data) Origin => (hook.Require("ORIGIN_ACCOUNT"), [.. Origins.Select(each => each.Data)]);
+
+    private List<Origin> Origins => Handovers.Origin.ReadAll(hook);
+
+    public HostPlan Discover(ServerSearch search)
     {
-        (HostPlan plan, List<Finding> findings) = new ImportPlanner(hook, Discovery.ObserveAll(hook)).Decide();
-        return plan.With(findings);
+        ImportFacts[] servers = Discovery.ObserveAll(hook, search);
+        (HostPlan plan, List<Finding> findings) = new ImportPlanner(hook, servers).Decide();
+        return plan.With([
+            .. findings,
+            .. servers.SelectMany(each => each.Unsaved.Steps(false)).SelectMany(step => step.Check()),
+        ]);
     }
 
-    public void Prepare()
+    public IEnumerable<Step> Prepare()
     {
-        hook.Require("ORIGIN_PORT");
-        Origin.ReadAll(hook).ForEach(Prepare);
+        foreach (Origin origin in Origins)
+        {
+            Service service = origin.FindService();
+            ServerFacts? server = null;
+            yield return new ServiceStep(null, () => server = SaveChanges(origin, service));
+            foreach (Step step in origin.Guard())
+                yield return step;
+            yield return new ServiceStep(
+                $"The recipe adds a few files to {origin.Data}.",
+                () => AddRecipeFiles(origin, service, server!),
+                () => service.RemoveRecipeFiles(origin.Acl)
+            );
+        }
     }
 
-    public void Revert() => Origin.ReadAll(hook).ForEach(Revert);
+    public IEnumerable<Step> Recover() =>
+        from origin in Origins
+        let service = origin.FindService()
+        from step in service.CreateRuntimeFolder().Append(new ServiceStep(null, () => StopSaving(origin, service)))
+        select step;
 
-    private void Prepare(Origin origin)
+    private ServerFacts SaveChanges(Origin origin, Service service)
     {
-        Service service = origin.FindService();
-        (Account account, StateFolder state, HostClient client) = (service.Account, service.State, ClientOf(origin, service));
+        HostClient client = ClientOf(origin, service);
         // An earlier attempt may have left its save point.
         if (origin.IsVolatile)
             client.Call("CONFIG", "SET", "save", "");
@@ -46,43 +68,44 @@ internal sealed class Import(Hook hook) : IImport
         CheckUnchanged(origin, server).Require();
         // If the import fails, the host's server starts from its files.
         UnsavedChanges.Observe(service, server, client.Config, isImport: true).Save(origin.IsGuarded);
-        origin.SetGuard(account, isOn: true);
-        account.Command("mkdir", "-p", state.Control).Run();
+        return server;
+    }
+
+    private void AddRecipeFiles(Origin origin, Service service, ServerFacts server)
+    {
+        StateFolder state = service.State;
+        HostFiles.OpenFolder(state.Control).Dispose();
         // With this file, start.sh takes the data for the version's own, and does not spend the pause on checksums.
-        account.Write(state.HandedOver, RawText.From(service.Config));
-        account.Delete(state.Transient);
-        if (origin.IsVolatile && !account.Can("-e", state[server.Snapshot]))
-            account.Write(state.Transient, "");
+        HostFiles.Write(state.HandedOver, RawText.From(service.Config));
+        HostFiles.Delete(state.Transient);
+        if (origin.IsVolatile && !HostFiles.Exists(state[server.Snapshot]))
+            HostFiles.Write(state.Transient, "");
         if (origin.Carried is not null)
-            account.Write(state.Carried, ConfigEdits.Append(origin.Carried));
+            HostFiles.Write(state.Carried, ConfigEdits.Append(origin.Carried));
         if (!server.IsCluster && !server.Info.IsPrimary)
-            account.Write(state.Role, $"{server["replicaof"]}\n");
+            HostFiles.Write(state.Role, $"{server["replicaof"]}\n");
         if (origin.SentinelConfig is not null)
-            account.Write(
+            HostFiles.Write(
                 state.Sentinel,
-                ConfigEdits.PortableSentinel(service.Read(origin.SentinelConfig), origin.IsSentinelWide)
+                ConfigEdits.PortableSentinel(HostFiles.Read(origin.SentinelConfig), origin.IsSentinelWide)
             );
         // Any save point makes both SIGTERM and SHUTDOWN save. This one is never due.
         if (origin.IsVolatile)
-            client.Call("CONFIG", "SET", "save", "2147483647 2147483647");
+            ClientOf(origin, service).Call("CONFIG", "SET", "save", "2147483647 2147483647");
     }
 
-    private void Revert(Origin origin)
+    private void StopSaving(Origin origin, Service service)
     {
-        Service service = origin.FindService();
-        origin.SetGuard(service.Account, isOn: false);
-        service.RemoveRecipeFiles(origin.Acl);
-        service.MakeRuntimeFolder();
         if (origin.IsVolatile)
         {
             // A stopped server needs the snapshot, which the plan's ready command deletes.
-            if (Candidate.Observe(null, origin.Port).Id == 0)
+            if (ServerSearch.Observe(null, $"{origin.Port}").Process?.Account != Account.Current)
                 return;
             ClientOf(origin, service).Call("CONFIG", "SET", "save", "");
         }
-        service.Account.Delete(service.State.Transient);
+        HostFiles.Delete(service.State.Transient);
     }
 
     private HostClient ClientOf(Origin origin, Service service) =>
-        HostClient.For(hook, service, HostConfig.Read(service, service.Config), origin.Address, origin.Port);
+        HostClient.For(hook, service, HostConfig.Read(service.Config), origin.Address, origin.Port);
 }

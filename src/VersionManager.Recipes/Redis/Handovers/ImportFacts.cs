@@ -183,15 +183,13 @@ internal sealed partial record ImportFacts(
         yield return Finding.Note(
             $"The server keeps its data in {Service.Data}, with 'appendonly {Server["appendonly"]}', "
                 + $"'appendfsync {Server["appendfsync"]}' and 'save {Words.Quote(Server["save"])}'. "
-                + $"The recipe adds a few files there, and only {Service.Account.User} can read new ones."
+                + $"Only {Service.Account.User} can read new files there."
         );
         yield return Finding.Note(
             $"The release's redis.conf replaces {Service.Config}, so CONFIG REWRITE stops working. The log moves to Get-VmLog."
         );
         if (Password + SecretConfig != "")
             yield return Finding.Note("Passwords and ACL users are stored as secrets of the application on this node.");
-        if (Service.Unit is null)
-            yield return Finding.Note($"A line in {Service.Config} keeps the host's server from starting until the export.");
         if (Server.IsVolatile)
             yield return Finding.Note("The server has no persistence, so each stop saves a snapshot for the next start.");
         if (Server.IsVolatile && Existing.Contains(Server.Snapshot))

@@ -76,14 +76,20 @@ internal sealed record Origin(
 
     public Service FindService() => new(Account.Find(User), Program, Config, Data, Socket, Unit);
 
-    /// <param name="account">Who edits a configuration that is in the data folder.</param>
-    /// <param name="isOn">Whether the host's server must not start.</param>
-    public void SetGuard(Account account, bool isOn)
-    {
-        var service = new Service(account, Program, Config, Data, Socket, Unit);
-        if (IsGuarded && File.Exists(Config))
-            service.Write(Config, ConfigEdits.WithGuard(service.Read(Config), isOn));
-    }
+    /// <summary>Keeps the host's server from starting if it has no unit.</summary>
+    public IEnumerable<Step> Guard() =>
+        IsGuarded
+            ?
+            [
+                FindService()
+                    .Edit(
+                        Config,
+                        "a line that keeps the host's server from starting",
+                        text => ConfigEdits.WithGuard(text, true),
+                        text => ConfigEdits.WithGuard(text, false)
+                    ),
+            ]
+            : [];
 
     private static string NameOf(string name, int index) => $"ORIGIN_{name}{Suffix('_', index)}";
 }

@@ -16,11 +16,12 @@ internal sealed partial record Probe(Dictionary<string, string> Settings, string
 
     public static Probe OfDefaults(Service service, HostConfig config) => Run(service, config.Named("loadmodule"));
 
-    public static Probe Run(Service service, IEnumerable<string> lines)
+    public static Probe Run(Service service, IEnumerable<string> lines) =>
+        HostFiles.WithTemporaryFolder(folder => Run(service, lines, folder));
+
+    private static Probe Run(Service service, IEnumerable<string> lines, string folder)
     {
-        string folder = service.Account.Command("mktemp", "-d").Text();
-        Tool inFolder = service.Account.Command("env", "-C", folder);
-        // The socket is in a folder of the server's user, so root does not connect to it.
+        Tool inFolder = Host.Command("env", "-C", folder);
         Tool client = inFolder.With(
             $"{service.Program[..^"server".Length]}cli",
             "-e",
@@ -50,7 +51,7 @@ internal sealed partial record Probe(Dictionary<string, string> Settings, string
                     server.Wait();
                     break;
                 }
-                if (Path.Exists($"{folder}/s") && client.With("CONFIG", "GET", "*").TryText(timeout) is string settings)
+                if (HostFiles.Exists($"{folder}/s") && client.With("CONFIG", "GET", "*").TryText(timeout) is string settings)
                     return Parse(settings, client.With("ACL", "LIST").Text(timeout));
             }
             throw new HookException(LastLogged() ?? "It does not respond.");
@@ -58,10 +59,6 @@ internal sealed partial record Probe(Dictionary<string, string> Settings, string
         catch (HookException error)
         {
             throw new HookException($"The configuration would not start a server: {error.Message}");
-        }
-        finally
-        {
-            service.Account.Delete(folder);
         }
 
         string? LastLogged() => inFolder.With("tail", "-n", "1", "log").TryText(timeout);

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Servers;
 
 namespace VersionManager.Recipes.Redis.Handovers;
@@ -8,9 +9,6 @@ namespace VersionManager.Recipes.Redis.Handovers;
 /// <summary>A server as the host runs it, before an import or after an export.</summary>
 internal sealed partial record Service(Account Account, string Program, string Config, string Data, string? Socket, string? Unit)
 {
-    /// <summary>Marks the configuration's folder until the export that made it ends.</summary>
-    public const string Exporting = "exporting";
-
     public static readonly string[] Programs = ["redis-server", "valkey-server"];
 
     public static readonly string[] RecipeFiles = (
@@ -56,12 +54,12 @@ internal sealed partial record Service(Account Account, string Program, string C
         };
     }
 
-    public string Describe(string application, string version, params string[] options) =>
+    public string[] Describe(string application, string version, params string[] options) =>
         Systemd.Describe(
             $"{application} ({Path.GetFileName(Program)} {version})",
             Account,
             Data,
-            $"ExecStart={string.Join(' ', [Program, Config, .. options])}",
+            $"ExecStart={Systemd.Command([Program, Config, .. options])}",
             "Restart=always",
             "TimeoutStopSec=infinity",
             $"RuntimeDirectory={RuntimeFolder}",
@@ -73,28 +71,20 @@ internal sealed partial record Service(Account Account, string Program, string C
             $"ReadWritePaths={ConfigFolder} {Data}"
         );
 
-    public string Read(string path) => AccountFor(path).Read(path);
-
-    public void Write(string path, string raw) => AccountFor(path).Write(path, raw);
+    /// <inheritdoc cref="EditFile"/>
+    public EditFile Edit(string file, string? what, Func<string, string> add, Func<string, string>? remove = null) =>
+        new(file, what, add, remove)
+        {
+            Unit = Unit,
+            IsOfServer = text => HostFiles.IsSame(RawText.Decode(HostConfig.Parse(text)["dir"] ?? ""), Data),
+        };
 
     /// <summary>With a unit, systemd makes it.</summary>
-    public void MakeRuntimeFolder()
-    {
-        if (Unit is null && RuntimeFolder.Length > 0)
-            MakeFolder($"/run/{RuntimeFolder}", "2755");
-    }
-
-    public void MakeFolder(string path, string mode) =>
-        Host.Run("install", "-d", "-o", Account.User, "-g", Account.Group, "-m", mode, path);
+    public IEnumerable<Step> CreateRuntimeFolder() =>
+        Unit is null && RuntimeFolder.Length > 0 ? [new CreateFolder($"/run/{RuntimeFolder}", "2755", MayHaveData: true)] : [];
 
     public void RemoveRecipeFiles(string? aclFile) =>
-        Account.Delete(RecipeFiles.Select(name => State[name]).Where(path => path != aclFile));
-
-    // A guest can plant links in the data folder, so root does nothing there.
-    private Account AccountFor(string path) =>
-        path.StartsWith($"{Data}/", StringComparison.Ordinal) || Path.Exists(Path.Join(Path.GetDirectoryName(path), Exporting))
-            ? Account
-            : new("root", "root");
+        HostFiles.Delete(RecipeFiles.Select(name => State[name]).Where(path => path != aclFile));
 
     [GeneratedRegex("^/run/((redis|valkey)[^/]*)/[^/]+$")]
     private static partial Regex OwnSocketFolder();

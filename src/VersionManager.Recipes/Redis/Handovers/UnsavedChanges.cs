@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Rules;
 
@@ -33,8 +34,15 @@ internal sealed record UnsavedChanges(
     public static UnsavedChanges Observe(Service service, ServerFacts server, HostConfig config, bool isImport)
     {
         server.CheckModules(config).Require();
-        string? acl = config.PathOf("aclfile", service.Data) is string path ? service.Read(path) : null;
-        return new(service, server, config, service.Read(service.Config), Probe.Run(service, ProbeLines(config, acl)), isImport);
+        string? acl = config.PathOf("aclfile", service.Data) is string path ? HostFiles.Read(path) : null;
+        return new(
+            service,
+            server,
+            config,
+            HostFiles.Read(service.Config),
+            Probe.Run(service, ProbeLines(config, acl)),
+            isImport
+        );
     }
 
     /// <summary>The probe must not use the server's files or talk to other servers. An ACL file overrides requirepass.</summary>
@@ -76,11 +84,14 @@ internal sealed record UnsavedChanges(
         yield return (Service.Config, ConfigEdits.WithGuard(text, isGuarded));
     }
 
+    public IEnumerable<Step> Steps(bool isGuarded) =>
+        Edits(isGuarded).Select(edit => Service.Edit(edit.Path, null, _ => edit.Raw));
+
     public void Save(bool isGuarded)
     {
         Check().Require();
-        foreach ((string path, string raw) in Edits(isGuarded))
-            Service.Write(path, raw);
+        foreach (Step step in Steps(isGuarded))
+            step.Apply();
     }
 
     private static string Comparable(string[] users) => ConfigEdits.Join(users).Replace(" sanitize-payload", "");

@@ -64,7 +64,7 @@ internal sealed partial class ConfigFile(string folder, string data)
             if (name == "aclfile" && path.StartsWith($"{data}/", StringComparison.Ordinal))
                 AclFile = path;
             else if (path.Length > 0)
-                Expand(Path.Combine(folder, path))
+                Expand(Path.Combine(folder, path), each => Directory.Exists(each) ? Directory.GetFileSystemEntries(each) : [])
                     .Order(StringComparer.Ordinal)
                     .ToList()
                     .ForEach(file => AddFile(file, depth + 1));
@@ -88,13 +88,14 @@ internal sealed partial class ConfigFile(string folder, string data)
             _ => name.Replace("slave", "replica").Replace("ziplist", "listpack"),
         };
 
-    public static IEnumerable<string> Expand(string path) => path.AsSpan().ContainsAny("*?[") ? Matches(path) : [path];
-
-    private static IEnumerable<string> Matches(string pattern) =>
-        Expand(Path.GetDirectoryName(pattern)!)
-            .Where(Directory.Exists)
-            .SelectMany(Directory.GetFileSystemEntries)
-            .Where(path => Libc.MatchesGlob(Path.GetFileName(pattern), Path.GetFileName(path)));
+    /// <param name="pattern">A path, whose parts may have wildcards.</param>
+    /// <param name="entries">Lists a folder, which may be missing.</param>
+    public static IEnumerable<string> Expand(string pattern, Func<string, string[]> entries) =>
+        !pattern.AsSpan().ContainsAny("*?[")
+            ? [pattern]
+            : Expand(Path.GetDirectoryName(pattern)!, entries)
+                .SelectMany(entries)
+                .Where(path => Libc.MatchesGlob(Path.GetFileName(pattern), Path.GetFileName(path)));
 
     [GeneratedRegex(""" ([>~&]?)(["'])([^ ]*)\2""")]
     private static partial Regex QuotedRule();

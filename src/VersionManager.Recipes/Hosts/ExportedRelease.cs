@@ -1,0 +1,30 @@
+using System.Text.Json.Nodes;
+using VersionManager.Recipes.Hooks;
+
+namespace VersionManager.Recipes.Hosts;
+
+/// <summary>What root reads in the node's data folder before an export gives up its rights.</summary>
+internal static class ExportedRelease
+{
+    /// <summary>Whether the steps have begun earlier, so that the new service's files are this export's.</summary>
+    public static bool IsUnfinished { get; private set; }
+
+    public static JsonNode Manifest { get; private set; } = new JsonObject();
+
+    /// <summary>The step that comes first, and is undone last.</summary>
+    public static InstallFile Marker(Hook hook) =>
+        new($"{Host.NodeData}/recipes/exporting-{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}", "600", () => "");
+
+    /// <summary>Opens the guest's folders, and changes to the release's user.</summary>
+    public static void Enter(Hook hook)
+    {
+        string release = hook.Require("VM_PATH");
+        IsUnfinished = File.Exists(Marker(hook).File);
+        Manifest = JsonNode.Parse(File.ReadAllText($"{release}/../release.json"))!;
+        foreach (string folder in $"{release}:{hook["VM_HOST_STATE"]}".Split(':', StringSplitOptions.RemoveEmptyEntries))
+            HostPath.AddGuestFolder(folder, isOpened: true);
+        foreach (string folder in (hook["VM_SHARED"] ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries))
+            HostPath.AddGuestFolder(folder, isOpened: false);
+        Identity.Enter(Account.Find(hook["VM_USER"] ?? "root"));
+    }
+}

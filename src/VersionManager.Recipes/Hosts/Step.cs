@@ -1,0 +1,36 @@
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Hosts;
+
+/// <summary>One change of a handover. It can be repeated, and undone even if it has not run or not finished.</summary>
+/// <remarks>Creating a step must not need the server, because a revert lists the steps while that is stopped.</remarks>
+internal abstract record Step
+{
+    public const string RemovesRecipeFiles = "The recipe's files are removed from the data folder.";
+
+    /// <summary>A sentence for the plan; null if the step only waits or checks, or if a finding describes it.</summary>
+    public abstract string? Description { get; }
+
+    /// <summary>Likewise for <see cref="Undo"/>.</summary>
+    public virtual string? UndoDescription => null;
+
+    /// <summary>What keeps the step from running, found while the plan is made.</summary>
+    public virtual IEnumerable<Finding> Check() => [];
+
+    public abstract void Apply();
+
+    public virtual void Undo() { }
+
+    /// <summary>The step that undoes this one, as an export does with those of an import.</summary>
+    public Step Reversed() => new ServiceStep(UndoDescription, Undo, Apply);
+}
+
+/// <summary>A recipe's own code, which has only the service's rights.</summary>
+internal sealed record ServiceStep(string? Text, Action Change, Action? Revert = null) : Step
+{
+    public override string? Description => Text;
+
+    public override void Apply() => Change();
+
+    public override void Undo() => Revert?.Invoke();
+}
