@@ -39,6 +39,7 @@ public static class Parsers
             ["distribution-facts"] = DistributionParsers.ReadFacts,
             ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
+            ["host-listeners"] = RecipeParsers.ReadListeners,
             ["postgresql-libraries"] = RecipeParsers.ReadLibraries,
             ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-wal"] = RecipeParsers.ReadWal,

@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Handovers;
@@ -34,6 +35,20 @@ internal static class RecipeParsers
             return;
         if (Path.GetFileName(program) != "pgbackrest" || options.Any(option => option is not ['-', '-', ..]))
             throw new InvalidOperationException("Another program or command would run.");
+    }
+
+    public static void ReadListeners(byte[] input)
+    {
+        string text = Encoding.UTF8.GetString(input);
+        ILookup<string, int> holders = Enumerable.Range(11, 3).ToLookup(inode => $"{inode}");
+        if (
+            Listener
+                .Parse(Listener.TcpSocket(), text, holders)
+                .Any(each => !text.Contains(each.Address, StringComparison.Ordinal))
+        )
+            throw new InvalidOperationException("An address is not in the output.");
+        if (Listener.Parse(Listener.UnixSocket(), text, holders).Any(each => each.Address[0] != '/'))
+            throw new InvalidOperationException("A path is not absolute.");
     }
 
     public static void ReadLibraries(byte[] input)

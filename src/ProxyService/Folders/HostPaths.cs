@@ -50,6 +50,10 @@ internal sealed class HostPaths(DataFolder data, string runFolder)
         }
     }
 
+    /// <summary>For a grant that a server's configuration has named. Root mounts whatever its path leads to.</summary>
+    public static void RequireTrustedLinks(FolderGrant grant) =>
+        RequireTrustedLinks(grant.Kind == FolderKind.Socket ? Path.GetDirectoryName(grant.HostPath)! : grant.HostPath);
+
     /// <summary>Checks what does not depend on other grants, and returns the host path without links.</summary>
     /// <exception cref="RefusalException">The grant is malformed, or names a folder of the system or the daemon.</exception>
     public string Check(FolderGrant grant)

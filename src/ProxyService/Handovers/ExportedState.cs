@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Launch;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Folders;
 using VersionManager.Storage;
 
@@ -73,7 +74,13 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
         where !string.IsNullOrEmpty(folder.Item)
         select (folder.Index, folder.Item);
 
-    private static string Real(string path) => HostPaths.Resolve(new FolderGrant(FolderKind.State, path));
+    // The service's account often owns the parent, and could lead the renames to any other folder.
+    private static string Real(string path)
+    {
+        string real = HostPaths.Resolve(new FolderGrant(FolderKind.State, path));
+        HostPaths.RequireTrustedLinks(path);
+        return real;
+    }
 
     private static string Beside(string path, ReleaseKey key) => $"{path}.{key.Version}";
 
@@ -86,8 +93,12 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
     private void Rename(ReleaseKey origin, string source, string target)
     {
         if (folders.IndexOfState(origin, source) is int index)
+        {
             folders.MoveState(origin, index, target);
-        else
-            DurableRename.Folder(source, target);
+            return;
+        }
+        using FolderHandle parent =
+            FolderHandle.Find(Path.GetDirectoryName(source)!) ?? throw HostPaths.Refuse($"{source} has been moved.");
+        DurableRename.Folder(parent.PathOf(Path.GetFileName(source)), parent.PathOf(Path.GetFileName(target)));
     }
 }

@@ -77,7 +77,10 @@ internal sealed class HandoverPlanner(
             ),
         ];
         foreach (FolderGrant grant in grants)
+        {
             folders.Check(application, grant);
+            HostPaths.RequireTrustedLinks(grant);
+        }
         return request with { Plan = plan with { Folders = grants } };
     }
 

@@ -45,7 +45,10 @@ internal sealed class ImportSteps(
         await service.BlockAsync(record, cancellation);
         await script.RunAsync(record, "prepare", cancellation);
         foreach (FolderGrant grant in record.Granted ?? [])
+        {
+            HostPaths.RequireTrustedLinks(grant);
             folders.Grant(record.Key.Application, grant);
+        }
         await guest.BootAsync(record, cancellation);
         // A connection that outlasts the grace period belongs to a pool, and the pause does not wait for it.
         _pooled = service.Connections(record.Key);

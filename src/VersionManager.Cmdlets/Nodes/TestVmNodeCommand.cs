@@ -64,7 +64,7 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                     .. daemon.Passed ? await CoordinatorCheck.RunAsync(target, cancellation).ConfigureAwait(false) : [],
                     .. target
                         .Warnings.Concat(poolers)
-                        .Select(warning => new NodeCheck(target.Name, "Warning", false, false, text)),
+                        .Select(warning => new NodeCheck(target.Name, "Warning", false, false, warning)),
                 ];
                 if (Quiet)
                     output.Write(checks.TrueForAll(c => c.Passed || !c.Required));

@@ -12,7 +12,29 @@ internal sealed record Account(string User, string Group, bool HasOwnGroup = tru
     public static Account Current => Identity.Service ?? new("root", "root");
 
     /// <param name="name">USER or USER:GROUP, by name or number.</param>
-    public static Account Find(string name)
+    /// <remarks>Root asks, because the service could trace a program of its own account and change the response.</remarks>
+    public static Account Find(string name) => Identity.AsRoot(() => LookUp(name));
+
+    public static bool IsCurrent(string? name) => name?.Split(':')[0] == Current.User;
+
+    /// <summary>The words with which root runs a command as this user, for a plan or a unit.</summary>
+    public string[] Words(params IEnumerable<string> command) =>
+        ["setpriv", "--reuid", User, "--regid", Group, "--init-groups", .. command];
+
+    /// <summary>A plan's command that stops the process $pid, which a script finds for the port $1.</summary>
+    /// <remarks>Any user can pose as the server in the output of ss, so only this account sends the signal.</remarks>
+    public string[] Stopping(string find, int port) =>
+        [
+            "sh",
+            "-c",
+            $"""{find}; shift; [ -z "$pid" ] || "$@" sh -c 'kill "$0"' "$pid" || [ ! -e "/proc/$pid/cwd" ] || exit; """
+                + """while [ -n "$pid" ] && [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done""",
+            "stop",
+            $"{port}",
+            .. Words(),
+        ];
+
+    private static Account LookUp(string name)
     {
         string[] parts = name.Split(':', 2);
         string user =
@@ -21,10 +43,6 @@ internal sealed record Account(string User, string Group, bool HasOwnGroup = tru
         string group = parts is [_, var given] ? GroupName(given) : own;
         return new(user, group, group == own);
     }
-
-    /// <summary>The words with which root runs a command as this user, for a plan or a unit.</summary>
-    public string[] Words(params IEnumerable<string> command) =>
-        ["setpriv", "--reuid", User, "--regid", Group, "--init-groups", .. command];
 
     private static string GroupName(string group) =>
         Host.Command("getent", "group", "--", group).TryText()?.Split(':')[0] ?? group;

@@ -1,3 +1,4 @@
+using Microsoft.Win32.SafeHandles;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
@@ -11,7 +12,7 @@ internal sealed record EditFile(string File, string? What, Func<string, string> 
 {
     public static readonly Rule ForeignFile = Rule.Refusal(
         "{file} must be changed, but {user} cannot write it, and nothing of root's says that it is this server's.",
-        "If it is, give it to the group {group}."
+        "If it is, let {user} write it."
     );
 
     /// <summary>The unit that runs the server, if any.</summary>
@@ -24,54 +25,54 @@ internal sealed record EditFile(string File, string? What, Func<string, string> 
 
     public override string? UndoDescription => What is null ? null : $"{File} loses {What}.";
 
-    public override IEnumerable<Finding> Check() =>
-        !HostFiles.IsFile(File) || IsReplaceable(HostPath.Resolve(File)) || IsGivenByRoot()
-            ? []
-            : [ForeignFile.Of(File, Account.Current.User, Account.Current.Group)];
+    public override IEnumerable<Finding> Check() => Inspect(isUndo: false, change: null);
 
-    public override void Apply() => Edit(Add, isChecked: true);
+    public override IEnumerable<Finding> CheckUndo() => Inspect(isUndo: true, change: null);
 
-    public override void Undo() => Edit(Remove ?? (text => text), isChecked: false);
+    public override void Apply() => Inspect(isUndo: false, Add).Require();
 
-    // Root gives the service nothing by changing such a file for it.
-    private static bool IsReplaceable(string real) =>
-        Path.GetDirectoryName(real)! is var folder
-        && (
-            HostFiles.Status(real)?.Owner == Identity.ServiceUser
-            || (HostFiles.CanWrite(folder) && HostFiles.Status(folder)?.Permissions.HasFlag(UnixFileMode.StickyBit) == false)
-        );
+    public override void Undo() => Inspect(isUndo: true, Remove).Require();
 
-    private bool IsGivenByRoot()
-    {
-        string real = Identity.AsRoot(() => HostPath.Resolve(File));
-        // The first word after argv[]= is the program.
-        IEnumerable<string> arguments = Unit is null ? [] : Systemd.Property(Unit, "ExecStart").Split(' ').Skip(4);
-        return HostFiles.Status(real)?.Group == Identity.ServiceGroup
-            || (File.EndsWith(".conf", StringComparison.Ordinal) && arguments.Any(word => word.Split('=')[^1] == File))
-            || IsOfServer(HostFiles.Read(real));
-    }
-
-    private void Edit(Func<string, string> change, bool isChecked)
+    // One open folder and file serve the decision and the change, so the service cannot swap them in between.
+    private Finding[] Inspect(bool isUndo, Func<string, string>? change)
     {
         if (!HostFiles.IsFile(File))
-            return;
+            return [];
         string real = HostPath.Resolve(File);
-        string before = HostFiles.Read(real);
-        string after = change(before);
+        using var at = HostPath.Open(real);
+        using SafeFileHandle file = at.OpenEntry(real);
+        string before = HostFiles.Read(file, real);
+        string? after = change?.Invoke(before);
         if (after == before)
-            return;
-        FileStatus status = HostFiles.Status(real)!;
-        if (status.Owner == Identity.User && Identity.IsInGroup(status.Group) && HostFiles.CanWrite(Path.GetDirectoryName(real)!))
-        {
-            HostFiles.Write(real, after);
-            return;
-        }
-        // The service could change its links between two checks, but not those that root follows.
-        if (!IsReplaceable(real))
-        {
-            if (Identity.AsRoot(() => HostPath.Resolve(File)) != real || (isChecked && !IsGivenByRoot()))
-                throw new Hooks.HookException($"{ForeignFile.Of(File, Account.Current.User, Account.Current.Group)}");
-        }
-        Identity.AsRoot(() => HostFiles.Write(real, after));
+            return [];
+        FileStatus status = FileStatus.Of(file);
+        bool ownsFolder = HostFiles.CanWrite(at.Folder) && !FileStatus.Of(at.Folder)!.Permissions.HasFlag(UnixFileMode.StickyBit);
+        // Root gives the service nothing by changing such a file for it.
+        bool isServices =
+            ownsFolder || status.Owner == Identity.User || HostFiles.CanWrite($"/proc/self/fd/{file.DangerousGetHandle()}");
+        if (!isServices && !(IsRootsPath(File, real) && (isUndo || IsNamedByUnit(real) || IsOfServer(before))))
+            return [ForeignFile.Of(File, Account.Current.User)];
+        if (after is null)
+            return [];
+        void Replace() => HostFiles.Replace(at, real, after, next => HostFiles.CopyAttributes(file, real, next));
+        if (ownsFolder && status.Owner == Identity.User && Identity.IsInGroup(status.Group))
+            Replace();
+        else
+            Identity.AsRoot(Replace);
+        return [];
     }
+
+    private static bool IsRootsPath(string path, string real) => Identity.AsRoot(() => HostPath.Resolve(path)) == real;
+
+    // The first word after argv[]= is the program.
+    private bool IsNamedByUnit(string real) =>
+        Unit is not null
+        && Systemd
+            .Property(Unit, "ExecStart")
+            .Split(' ')
+            .Skip(4)
+            .Select(word => word.Split('=')[^1])
+            .Any(named =>
+                named.EndsWith(".conf", StringComparison.Ordinal) && HostFiles.IsSame(named, real) && IsRootsPath(named, real)
+            );
 }

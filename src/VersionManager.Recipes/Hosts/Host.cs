@@ -11,8 +11,8 @@ internal static class Host
     public const string NodeData = "/var/lib/vmproxy";
 
     public static readonly Rule ProgramOfGuests = Rule.Refusal(
-        "Guests can write to {program}, so the host must not run it.",
-        "Install it outside their state folders and shared folders."
+        "Guests or other users can write to {program}, so the host must not run it.",
+        "Install it in a folder of root, outside the state folders and shared folders."
     );
 
     private static readonly string SearchPath = Environment.GetEnvironmentVariable("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin";
@@ -55,8 +55,14 @@ internal static class Host
             .FirstOrDefault(path => File.Exists(path) && Libc.IsExecutable(path));
 
     /// <summary>For a program or library that a release names, before an export runs it.</summary>
-    public static IEnumerable<Finding> CheckProgram(string path) =>
-        HostPath.IsInGuestFolder(path) || HostPath.IsInGuestFolder(Libc.Resolve(path)) ? [ProgramOfGuests.Of(path)] : [];
+    public static IEnumerable<Finding> CheckProgram(string path)
+    {
+        string real = Libc.Resolve(path);
+        bool wouldRunAsRoot = Identity.Service?.User == "root" && File.Exists(real);
+        return HostPath.IsInGuestFolder(path) || HostPath.IsInGuestFolder(real) || (wouldRunAsRoot && !IsRoots(real))
+            ? [ProgramOfGuests.Of(path)]
+            : [];
+    }
 
     /// <summary>Whether nobody but root can change a file, or what its path leads to.</summary>
     public static bool IsRoots(string path)

@@ -57,6 +57,12 @@ internal static partial class HostFiles
     {
         using var at = HostPath.Open(path, followsLast: true);
         using SafeFileHandle file = at.OpenEntry(path);
+        return Read(file, path);
+    }
+
+    /// <inheritdoc cref="Read(string)"/>
+    public static string Read(SafeFileHandle file, string path)
+    {
         if (!FileStatus.Of(file).IsFile || RandomAccess.GetLength(file) is not (<= Limit and long length))
             throw new IOException($"{path} is not a regular file of at most {Limit >> 20} MB.");
         byte[] bytes = new byte[length];
@@ -81,14 +87,30 @@ internal static partial class HostFiles
     public static void Write(string path, string raw, string? mode = null, uint? group = null)
     {
         using var at = HostPath.Open(path);
+        using SafeFileHandle? earlier =
+            mode is null && FileStatus.Of(at.Entry, followsLink: false) is { IsFile: true } ? at.OpenEntry(path) : null;
+        Replace(
+            at,
+            path,
+            raw,
+            file =>
+            {
+                if (mode is not null)
+                    SetAttributes(file, uint.MaxValue, group ?? uint.MaxValue, (UnixFileMode)Convert.ToInt32(mode, 8));
+                else if (earlier is not null)
+                    CopyAttributes(earlier, path, file);
+            }
+        );
+    }
+
+    /// <summary>Replaces an open name with a new file, which gets its attributes before its text.</summary>
+    public static void Replace(HostPath at, string path, string raw, Action<SafeFileHandle> setAttributes)
+    {
         string next = $"{at.Entry}.new";
         Explain(path, () => File.Delete(next));
         using (SafeFileHandle file = Explain(path, () => File.OpenHandle(next, FileMode.CreateNew, FileAccess.Write)))
         {
-            if (mode is not null)
-                SetAttributes(file, uint.MaxValue, group ?? uint.MaxValue, (UnixFileMode)Convert.ToInt32(mode, 8));
-            else if (FileStatus.Of(at.Entry, followsLink: false) is { IsFile: true })
-                CopyAttributes(at, path, file);
+            setAttributes(file);
             RandomAccess.Write(file, RawText.Encoding.GetBytes(raw), 0);
             RandomAccess.FlushToDisk(file);
         }
@@ -173,13 +195,12 @@ internal static partial class HostFiles
         File.SetUnixFileMode(file, mode);
     }
 
-    // Only root can keep another user as the owner.
-    private static void CopyAttributes(HostPath from, string path, SafeFileHandle to)
+    /// <summary>Only root can keep another user as the owner. The setuid and setgid bits are dropped.</summary>
+    public static void CopyAttributes(SafeFileHandle earlier, string path, SafeFileHandle to)
     {
-        using SafeFileHandle earlier = from.OpenEntry(path);
         FileStatus status = FileStatus.Of(earlier);
         uint group = Identity.User == 0 || Identity.IsInGroup(status.Group) ? status.Group : uint.MaxValue;
-        SetAttributes(to, Identity.User == 0 ? status.Owner : uint.MaxValue, group, status.Permissions);
+        SetAttributes(to, Identity.User == 0 ? status.Owner : uint.MaxValue, group, status.Permissions & (UnixFileMode)0x1FF);
         byte[] list = new byte[1 << 16];
         if (
             GetAttribute(earlier, AccessList, list, list.Length) is > 0 and var size

@@ -6,7 +6,7 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Hosts;
 
 /// <summary>A name in an open folder. No link that somebody with fewer rights could have made has led there.</summary>
-internal sealed class HostPath(SafeFileHandle folder, string name) : IDisposable
+internal sealed partial class HostPath(SafeFileHandle folder, string name) : IDisposable
 {
     public static readonly Rule UntrustedLink = Rule.Refusal(
         "{path} is a symbolic link that a guest or another user could have made.",
@@ -14,6 +14,7 @@ internal sealed class HostPath(SafeFileHandle folder, string name) : IDisposable
     );
 
     private const int PathOnly = 0x200000;
+    private const int NoLinks = 4;
     private static readonly List<(string Given, string Real, SafeFileHandle Handle)> GuestFolders = [];
 
     /// <summary>A path of the open folder.</summary>
@@ -95,14 +96,18 @@ internal sealed class HostPath(SafeFileHandle folder, string name) : IDisposable
                 ".." => done[..Math.Max(0, done.LastIndexOf('/'))],
                 _ => $"{done}/{name}",
             };
-            FileStatus? status = followsLast || rest.Count > 0 ? FileStatus.Of(Reach(next), followsLink: false) : null;
+            // The owner and the target come from one descriptor, because the service may swap the link between two calls.
+            using SafeFileHandle link = OpenLink(Reach(next));
+            FileStatus? status = !link.IsInvalid && (followsLast || rest.Count > 0) ? FileStatus.Of(link) : null;
             if (status is not { IsLink: true } || !follows(next, status))
             {
                 done = next;
                 continue;
             }
-            if (++links > 40 || new FileInfo(Reach(next)).LinkTarget is not string target)
+            byte[] bytes = new byte[4096];
+            if (++links > 40 || ReadLink(link, "", bytes, bytes.Length) is not (> 0 and var length))
                 throw new IOException($"{path} has too many levels of symbolic links.");
+            string target = System.Text.Encoding.UTF8.GetString(bytes, 0, (int)length);
             done = target[0] == '/' ? "" : done;
             foreach (string part in Enumerable.Reverse(target.Split('/', StringSplitOptions.RemoveEmptyEntries)))
                 rest.Push(part);
@@ -113,12 +118,20 @@ internal sealed class HostPath(SafeFileHandle folder, string name) : IDisposable
     private static SafeFileHandle Require(SafeFileHandle handle, string path) =>
         handle.IsInvalid ? throw new IOException($"Cannot open {path}: {Marshal.GetLastPInvokeErrorMessage()}.") : handle;
 
-    private static unsafe SafeFileHandle OpenAt(int folder, string path, int flags)
+    private static SafeFileHandle OpenLink(string path)
+    {
+        int noFollow = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 0x20000 : 0x8000;
+        return OpenAt(-100, path, PathOnly | noFollow, resolve: 0);
+    }
+
+    [LibraryImport("libc.so.6", EntryPoint = "readlinkat", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint ReadLink(SafeFileHandle link, string path, [Out] byte[] target, nint size);
+
+    private static unsafe SafeFileHandle OpenAt(int folder, string path, int flags, int resolve = NoLinks)
     {
         const int OpenAt2 = 437,
-            CloseOnExec = 0x80000,
-            NoLinks = 4;
-        long* how = stackalloc long[] { flags | CloseOnExec, 0, NoLinks };
+            CloseOnExec = 0x80000;
+        long* how = stackalloc long[] { flags | CloseOnExec, 0, resolve };
         fixed (byte* name = System.Text.Encoding.UTF8.GetBytes($"{path}\0"))
         {
             nint descriptor = Libc.Syscall(OpenAt2, folder, (nint)name, (nint)how, 3 * sizeof(long));

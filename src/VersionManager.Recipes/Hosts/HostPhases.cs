@@ -76,7 +76,12 @@ internal static class HostPhases
         search.Check().Require();
         Identity.Enter(search.Process?.Account ?? Account.Find("nobody"));
         HostPlan plan = import(hook).Discover(search);
-        Step[] steps = [.. import(After(plan, hook)).Prepare()];
+        IImport planned = import(After(plan, hook));
+        // The later phases and the guest get this account's rights.
+        if (!Account.IsCurrent(planned.Origin.Account) || !Account.IsCurrent(plan.User))
+            throw new HookException($"The plan names another account than {Account.Current.User}, which runs the server.");
+        Array.ForEach(planned.Origin.Data, folder => HostPath.AddGuestFolder(folder, isOpened: false));
+        Step[] steps = [.. planned.Prepare()];
         string[] created = [.. steps.OfType<CreateFolder>().Select(step => step.Folder)];
         return plan.With([
             .. (plan.Folders ?? []).Where(grant => !created.Contains(grant.HostPath)).SelectMany(HostRules.CheckGrant),

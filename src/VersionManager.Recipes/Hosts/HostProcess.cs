@@ -37,13 +37,16 @@ internal sealed partial record HostProcess(
 
     /// <summary>The ids of the processes with this name, also those in guests.</summary>
     public static int[] Named(string name) =>
-        Identity.AsRoot<int[]>(() =>
-            [
-                .. from folder in Directory.GetDirectories("/proc")
-                where Path.GetFileName(folder).All(char.IsAsciiDigit) && Files.ReadOrEmpty($"{folder}/comm") == name + "\n"
-                select int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture),
-            ]
-        );
+        Identity.AsRoot<int[]>(() => [.. All().Where(id => Text(id, "comm") == name + "\n")]);
+
+    /// <summary>The ids of the processes that have each socket open, by its inode. Only root sees them all.</summary>
+    public static ILookup<string, int> SocketHolders() =>
+        (
+            from id in All()
+            from target in OpenFiles(id).Distinct()
+            where target.StartsWith("socket:[", StringComparison.Ordinal)
+            select (Inode: target[8..^1], id)
+        ).ToLookup(each => each.Inode, each => each.id);
 
     /// <summary>The processes of a name in the guest to export: in the control groups of the daemon's agent there.</summary>
     public static IEnumerable<HostProcess> InGuest(Hook hook, string name) =>
@@ -72,11 +75,7 @@ internal sealed partial record HostProcess(
         Identity.AsRoot(() => FileStatus.Of($"/proc/{id}/{link}"))?.IsSame(FileStatus.Of(path)) == true;
 
     /// <summary>The paths of its open files.</summary>
-    public string[] OpenFiles() =>
-        Identity.AsRoot<string[]>(() =>
-            // A descriptor may be closed meanwhile.
-            [.. Directory.GetFileSystemEntries($"/proc/{Id}/fd").Select(link => new FileInfo(link).LinkTarget).OfType<string>()]
-        );
+    public string[] OpenFiles() => Identity.AsRoot(() => OpenFiles(Id));
 
     /// <summary>Observes another service with its own rights. Any user can start a process, but only root a unit.</summary>
     /// <exception cref="HookException">It has another account, and is root's or not a unit's main process.</exception>
@@ -107,6 +106,30 @@ internal sealed partial record HostProcess(
     }
 
     internal static string Text(int id, string name) => Identity.AsRoot(() => Files.ReadOrEmpty($"/proc/{id}/{name}"));
+
+    private static IEnumerable<int> All() =>
+        from folder in Directory.GetDirectories("/proc")
+        where Path.GetFileName(folder).All(char.IsAsciiDigit)
+        select int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture);
+
+    // The process may exit or close a descriptor meanwhile.
+    private static string[] OpenFiles(int id)
+    {
+        try
+        {
+            return
+            [
+                .. Directory
+                    .GetFileSystemEntries($"/proc/{id}/fd")
+                    .Select(link => new FileInfo(link).LinkTarget)
+                    .OfType<string>(),
+            ];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
 
     private static HostProcess Read(int id)
     {

@@ -46,7 +46,7 @@ internal static partial class Identity
             return true;
         });
 
-    public static T As<T>(Account account, Func<T> work) => With(Ids.Of(account), work);
+    public static T As<T>(Account account, Func<T> work) => With(AsRoot(() => Ids.Of(account)), work);
 
     /// <summary>Makes only the calling thread root, which must then exit.</summary>
     public static void RaiseThread() =>

@@ -17,12 +17,26 @@ internal abstract record Step
     /// <summary>What keeps the step from running, found while the plan is made.</summary>
     public virtual IEnumerable<Finding> Check() => [];
 
+    /// <summary>Likewise for <see cref="Undo"/>.</summary>
+    public virtual IEnumerable<Finding> CheckUndo() => Check();
+
     public abstract void Apply();
 
     public virtual void Undo() { }
 
     /// <summary>The step that undoes this one, as an export does with those of an import.</summary>
-    public Step Reversed() => new ServiceStep(UndoDescription, Undo, Apply);
+    public Step Reversed() => new ReversedStep(this);
+
+    private sealed record ReversedStep(Step Inner) : Step
+    {
+        public override string? Description => Inner.UndoDescription;
+
+        public override IEnumerable<Finding> Check() => Inner.CheckUndo();
+
+        public override void Apply() => Inner.Undo();
+
+        public override void Undo() => Inner.Apply();
+    }
 }
 
 /// <summary>A recipe's own code, which has only the service's rights.</summary>

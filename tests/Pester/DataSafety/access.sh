@@ -70,7 +70,7 @@ try_redis() {
     [[ $1 != /* ]] || at=(-s "$1")
     # After a failed login, the session would go on as the default user.
     redis-cli "${at[@]}" AUTH "$2" "$3" | grep -qx OK || return
-    printf '%s\n' "AUTH $2 \"$3\"" 'ECHO in' 'GET open' 'GET closed' 'SET written write' 'GET written' 'CONFIG GET port' |
+    printf '%s\n' "AUTH $2 \"$3\"" 'ECHO in' 'GET open' 'GET closed' 'SET tried write' 'GET tried' 'CONFIG GET port' |
         redis-cli "${at[@]}" | sed 's/^port$/admin/'
 }
 accounts_redis='reader writer disabled default'
@@ -91,7 +91,7 @@ try_etcd() {
     "${client[@]}" get open </dev/null || return
     echo in
     "${client[@]}" get closed
-    "${client[@]}" put written write >/dev/null && echo write
+    "${client[@]}" put tried write >/dev/null && echo write
     "${client[@]}" user list >/dev/null && echo admin
 }
 accounts_etcd='reader writer root'

@@ -100,6 +100,28 @@ public sealed class ExportedStateTests : IAsyncLifetime
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Move_ToAServicesLink_LeavesItsTarget()
+    {
+        string link = Path.Combine(_host.FullName, "link");
+        Fill(Data + ".other", "other");
+        File.CreateSymbolicLink(link, Data + ".other");
+        if (Environment.IsPrivilegedProcess)
+            Assert.Equal(0, ChangeLinkOwner(link));
+
+        var error = Assert.Throws<RefusalException>(() => State.Move(Later, Plan with { State = [link] }));
+
+        Assert.Contains("root does not own", error.Message, StringComparison.Ordinal);
+        Assert.Equal(["db: stale", "db.other: other", "link: other"], Contents());
+    }
+
+    private static int ChangeLinkOwner(string link)
+    {
+        using var chown = System.Diagnostics.Process.Start("chown", ["-h", "105", link]);
+        chown.WaitForExit();
+        return chown.ExitCode;
+    }
+
     private static void Fill(string folder, string text) =>
         File.WriteAllText(Directory.CreateDirectory(folder).FullName + "/file", text);
 

@@ -42,8 +42,18 @@ public sealed class RootTrustTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Import_OfAProcessThatNamesAnotherInSs_ObservesOnlyItself()
+    {
+        await RunAsync($"cp /usr/bin/redis-server '{Own}/a\",pid=1,b'");
+        await StartAsync($"{Own}/redis.conf", program: $"'{Own}/a\",pid=1,b'");
+
+        Assert.Contains("pid=1,b", (await PhaseAsync("discover")).Text);
+    }
+
+    [Fact]
     public async Task Import_OfAServerThatNamesRootsFile_IsRefused()
     {
+        await RunAsync("chgrp redis /var/lib/roots/file");
         await RunAsync(
             $"cd {Own}/data; {AsRedis} redis-server /var/lib/roots/file --daemonize yes; until redis-cli PING; do :; done"
         );

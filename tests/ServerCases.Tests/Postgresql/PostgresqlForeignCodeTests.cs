@@ -9,13 +9,19 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
 
     [Fact]
     public void Check_NamesTheRoleWhereTheServerCannot() =>
-        story.AssertFinding("check", "CodeRunsAsSuperuser", "roles intern ", "reverse replication");
+        story.AssertFinding("check", "CodeRunsAsSuperuser", "roles intern, ranger, splitter ", "reverse replication");
 
     [Fact]
     public void Replication_RunsACheckAsTheTablesOwner() => story.AssertLines("replication ran", "replicated role");
 
     [Fact]
     public void Rollback_AfterTheLastColumnPrivilegeIsRevoked_KeepsItRevoked() => story.AssertLines("privileges", "f|");
+
+    [Fact]
+    public void Restore_IncludesThePartitionsChecks() => story.AssertLines("in definitions", "intern", "splitter");
+
+    [Fact]
+    public void Pause_EndsAnOrdinarySessionThatHasTheVerifiersName() => story.AssertLines("posing", "0");
 
     public sealed class Story : PostgresqlStory
     {
@@ -30,6 +36,30 @@ public sealed class PostgresqlForeignCodeTests(PostgresqlForeignCodeTests.Story 
 
             Record("check", (await Application.CheckAsync("2.0")).Require("check"));
             Record("check ran", Told(Older.Log.Split("LOG:  READY")[1] + Newer.Log));
+
+            await RecordSqlAsync(
+                "in definitions",
+                """
+                \set schema pg_temp
+                \i recipe/sql/tables.sql
+                SELECT DISTINCT author FROM pg_temp.foreign_code() WHERE is_in_definition ORDER BY 1;
+                """
+            );
+            await RecordSqlAsync(
+                "posing",
+                """
+                CREATE ROLE poser LOGIN PASSWORD 'x';
+                BEGIN;
+                CREATE EXTENSION dblink;
+                CREATE SCHEMA vmproxy_cutover;
+                \i recipe/sql/unstreamed.sql
+                SELECT dblink_connect(format('host=127.0.0.1 user=poser password=x dbname=%s application_name=%L',
+                    current_database(), 'vmproxy_cutover verifier')), dblink_exec('BEGIN') \gset
+                CALL vmproxy_cutover.end_transactions();
+                SELECT count(*) FROM pg_stat_activity WHERE usename = 'poser';
+                ROLLBACK;
+                """
+            );
 
             await SwitchAsync("2.0", CopyMethod.Physical, "INSERT INTO intern.checked VALUES ('replicated')");
             Record("replication ran", Told(Newer.Log).Where(line => line.StartsWith("replicated", StringComparison.Ordinal)));

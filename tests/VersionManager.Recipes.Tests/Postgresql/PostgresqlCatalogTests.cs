@@ -28,6 +28,7 @@ public sealed class PostgresqlCatalogTests
     [InlineData("Physical", 16, true, "", "")]
     [InlineData("Physical", 15, true, "", "reverse replication")]
     [InlineData("Physical", 16, false, "", "replication, reverse replication")]
+    [InlineData("Physical", 16, true, "superuser", "replication, reverse replication")]
     [InlineData("Logical", 16, true, "", "the restore")]
     [InlineData("Physical", 16, true, "index", "the restore, the comparison")]
     [InlineData("Followed", 16, true, "unstreamed", "the pause's copy")]
@@ -47,7 +48,7 @@ public sealed class PostgresqlCatalogTests
         };
         DatabaseFacts database = Empty with
         {
-            ForeignCode = [new("intern", kind == "index", kind == "index", kind == "unstreamed")],
+            ForeignCode = [new("intern", kind == "index", kind == "index", kind == "unstreamed", kind == "superuser")],
             OwnersCanApply = ownersCanApply,
         };
         var decision = new DatabaseDecision(facts, database, new([], [], [], [], []));

@@ -222,6 +222,16 @@ public sealed class PostgresqlPoolerTests
     public void PasswordIn_FindsOnlyAPlainOne(string users, string? password) =>
         Assert.Equal(password, PoolerImport.PasswordIn(users, "admin"));
 
+    [Theory]
+    [InlineData(true, "super")]
+    [InlineData(false, null)]
+    public void SecretOf_GivesTheSuperusersPasswordOnlyToItsOwnAccount(bool isOwn, string? secret)
+    {
+        var hook = new Hooks.Hook(new Dictionary<string, string> { ["POSTGRES_PASSWORD"] = "super" }, TextWriter.Null);
+
+        Assert.Equal(secret, PoolerImport.SecretOf(hook, "\"admin\" \"\"", "admin", isOwn));
+    }
+
     [Fact]
     public void Setbacks_NameTheirCause()
     {

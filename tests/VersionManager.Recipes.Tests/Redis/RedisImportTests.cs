@@ -243,7 +243,7 @@ public sealed class RedisImportTests
     }
 
     private static Binding At(params string[] addresses) =>
-        new([.. addresses.Select(address => new Listener(address, 26379, "redis-server", 7))], ["10.0.0.1", "10.0.0.2"]);
+        new([.. addresses.Select(address => new Listener(address, 26379, 7))], ["10.0.0.1", "10.0.0.2"]);
 
     private static (HostPlan Plan, List<Finding> Findings) Decide(ImportFacts[] servers, params string[] variables) =>
         new ImportPlanner(HookOf(["VM_APPLICATION=cache", .. variables]), servers).Decide();

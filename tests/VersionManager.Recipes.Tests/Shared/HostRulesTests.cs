@@ -84,11 +84,20 @@ public sealed class HostRulesTests
         Assert.Equal(ids, new ExportFolder(InNode, mount, "/var/lib/db", isReachable).Check(new("db", "db")).Ids());
 
     [Fact]
-    public void Listener_ReadsBothFamiliesAndUnixSockets() =>
-        Assert.Equal(
-            [("/tmp/a b.sock", 0, false), ("127.0.0.1", 25432, false), ("*", 25433, true), ("::1", 25434, false)],
-            from listener in Listener.Parse(Recorded.Text("Shared/ss.txt"))
-            orderby listener.Port
-            select (listener.Address, listener.Port, listener.Serves("10.0.0.1"))
+    public void Listener_ReadsBothFamiliesAndUnixSockets()
+    {
+        string output = Recorded.Text("Shared/ss.txt");
+        ILookup<string, int> holders = new long[] { 11, 12, 13, 14, 4294967294 }.ToLookup(
+            inode => $"{inode}",
+            inode => (int)(inode % 100)
         );
+
+        Assert.Equal(
+            [("/tmp/a b.sock", 0, 94, false), ("127.0.0.1", 25432, 11, false), ("*", 25433, 13, true), ("::1", 25434, 12, false)],
+            from format in new[] { Listener.TcpSocket(), Listener.UnixSocket() }
+            from listener in Listener.Parse(format, output, holders)
+            orderby listener.Port
+            select (listener.Address, listener.Port, listener.Process, listener.Serves("10.0.0.1"))
+        );
+    }
 }

@@ -53,6 +53,21 @@ public sealed class HostStepTests : IDisposable
     }
 
     [Fact]
+    public void Write_OverASetuidFile_DropsThatBit()
+    {
+        File.WriteAllText($"{_folder}/file", "");
+        File.SetUnixFileMode($"{_folder}/file", UnixFileMode.SetUser | UnixFileMode.UserRead);
+
+        HostFiles.Write($"{_folder}/file", "new");
+
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode($"{_folder}/file"));
+    }
+
+    [Fact]
+    public void ReversedStep_KeepsTheCheckOfItsPath() =>
+        Assert.Equal("SpecialPath", new CreateFolder($"{_folder}/a b", "755").Reversed().Check().Ids());
+
+    [Fact]
     public void Read_OfAPipe_FailsWithoutWaiting()
     {
         Host.Run("mkfifo", $"{_folder}/pipe");

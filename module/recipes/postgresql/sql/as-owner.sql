@@ -1,4 +1,16 @@
 -- Runs queries as other roles, because their code must not run as the superuser. Even planning a query can run a table's code.
+-- Needs tables.sql.
+
+CREATE TEMPORARY TABLE foreign_expressions AS SELECT * FROM pg_temp.foreign_code();
+
+-- The tables of superusers that have another role's code, or may have it through a column's type.
+CREATE TEMPORARY TABLE exposed_tables AS
+SELECT author, relation FROM (
+    SELECT author, relation FROM pg_temp.foreign_expressions
+    UNION
+    SELECT author, attrelid FROM (SELECT DISTINCT author FROM pg_temp.foreign_expressions WHERE relation IS NULL) authors,
+        pg_attribute WHERE atttypid >= 16384
+) code JOIN pg_class c ON c.oid = relation JOIN pg_roles r ON r.oid = relowner WHERE rolsuper AND relkind IN ('r', 'p', 'm');
 
 -- Returns the error if a name is not found, or else what the query returns. It undoes the query, which may have changed settings.
 CREATE FUNCTION pg_temp.try(query text) RETURNS text LANGUAGE plpgsql STRICT AS $$
@@ -23,6 +35,8 @@ BEGIN
         EXECUTE format('CREATE FUNCTION pg_temp.try_as_%s(query text) RETURNS text LANGUAGE sql SECURITY DEFINER AS %L', id,
             'SELECT pg_temp.try(query)');
         EXECUTE format('ALTER FUNCTION pg_temp.try_as_%s OWNER TO %s', id, id::regrole);
+        -- Otherwise one role's code could call the function of another.
+        UPDATE pg_proc SET proacl = '{}' WHERE oid = format('pg_temp.try_as_%s', id)::regproc;
     END LOOP;
 END $$;
 
@@ -31,5 +45,6 @@ CREATE FUNCTION pg_temp.try_as(id oid, query text) RETURNS text LANGUAGE sql STR
 $$;
 
 CREATE FUNCTION pg_temp.try_on(relation oid, query text) RETURNS text LANGUAGE sql STRICT AS $$
-    SELECT pg_temp.try_as(relowner, query) FROM pg_class WHERE oid = relation
+    SELECT pg_temp.try_as(relowner, query) FROM pg_class
+    WHERE oid = $1 AND oid NOT IN (SELECT e.relation FROM pg_temp.exposed_tables e)
 $$;

@@ -1,4 +1,4 @@
--- Prints the DatabaseFacts of one database of the source, as a line of JSON. Needs tables.sql.
+-- Prints the DatabaseFacts of one database of the source, as a line of JSON. Needs tables.sql and as-owner.sql.
 WITH RECURSIVE tables AS MATERIALIZED (
     SELECT relation, pg_temp.replication_obstacle(relation) AS obstacle
     FROM user_relations, pg_database WHERE relkind = 'r' AND datname = current_database() AND NOT datistemplate
@@ -54,8 +54,9 @@ SELECT to_json(facts) FROM (SELECT
         GROUP BY f.oid) AS view_functions_without_path,
     ARRAY(SELECT to_json(code) FROM (
         SELECT DISTINCT author, is_in_definition, is_planned, EXISTS (
-            SELECT FROM tables t WHERE obstacle IS NOT NULL AND t.relation = coalesce(f.relation, t.relation)) AS is_unstreamed
-        FROM pg_temp.foreign_code() f) code) AS foreign_code,
+            SELECT FROM tables t WHERE obstacle IS NOT NULL AND t.relation = coalesce(f.relation, t.relation)) AS is_unstreamed,
+            author IN (SELECT author FROM pg_temp.exposed_tables) AS is_in_superusers_table
+        FROM pg_temp.foreign_expressions f) code) AS foreign_code,
     pg_temp.owners_can_apply() AS owners_can_apply,
     (SELECT pg_table_size('pg_largeobject') WHERE EXISTS (SELECT FROM pg_largeobject_metadata)) AS large_object_bytes,
     (SELECT sum(pg_table_size(relation)) FROM user_relations WHERE relkind = 'm') AS view_bytes

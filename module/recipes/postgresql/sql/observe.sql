@@ -45,13 +45,14 @@ SELECT trait, bytes, translate(format('%s in database %I', name, current_databas
 ) found (trait, bytes, name);
 
 -- The type oid also serves for large objects and plain numbers, so the values decide.
-SELECT ARRAY(SELECT relowner FROM pg_temp.foreign_code() JOIN pg_class ON oid = relation WHERE is_planned) AS owners \gset
+SELECT ARRAY(SELECT relowner FROM pg_temp.foreign_expressions JOIN pg_class ON oid = relation WHERE is_planned)
+    AS owners \gset
 CALL pg_temp.prepare_roles(:'owners');
 BEGIN READ ONLY;
 SELECT format($$SELECT 'CatalogOid', 0, %L WHERE 'true' = $$,
         translate(format('%s in database %I', name, current_database()), E'\r\n', '  '))
-    || CASE WHEN relowner = ANY (:'owners'::oid[]) THEN format('pg_temp.try_as(%s, %L)', relowner, query)
-        ELSE '(' || query || ')' END
+    || CASE WHEN c.oid IN (SELECT f.relation FROM pg_temp.foreign_expressions f WHERE is_planned)
+        THEN format('pg_temp.try_on(%s, %L)', c.oid, query) ELSE '(' || query || ')' END
 FROM stored_columns JOIN pg_class c ON c.oid = relation, format($$SELECT 'true'::text
     FROM (SELECT %I FROM ONLY %s LIMIT 1000) sample (id)
     WHERE id >= 16384 AND NOT EXISTS (SELECT FROM pg_largeobject_metadata WHERE oid = id)

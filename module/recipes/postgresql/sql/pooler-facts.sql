@@ -5,6 +5,13 @@ WITH RECURSIVE members (member, name) AS (
     SELECT m.member, g.rolname
     FROM members m JOIN pg_authid a ON a.rolname = m.name JOIN pg_auth_members i ON i.member = a.oid
         JOIN pg_authid g ON g.oid = i.roleid
+), grantees (database, role) AS (
+    -- This spares most roles the exact test.
+    SELECT d.oid, member
+    FROM pg_database d, LATERAL (SELECT grantee FROM aclexplode(datacl) UNION SELECT datdba) named
+        JOIN members ON name = pg_get_userbyid(grantee)
+    UNION
+    SELECT d.oid, a.oid FROM pg_database d, pg_authid a WHERE rolsuper AND rolcanlogin
 ), patterns (are_used) AS (
     SELECT current_setting('server_version_num')::int >= 160000
 )
@@ -13,17 +20,12 @@ SELECT textsend(json_build_object(
         SELECT json_build_object('name', rolname, 'secret', CASE WHEN rolvaliduntil < now() THEN NULL ELSE rolpassword END)
         FROM pg_authid WHERE rolcanlogin AND (rolconnlimit <> 0 OR rolsuper) ORDER BY rolname),
     'restricted', ARRAY(
-        SELECT json_build_object('name', datname, 'users', ARRAY(
-            SELECT rolname FROM pg_authid a WHERE datallowconn AND rolcanlogin AND (rolsuper OR (datconnlimit <> 0
-                -- This spares most roles the exact test.
-                AND a.oid IN (SELECT member FROM members
-                    WHERE name IN (SELECT pg_get_userbyid(grantee) FROM aclexplode(datacl) UNION SELECT pg_get_userbyid(datdba)))
-                AND has_database_privilege(a.oid, d.oid, 'CONNECT')))
-            ORDER BY rolname))
-        FROM pg_database d
+        SELECT json_build_object('name', datname, 'users', coalesce(array_agg(rolname ORDER BY rolname) FILTER (
+            WHERE datallowconn AND (rolsuper OR (datconnlimit <> 0 AND has_database_privilege(a.oid, d.oid, 'CONNECT')))), '{}'))
+        FROM pg_database d LEFT JOIN grantees ON database = d.oid LEFT JOIN pg_authid a ON a.oid = role
         WHERE datname <> 'template0'
-            AND NOT (datallowconn AND datconnlimit <> 0 AND has_database_privilege('public', oid, 'CONNECT'))
-        ORDER BY datname),
+            AND NOT (datallowconn AND datconnlimit <> 0 AND has_database_privilege('public', d.oid, 'CONNECT'))
+        GROUP BY datname ORDER BY datname),
     'rules', ARRAY(
         SELECT json_build_object(
             'line', line_number, 'type', type, 'address', address, 'netmask', netmask, 'method', auth_method,

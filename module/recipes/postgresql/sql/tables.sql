@@ -95,13 +95,17 @@ EXCEPTION WHEN undefined_function OR feature_not_supported THEN
     RETURN 'no key, and a column type without equality';
 END $$;
 
--- The stored expressions through which a role that is no superuser can have code run. Those of a domain have no relation. Some
+-- The stored expressions through which a role that is no superuser can have code run. Those of a type have no relation. Some
 -- also run when a definition is restored, or when a query of their table is planned.
 CREATE FUNCTION :schema.foreign_code() RETURNS TABLE (author text, relation oid, is_in_definition boolean, is_planned boolean)
 LANGUAGE sql AS $$
     SELECT DISTINCT quote_ident(r.rolname), e.relation, is_in_definition, is_planned
     FROM (
-        SELECT conbin::text, nullif(conrelid, 0), contypid > 0, false, contypid FROM pg_constraint WHERE contype = 'c'
+        -- Attaching a partition evaluates its checks.
+        SELECT conbin::text, nullif(conrelid, 0), contypid > 0 OR conrelid IN (SELECT inhrelid FROM pg_inherits), false, contypid
+        FROM pg_constraint WHERE contype = 'c'
+        UNION ALL
+        SELECT ':funcid ' || rngsubdiff::oid, NULL, false, true, rngtypid FROM pg_range
         UNION ALL
         SELECT adbin::text, adrelid, true, false, 0
         FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''

@@ -9,7 +9,8 @@ BEGIN
     LOOP
         PERFORM pg_terminate_backend(pid) FROM pg_stat_get_activity(NULL)
         WHERE datid = this_database AND backend_type = 'client backend' AND pid <> pg_backend_pid() AND state <> 'idle'
-            AND NOT starts_with(application_name, 'vmproxy_cutover verifier')
+            AND NOT (starts_with(application_name, 'vmproxy_cutover verifier')
+                AND usesysid IN (SELECT oid FROM pg_roles WHERE rolsuper))
             AND (application_name !~ '^Patroni( heartbeat| restapi)?$' OR usesysid <> 10);
         EXIT WHEN NOT FOUND;
         PERFORM pg_sleep(0.001), pg_stat_clear_snapshot();

@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Etcd.Instance;
-using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Rules;
 

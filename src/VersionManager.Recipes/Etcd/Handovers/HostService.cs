@@ -8,8 +8,6 @@ internal sealed record HostService(string? Unit, string? Type)
 {
     // $1 is the client port.
     private const string Find = """pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"etcd\",pid=([0-9]+).*/\1/p" | head -n 1)""";
-    private const string Stop =
-        Find + """; [ -z "$pid" ] || { kill "$pid"; while [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done; }""";
     private const string Ready = Find + "; ls -l \"/proc/$pid/fd\" | grep -q \"\\.wal$\"";
 
     public static HostService Observe(string? unit) => new(unit, unit is null ? null : Systemd.Property(unit, "Type"));
@@ -22,7 +20,7 @@ internal sealed record HostService(string? Unit, string? Type)
     public HostPlan Plan(int clientPort, IReadOnlyList<string>? start) =>
         new(
             Unit,
-            Stop: Unit is null ? ["sh", "-c", Stop, "stop", $"{clientPort}"] : null,
+            Stop: Unit is null ? Account.Current.Stopping(Find, clientPort) : null,
             Start: Unit is null ? start : null,
             Ready: Type is null or "simple" or "exec" or "idle" ? ["sh", "-c", Ready, "ready", $"{clientPort}"] : null
         );

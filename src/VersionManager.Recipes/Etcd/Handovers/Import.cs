@@ -2,7 +2,6 @@ using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Etcd.Configuration;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Etcd.Handovers;

@@ -3,7 +3,6 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
-using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
@@ -23,7 +22,8 @@ internal sealed class Export : IExport
     public Export(Hook hook)
     {
         _hook = hook;
-        _new = ReturnsToOrigin(hook, data => Host.CanReplace(data, DataOf(hook))) ? null : Describe(hook);
+        bool CanReplace(string data) => Account.IsCurrent(hook["ORIGIN_ACCOUNT"]) && Host.CanReplace(data, DataOf(hook));
+        _new = ReturnsToOrigin(hook, CanReplace) ? null : Describe(hook);
         _server =
             _new?.Server ?? (ReplacesOrigin ? HostServer.Origin(hook) with { Data = DataOf(hook) } : HostServer.Origin(hook));
         _origin = _new is null && _server.IsMariaDb ? new(hook, _server) : null;
@@ -34,7 +34,7 @@ internal sealed class Export : IExport
 
     /// <summary>
     /// A later MariaDB returns too, since a host has only one such package. It gets a new unit if it has its own programs on the
-    /// host, or if its data cannot take the place of the imported data, as when that is a mount point.
+    /// host or another user, or if its data cannot take the place of the imported data, as when that is a mount point.
     /// </summary>
     public static bool ReturnsToOrigin(Hook hook, Func<string, bool> canReplace) =>
         hook["ORIGIN_DATA"] is string data

@@ -87,7 +87,13 @@ internal sealed record DatabaseFacts(
 }
 
 /// <summary>A row of foreign_code in tables.sql.</summary>
-internal sealed record ForeignCode(string Author, bool IsInDefinition, bool IsPlanned, bool IsUnstreamed);
+internal sealed record ForeignCode(
+    string Author,
+    bool IsInDefinition,
+    bool IsPlanned,
+    bool IsUnstreamed,
+    bool IsInSuperusersTable
+);
 
 internal sealed record UnstreamedTable(string Name, string Obstacle, long Bytes);
 

@@ -131,15 +131,16 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
     // Only since 16 can a subscription apply a change as the table's owner.
     private Finding[] CheckForeignCode(List<ForeignCode> code)
     {
-        bool AppliesAsSuperuser(int major) => major < 16 || !database.OwnersCanApply;
+        bool AppliesAsSuperuser(int major, ForeignCode each) =>
+            major < 16 || !database.OwnersCanApply || each.IsInSuperusersTable;
         bool copies = facts.Method != CopyMethod.Followed;
         (string Step, Predicate<ForeignCode> Runs)[] steps =
         [
             ("the restore", each => facts.Method == CopyMethod.Logical || (copies && each.IsInDefinition)),
             ("the pause's copy", each => each.IsUnstreamed),
             ("the comparison", each => each.IsPlanned),
-            ("replication", _ => copies && AppliesAsSuperuser(_major)),
-            ("reverse replication", _ => facts.SourceWillFollow && AppliesAsSuperuser(facts.Source.Major)),
+            ("replication", each => copies && AppliesAsSuperuser(_major, each)),
+            ("reverse replication", each => facts.SourceWillFollow && AppliesAsSuperuser(facts.Source.Major, each)),
         ];
         string[] roles = [.. from each in code where steps.Any(step => step.Runs(each)) select each.Author];
         return CodeRunsAsSuperuser.When(

@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 

@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;

@@ -32,8 +32,9 @@ internal sealed record PoolerImport(
 
     public static PoolerImport[] Observe(Hook hook, ServerProcess server) =>
         [
-            .. from listener in Listener.All()
-            where listener.Program == "pgbouncer"
+            .. from listener in Listener
+                .All()
+                .Join(HostProcess.Named("pgbouncer"), each => each.Process, id => id, (each, _) => each)
             group listener by listener.Process into process
             where process.Any(listener => listener.Port > 0)
             select Observe(hook, server, [.. process]),
@@ -59,6 +60,12 @@ internal sealed record PoolerImport(
                 && secret is not (['m', 'd', '5', ..] and { Length: 35 })
             );
 
+    /// <summary>Hooks send the superuser's password if there is no other, so another account's pooler needs its own.</summary>
+    public static string? SecretOf(Hook hook, string users, string user, bool isOwn) =>
+        (hook["PGBOUNCER_PASSWORD"] ?? PasswordIn(users, user)) is [_, ..] secret ? secret
+        : isOwn ? hook["POSTGRES_PASSWORD"] ?? ""
+        : null;
+
     // On its socket, PgBouncer admits its own account as the user "pgbouncer".
     private static PoolerImport Observe(Hook hook, ServerProcess server, Listener[] listeners)
     {
@@ -68,8 +75,13 @@ internal sealed record PoolerImport(
             HostProcess process = HostProcess.Find(listeners[0].Process) ?? throw new IOException();
             // Another account must not run the server's program, and any user can call a process pgbouncer.
             bool isOwn = process.Account.User == server.Account.User;
-            string psql = isOwn || Host.IsRoots($"{server.Bin}/psql") ? $"{server.Bin}/psql" : throw new IOException();
-            return process.Visit(() => Observe(hook, psql, process, port, listeners));
+            string psql = $"{server.Bin}/psql";
+            if (
+                !isOwn
+                && !(Host.IsRoots(psql) && Host.IsRoots(process.Program) && Path.GetFileName(process.Program) == "pgbouncer")
+            )
+                throw new IOException();
+            return process.Visit(() => Observe(hook, psql, process, port, listeners, isOwn));
         }
         catch (Exception error) when (Hook.IsExpected(error))
         {
@@ -77,7 +89,7 @@ internal sealed record PoolerImport(
         }
     }
 
-    private static PoolerImport Observe(Hook hook, string psql, HostProcess process, int port, Listener[] listeners)
+    private static PoolerImport Observe(Hook hook, string psql, HostProcess process, int port, Listener[] listeners, bool isOwn)
     {
         string socket = HostPaths.Parent(listeners.FirstOrDefault(listener => listener.Port == 0)?.Address ?? "/nonexistent/");
         PoolerConsole At(string host, string user, string password) =>
@@ -89,8 +101,8 @@ internal sealed record PoolerImport(
         (string? admin, string password) = (
             from user in settings["admin_users"].Split([',', ' '], StringSplitOptions.RemoveEmptyEntries)
             where user == (hook["PGBOUNCER_USER"] ?? user)
-            let secret = hook["PGBOUNCER_PASSWORD"] ?? PasswordIn(users, user) ?? hook["POSTGRES_PASSWORD"] ?? ""
-            where At("127.0.0.1", user, secret).Psql.With("-c", "SHOW VERSION").TryText() is not null
+            let secret = SecretOf(hook, users, user, isOwn)
+            where secret is not null && At("127.0.0.1", user, secret).Psql.With("-c", "SHOW VERSION").TryText() is not null
             select (user, secret)
         ).FirstOrDefault();
         return new(port, console.Show("DATABASES"), settings["pool_mode"], admin, password ?? "");

@@ -1,6 +1,5 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hosts;
-using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;

@@ -30,9 +30,8 @@ internal sealed class Server
     /// </summary>
     private static readonly string[] Settings =
     [
-        .. "role=none search_path=pg_catalog session_replication_role=replica row_security=off jit=off constraint_exclusion=off".Split(
-            ' '
-        ),
+        .. "role=none search_path=pg_catalog session_replication_role=replica row_security=off jit=off".Split(' '),
+        "constraint_exclusion=off",
         .. "synchronous_commit=local default_transaction_read_only=off".Split(' '),
         "default_transaction_isolation=read committed",
         .. "statement_timeout=0 lock_timeout=0 idle_in_transaction_session_timeout=0".Split(' '),

@@ -70,7 +70,10 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         bool isImported = hook["VM_VERSION"] == hook["VM_ORIGIN_VERSION"];
         bool isOrigin =
             HostFiles.IsFile(origin?.Config)
-            && (isImported || (CanSucceed(origin!, program) && Host.CanReplace(origin!.Data, State())));
+            && (
+                isImported
+                || (CanSucceed(origin!, program) && Account.IsCurrent(origin!.User) && Host.CanReplace(origin!.Data, State()))
+            );
         string State() =>
             hook.Require("VM_HOST_STATE").Split(':').ElementAtOrDefault(index)
             ?? throw new HookException($"{Options.NoStateFolder.Of()}");

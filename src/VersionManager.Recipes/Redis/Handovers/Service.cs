@@ -18,10 +18,9 @@ internal sealed partial record Service(Account Account, string Program, string C
 
     // Commands of a plan. $1 is the port. A server sleeps in epoll only when it has loaded its data.
     private const string Find =
-        """pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1); """;
-    private const string Stop = """[ -z "$pid" ] || { kill "$pid"; while [ -e "/proc/$pid/cwd" ]; do sleep 0.01; done; }""";
-    private const string Start = "[ -z \"$pid\" ] || exit 0; shift; umask 007; exec env -i \"$@\"";
-    private const string Ready = "grep -qsE \"epoll|ep_poll\" \"/proc/$pid/wchan\" || exit; shift; [ $# = 0 ] || exec \"$@\"";
+        """pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)""";
+    private const string Start = "; [ -z \"$pid\" ] || exit 0; shift; umask 007; exec env -i \"$@\"";
+    private const string Ready = "; grep -qsE \"epoll|ep_poll\" \"/proc/$pid/wchan\" || exit; shift; [ $# = 0 ] || exec \"$@\"";
     private const string Discard =
         """cd "$1" && if [ -e transient-snapshot ]; then rm -f -- "$2" transient-snapshot && sync .; fi""";
 
@@ -49,7 +48,7 @@ internal sealed partial record Service(Account Account, string Program, string C
         string[] socket = Socket is null ? [] : ["--unixsocket", Socket];
         return plan with
         {
-            Stop = ["sh", "-c", Find + Stop, "stop", port],
+            Stop = Account.Stopping(Find, server.Port),
             Start = ["sh", "-c", Find + Start, "start", port, .. Account.Words(command), .. socket, .. options],
         };
     }

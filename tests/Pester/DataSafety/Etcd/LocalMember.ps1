@@ -64,7 +64,7 @@ Context 'as a single member for local clients' {
         $folder = New-Item "$TestDrive/decoy" -ItemType Directory
         Set-Content "$folder/readme" 'It starts after the member, so it has the higher process id.'
         $null = Set-AppFolder decoy Shared /var/lib/decoy -Node $machine.Name -ErrorAction Stop 3>$null
-        $null = New-AppRelease $folder decoy 1.0 -Start sh, -c, $decoy -SigningKey $demo.SigningKey |
+        $null = New-AppRelease $folder decoy 1.0 -Start /bin/sh, -c, $decoy -SigningKey $demo.SigningKey |
             Publish-AppVersion -Node $machine.Name | Wait-AppUpgrade -ErrorAction Stop 6>$null
         Wait-Until { Invoke-Host $machine 'pgrep -f "^/var/lib/decoy/etcd" || :' } -Because 'the other guest runs its file'
 
@@ -77,9 +77,10 @@ Context 'as a single member for local clients' {
         $password = [Net.NetworkCredential]::new('', 'correct-horse').SecurePassword
         $null = Set-AppSetting @on -Name ETCD_ROOT_PASSWORD -Secret $password 3>$null
         $null = Set-AppSetting @on -Name ETCD_AUTH_TOKEN -Value simple 3>$null
+        $imported = (Get-AppVersion @on).Version
         Publish-EtcdUpgrade $machine $import.Path @{ SigningKey = $demo.SigningKey }
 
-        foreach ($version in '9.0', '1.0') {
+        foreach ($version in '9.0', $imported) {
             $null = Switch-AppVersion @on -Version $version @quiet
             Assert-Access $story.Access
             Wait-Until { (Get-AppTraffic @on).Cutover.State -ne 'Running' } -TimeoutSeconds 120 -Because 'it is cleaned up'
