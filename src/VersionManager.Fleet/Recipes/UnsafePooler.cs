@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Recipes;

@@ -42,12 +42,19 @@ public sealed class RootTrustTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Import_OfAProcessThatNamesAnotherInSs_ObservesOnlyItself()
+    public async Task Import_OfAProcessWhoseNameHasTheServersId_DoesNotFindTheServer()
     {
-        await RunAsync($"cp /usr/bin/redis-server '{Own}/a\",pid=1,b'");
-        await StartAsync($"{Own}/redis.conf", program: $"'{Own}/a\",pid=1,b'");
+        await StartAsync($"{Own}/redis.conf");
+        await RunAsync(
+            """
+            poser="/var/lib/roots/\",pid=$(redis-cli INFO | sed -n 's/^process_id:\([0-9]*\).*/\1/p'),"
+            cp /usr/bin/redis-server "$poser"
+            cd /; setpriv --reuid nobody "$poser" --port 6380 --daemonize yes --pidfile ''
+            until redis-cli -p 6380 PING; do :; done
+            """
+        );
 
-        Assert.Contains("pid=1,b", (await PhaseAsync("discover")).Text);
+        Assert.StartsWith("No redis-server", (await PhaseAsync("discover", port: 6380)).Text);
     }
 
     [Fact]
@@ -115,11 +122,11 @@ public sealed class RootTrustTests : IAsyncLifetime
             """
         );
 
-    private Task<Output> PhaseAsync(string phase, JsonNode? plan = null)
+    private Task<Output> PhaseAsync(string phase, JsonNode? plan = null, int port = 6379)
     {
         Dictionary<string, string> variables =
             plan?["variables"]!.AsObject().ToDictionary(pair => pair.Key, pair => $"{pair.Value}") ?? [];
-        variables["VM_PORT"] = "6379";
+        variables["VM_PORT"] = $"{port}";
         return _host.TryRunAsync(["bash", "-c", $"recipe/bin/$HOSTTYPE/vmrecipe redis host {phase}"], variables: variables);
     }
 }
