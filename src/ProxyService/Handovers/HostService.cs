@@ -87,7 +87,7 @@ internal sealed class HostService(
 
     /// <summary>Stops the service, and waits until no process of the host has its ports or its data.</summary>
     /// <param name="record">The handover.</param>
-    /// <param name="mayBeStopped">Whether a stop command that fails may have found nothing to stop.</param>
+    /// <param name="mayBeStopped">Whether its start may have failed, so that there is nothing to stop or it hangs.</param>
     /// <param name="cancellation">Cancels the operation.</param>
     /// <exception cref="RefusalException">It is still running.</exception>
     public async Task StopAsync(HandoverRecord record, bool mayBeStopped, CancellationToken cancellation)
@@ -100,7 +100,10 @@ internal sealed class HostService(
                 record.Plan.Unit is not null
                     ? InTurnAsync(
                         record.Plan.Units().Reverse(),
-                        unit => units.StopAsync(record.Info.Application, unit, cancellation)
+                        unit =>
+                            mayBeStopped
+                                ? units.AbortAsync(record.Info.Application, unit, TimeoutOf(record), cancellation)
+                                : units.StopAsync(record.Info.Application, unit, cancellation)
                     )
                     : shell.RunDetachedAsync(record.Info.Application, record.Plan.Stop!, timeout: null, cancellation)
             );

@@ -54,6 +54,21 @@ internal sealed class SystemdUnits(HostShell shell)
     public Task StopAsync(string application, string unit, CancellationToken cancellation) =>
         shell.RunAsync(application, ["systemctl", "stop", "--job-mode=ignore-dependencies", unit], cancellation);
 
+    /// <summary>Stops a unit, and kills it after the timeout if it has never finished its start.</summary>
+    /// <remarks>MariaDB can hang if it gets SIGTERM while it starts, and its unit has SendSIGKILL=no.</remarks>
+    public async Task AbortAsync(string application, string unit, TimeSpan timeout, CancellationToken cancellation)
+    {
+        const string StopOrKill =
+            """timeout "$1" systemctl stop --job-mode=ignore-dependencies "$0" || systemctl kill --signal=KILL "$0" """;
+        if ((await ReadAsync(application, unit, cancellation)).HasUnfinishedStart)
+            await shell.RunAsync(
+                application,
+                ["sh", "-c", StopOrKill + "|| :", unit, $"{(long)timeout.TotalSeconds}"],
+                cancellation
+            );
+        await StopAsync(application, unit, cancellation);
+    }
+
     /// <summary>Queues the unit's start.</summary>
     public Task BeginStartAsync(string application, string unit, CancellationToken cancellation)
     {

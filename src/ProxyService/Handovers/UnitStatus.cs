@@ -16,6 +16,13 @@ internal sealed partial record UnitStatus(ILookup<string, string> Properties)
 
     public string State => this["ActiveState"];
 
+    /// <summary>Whether it has not become active since its last start.</summary>
+    public bool HasUnfinishedStart =>
+        State is "activating" or "deactivating"
+        && long.TryParse(this["ActiveEnterTimestampMonotonic"], out long active)
+        && long.TryParse(this["InactiveExitTimestampMonotonic"], out long started)
+        && active < started;
+
     /// <summary>The assignments in its <see cref="Files"/>.</summary>
     public IReadOnlyList<UnitDirective> Directives { get; init; } = [];
 

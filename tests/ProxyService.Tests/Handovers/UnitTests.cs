@@ -101,6 +101,18 @@ public sealed class UnitTests
         Assert.Empty(carried.AddTo(new()).Warnings!);
     }
 
+    [Theory]
+    [InlineData("activating", 0, true)]
+    [InlineData("deactivating", 4, true)]
+    [InlineData("deactivating", 6, false)]
+    [InlineData("failed", 4, false)]
+    public void Start_IsUnfinishedUntilTheUnitHasBeenActive(string state, int active, bool expected)
+    {
+        string shown = $"ActiveState={state}\nInactiveExitTimestampMonotonic=5\nActiveEnterTimestampMonotonic={active}";
+
+        Assert.Equal(expected, UnitStatus.Parse(shown).HasUnfinishedStart);
+    }
+
     [Fact]
     public void Export_WarnsOfALimitThatAnotherDropInOverrides_AndOfAUnitThatIsGone()
     {

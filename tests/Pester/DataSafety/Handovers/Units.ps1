@@ -122,6 +122,17 @@ Describe 'A web server without a recipe' {
         Invoke-Host $machine 'find /etc/systemd/system /etc/default /usr/local/lib -name "wiki-2*"' | Should -BeNullOrEmpty
     }
 
+    It 'returns to its guest if the unit hangs in its start and ignores the stop' {
+        $folder = '/run/systemd/system/wiki-2.0.service.d'
+        $hang = '[Service]', 'ExecStartPre=/usr/bin/env --ignore-signal sleep 900', 'SendSIGKILL=no', 'TimeoutSec=900'
+        $null = Invoke-Host $machine "mkdir -p $folder; printf '%s\n' '$($hang -join "' '")' >$folder/hang.conf"
+
+        { Export-AppVersion wiki @on -TimeoutSec 2 -Force 3>$null } | Should -Throw -ErrorId 'HandoverFailed,*'
+
+        Get-Place | Should -Be guest
+        $null = Invoke-Host $machine "rm -r $folder"
+    }
+
     It 'is exported to a new unit, with its arguments and secrets unchanged' {
         $null = Invoke-Host $machine 'rm /var/lib/wiki-2.0/broken /var/lib/wiki-2.0/given'
 
