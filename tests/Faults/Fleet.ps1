@@ -6,8 +6,10 @@ $script:testbedOptions = @{ DiskMegabytes = 1024; DiskFileSystem = 'ext4'; Tempo
 # Describes a fleet, and starts nothing yet. The scenario adds its own members.
 function New-FaultFleet {
     param([hashtable] $Scenario, [string] $Application, [string] $Artifacts, [double] $Factor)
-    $demo = New-Demo -Application $Application -Nodes ($Scenario['Nodes'] ?? 3) -Isolation namespace -Artifacts $Artifacts `
-        -Json $true -TimeoutSeconds ($Scenario.TimeoutSeconds * $Factor)
+    $demo = New-Demo -Application $Application -Isolation namespace -Artifacts $Artifacts -Json $true `
+        -TimeoutSeconds ($Scenario.TimeoutSeconds * $Factor)
+    # A scenario may have fewer nodes than the application's demo needs.
+    $demo.Nodes = $Scenario['Nodes'] ?? 3
     [pscustomobject]@{ Demo = $demo; Scenario = $Scenario; TimeoutFactor = $Factor; Operators = $null }
 }
 

@@ -63,8 +63,9 @@ def freeze(pid: int) -> list[Tracee]:
     """Stops all threads, the main one first. One that ran on would take the process's signals before they are seen."""
     threads = [Tracee(pid)]
     threads[0].interrupt()
-    for path in glob.glob(f"/proc/{pid}/task/*"):
-        if (thread := int(os.path.basename(path))) != pid:
+    # A thread that still runs may create another.
+    while running := {int(os.path.basename(path)) for path in glob.glob(f"/proc/{pid}/task/*")} - {one.pid for one in threads}:
+        for thread in running:
             threads.append(Tracee(thread))
             threads[-1].interrupt()
     return threads
