@@ -15,6 +15,15 @@ internal static class HostRules
         "Correct the setting, or create the folder for that user."
     );
 
+    public static readonly Rule PortOpensAtLoopback = Rule.Warning(
+        "Port {port} also opens at 127.0.0.1, where the recipe's hooks connect.",
+        "If a firewall keeps the host's own users from the port, extend its rule to that address."
+    );
+
+    /// <summary>For a server whose addresses an import replaces with the wildcard.</summary>
+    public static IEnumerable<Finding> CheckWidened(int port, IEnumerable<string> addresses) =>
+        addresses.Any(address => address is "127.0.0.1" or "localhost" or "0.0.0.0" or "*") ? [] : [PortOpensAtLoopback.Of(port)];
+
     /// <summary>Refuses paths that would need quoting in a unit, a configuration file or VM_STATE.</summary>
     public static IEnumerable<Finding> Plain(params IEnumerable<string> paths) =>
         from path in paths

@@ -159,9 +159,9 @@ Describe 'Redis on a host' -Tag DataSafety {
         It 'is imported, restarted and exported, and its replica follows' {
             Assert-Serving first
             $access = New-AccessTest $Machine redis 6405
-            Import-Server $server | Should -BeLike '*Purging the package redis-tools*Replicas reconnect*'
+            Import-Server $server | Should -BeLike '*Purging the package redis-tools*opens at 127.0.0.1*Replicas reconnect*'
             Assert-Serving imported
-            Assert-Access $access
+            Assert-Access $access -Except ($access.Answers -match '^address' -replace '^address', 'loopback')
             $null = Restart-AppVersion primary -ObserveSec 0 @On 6>$null
             Assert-Serving restarted
             $null = Export-AppVersion primary @On 6>$null

@@ -122,6 +122,19 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
         Assert.Contains("unsupported startup parameter", await Pooler.LogInAsync("shop", "options=--search_path=a"));
     }
 
+    [Fact]
+    public async Task Check_WithAnOverlongSecretInTheSource_NamesTheRole()
+    {
+        string salt = new('A', 200);
+        string key = Convert.ToBase64String(new byte[32]);
+        await Server.SqlAsync($"CREATE ROLE intern LOGIN PASSWORD 'SCRAM-SHA-256$4096:{salt}${key}:{key}'");
+        await _application.StartAsync(ReleaseOf("2.0"));
+
+        Output check = (await _application.CheckAsync("2.0")).Require("check");
+
+        Assert.Contains("intern", Assert.Single(check.Findings, finding => finding.Id == "PoolerRejectsSecrets").Message);
+    }
+
     // The server's guest may write the other files again while the daemon deletes them.
     [Fact]
     public async Task Secrets_AfterThePoolerIsTurnedOff_AreDeleted()

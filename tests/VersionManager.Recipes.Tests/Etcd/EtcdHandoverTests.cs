@@ -48,7 +48,7 @@ public sealed class EtcdHandoverTests
     [InlineData("LISTEN_PEER_URLS=http://localhost:1,https://[::1]:1", "MixedSchemes", "http://127.0.0.1:1")]
     [InlineData("LISTEN_CLIENT_URLS=https://[::]:1", "", "https://0.0.0.0:1")]
     [InlineData("LISTEN_CLIENT_URLS=http://192.0.2.1:1", "MoreAddresses", "http://0.0.0.0:1")]
-    [InlineData("LISTEN_CLIENT_URLS=http://192.0.2.1:1,http://[2001:db8::1]:1", "", "http://0.0.0.0:1")]
+    [InlineData("LISTEN_CLIENT_URLS=http://192.0.2.1:1,http://[2001:db8::1]:1", "PortOpensAtLoopback", "http://0.0.0.0:1")]
     public void Import_WithAnOption_AdaptsOrRefusesIt(string option, string ids, string? setting)
     {
         (HostPlan plan, List<Finding> findings) = (Import with { Member = With(option) }).Decide("kv");

@@ -99,6 +99,7 @@ public sealed class RedisImportTests
             ("ReadOnlyDir", Found with { IsWritable = false }),
             ("SnapshotFailed", Found.Saying("rdb_last_bgsave_status:err")),
             ("NoIPv4", Found.With("bind", "::1")),
+            ("PortOpensAtLoopback", Found with { Binding = new([new("10.0.0.1", 6379, 7)], ["10.0.0.1"]) }),
             ("NeedlessPassword", Found with { Password = "a" }),
             ("ClientLimit", Found.With("maxclients", "65505")),
             ("PurgeDeletesData", Found.With(Found.Service with { Data = "/var/lib/redis" }) with { HasPackage = true }),

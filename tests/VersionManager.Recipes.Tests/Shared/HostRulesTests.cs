@@ -83,6 +83,12 @@ public sealed class HostRulesTests
     public void ExportFolder_RefusesWhatCannotMove(string mount, bool isReachable, string ids) =>
         Assert.Equal(ids, new ExportFolder(InNode, mount, "/var/lib/db", isReachable).Check(new("db", "db")).Ids());
 
+    [Theory]
+    [InlineData("10.0.0.1 ::1", "PortOpensAtLoopback")]
+    [InlineData("10.0.0.1 127.0.0.1", "")]
+    public void WidenedPort_ThatLoopbackCouldNotReach_IsNamed(string addresses, string ids) =>
+        Assert.Equal(ids, HostRules.CheckWidened(1, addresses.Split(' ')).Ids());
+
     [Fact]
     public void Listener_ReadsBothFamiliesAndUnixSockets()
     {

@@ -128,9 +128,10 @@ internal sealed partial record ImportFacts(
         string[] hosts = [.. urls.Select(url => Endpoint.OfUrl(url)!.Host.Trim('[', ']'))];
         if (IsLocal(name) || hosts.Any(host => host is "0.0.0.0" or "::"))
             return [];
-        return Addresses.Except(hosts).FirstOrDefault(host => !host.StartsWith("169.254.", StringComparison.Ordinal)) is { } other
-            ? [MoreAddresses.Of(option, other, port, scheme)]
-            : [Finding.Note($"Port {port} is open at every address of the node, also at those that it gets later.")];
+        if (Addresses.Except(hosts).FirstOrDefault(host => !host.StartsWith("169.254.", StringComparison.Ordinal)) is { } other)
+            return [MoreAddresses.Of(option, other, port, scheme)];
+        var note = Finding.Note($"Port {port} is open at every address of the node, also at those that it gets later.");
+        return [note, .. name == MemberOptions.ClientUrls ? HostRules.CheckWidened(port, hosts) : []];
     }
 
     private MemberOptions AdaptOptions()

@@ -106,8 +106,9 @@ internal sealed class Export : IExport
         Write("pg_hba.conf", files.Rules(), "640");
         Write("pg_ident.conf", files.Maps(), "640");
         bool wasPrivate = HostFiles.Status(_version.Origin?.Config)?.Permissions.HasFlag(UnixFileMode.OtherRead) == false;
-        string settingsMode =
-            wasPrivate || (_version.NodeConfiguration ?? _version.SecretConfiguration) is not null ? "600" : "644";
+        string settingsMode = wasPrivate ? "600" : "644";
+        foreach ((string name, string raw) in files.PrivateSettings())
+            Write(name, raw, "600");
         Write("postgresql.conf", files.Settings(), settingsMode);
         if (server.Scope is not null)
         {

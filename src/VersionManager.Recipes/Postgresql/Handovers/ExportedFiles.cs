@@ -45,11 +45,11 @@ internal sealed partial class ExportedFiles(
             isStale ? null : $"include_if_exists '{server.Data}/postgresql.conf'",
             .. Source("recipe/defaults.conf").Split('\n').Where(line => line != "" && char.IsAsciiLetter(line[0])),
             int.Parse(server.Major, CultureInfo.InvariantCulture) >= 18 ? "max_active_replication_origins = 32" : null,
-            version.SecretConfiguration,
+            Include("secret.conf"),
             $"\n# From version {version.Version} of {version.Application}. Later lines override earlier ones.",
         ]);
         string after = Lines(
-            version.NodeConfiguration,
+            Include("node.conf"),
             $"data_directory = '{server.Data}'",
             $"hba_file = '{server.Folder}/pg_hba.conf'",
             $"ident_file = '{server.Folder}/pg_ident.conf'",
@@ -59,6 +59,16 @@ internal sealed partial class ExportedFiles(
         );
         return before + stated + after;
     }
+
+    /// <summary>The lines that may hold passwords, by file. Debian's psql needs to read postgresql.conf itself.</summary>
+    public Dictionary<string, string> PrivateSettings() =>
+        new (string Name, string? Text)[]
+        {
+            ("secret.conf", version.SecretConfiguration),
+            ("node.conf", version.NodeConfiguration),
+        }
+            .Where(file => file.Text is not null)
+            .ToDictionary(file => file.Name, file => Lines(file.Text));
 
     public string Rules()
     {
@@ -129,6 +139,8 @@ internal sealed partial class ExportedFiles(
     }
 
     private static string Lines(params string?[] lines) => RawText.From(string.Join('\n', lines.OfType<string>()) + "\n");
+
+    private string? Include(string name) => PrivateSettings().ContainsKey(name) ? $"include '{server.Folder}/{name}'" : null;
 
     // PostgreSQL rejects a byte order mark, and the last line may lack its end.
     private string Source(string name) =>

@@ -50,7 +50,7 @@ internal sealed class Check(ServerPair servers)
         using IDisposable shared = servers.Sessions.Share();
         ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
         ServerDecision.Version(_cutover.To, servers.Target.Major, isNewer: _cutover.IsForward).Require();
-        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers.Target);
+        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers);
 
         if (!_cutover.IsShadow)
             _hook.Report(ClientListing.Of(servers.Source, poolers));

@@ -60,8 +60,8 @@ internal sealed class Pooler(Options options)
     }
 
     /// <summary>Returns the findings, and the poolers that responded.</summary>
-    /// <param name="target">Has the access rules and the TLS settings that the recipe's own PgBouncer will get.</param>
-    public (List<Finding> Findings, List<PoolerConsole> Running) Check(Server target)
+    /// <param name="servers">The recipe's own PgBouncer will get the source's roles, and the target's rules and TLS.</param>
+    public (List<Finding> Findings, List<PoolerConsole> Running) Check(ServerPair servers)
     {
         (List<Finding> findings, List<PoolerConsole> running) = ([], []);
         ForEach(
@@ -75,14 +75,20 @@ internal sealed class Pooler(Options options)
         );
         if (running.Any(console => console.IsOwn))
         {
-            using Session session = target.Open();
+            PoolerFacts facts = Observe(servers.Target) with { Roles = Observe(servers.Source).Roles };
             findings.Add(Finding.Note(Effects));
             findings.AddRange(PoolerFiles.CheckProgram(Files.ReadOrEmpty(PoolerFiles.Configuration)));
-            findings.AddRange(new PoolerAccess(PoolerFacts.Parse(PoolerFacts.Read(session), _hook["VM_ADDRESS"])).Findings());
+            findings.AddRange(new PoolerAccess(facts).Findings());
         }
         else if (_hook["VM_SHADOW"] is null && Variable.OwnPoolerPort.Text(_hook) is not null)
             findings.Add(PoolerDown.Of());
         return (findings, running);
+    }
+
+    private PoolerFacts Observe(Server server)
+    {
+        using Session session = server.Open();
+        return PoolerFacts.Parse(PoolerFacts.Read(session), _hook["VM_ADDRESS"]);
     }
 
     // One failure must not keep the other instances paused.

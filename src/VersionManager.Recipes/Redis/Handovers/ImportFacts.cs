@@ -128,6 +128,7 @@ internal sealed partial record ImportFacts(
             .. CheckFolder(Service.Data),
             .. Unsaved.Check(),
             .. CheckAccess(),
+            .. Binding.IsWide ? HostRules.CheckWidened(Server.Port, Binding.Listeners.Select(each => each.Address)) : [],
             .. Describe(),
         ];
 

@@ -285,7 +285,8 @@ It 'is exported from the later version, and serves without the daemon' {
     Get-TablespaceFolder | Should -BeLike '*-shop-2.0/* /var/lib/postgresql/*/shop/data.tablespaces/* *-shop-2.0/*'
     Invoke-Host $machine 'ls /var/lib/slow/versionmanager-shop-2.0' | Should -Contain exported
     $folder = Invoke-Sql $shop 'SHOW config_file' | Split-Path
-    Invoke-Host $machine "grep -rl hunter2 $folder | xargs stat -c %a" | Should -Be 600
+    Invoke-Host $machine "grep -rl hunter2 $folder | xargs stat -c %a $folder/postgresql.conf" | Should -Be 644, 600
+    Invoke-Sql $shop 'SHOW ssl_passphrase_command' | Should -Be 'echo hunter2'
     { Invoke-Host $machine "pg_ctlcluster --skip-systemctl-redirect $major main start" } | Should -Throw '*disabled*'
 }
 
