@@ -60,10 +60,10 @@ SQL
 accounts_mysql='by_socket by_loopback by_address by_other anywhere root vmproxy'
 
 setup_redis() {
-    local at=127.0.0.1
-    redis-cli -p "$port" PING >/dev/null 2>&1 || at=$1
+    local host=127.0.0.1
+    redis-cli -p "$port" PING >/dev/null 2>&1 || host=$1
     printf '%s\n' 'ACL SETUSER reader on >right ~open +get +echo' 'ACL SETUSER writer on >right ~* +@read +@write +echo' \
-        'ACL SETUSER disabled off >right ~* +@all' 'SET open read' 'SET closed secrets' | redis-cli -h "$at" -p "$port" >/dev/null
+        'ACL SETUSER disabled off >right ~* +@all' 'SET open read' 'SET closed secrets' | redis-cli -h "$host" -p "$port" >/dev/null
 }
 try_redis() {
     local at=(-h "$1" -p "$port")
