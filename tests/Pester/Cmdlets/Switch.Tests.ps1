@@ -62,10 +62,11 @@ Describe 'Switch-AppVersion' -Tag Unit {
     }
 
     It 'warns of a release with the pooler of 0.4.0, as Test-VmNode does' {
-        $file = @{ path = 'recipe/sql/pooler-facts.sql'; size = 1; mode = '644' }
-        $file.sha256 = 'c709b447589cb365ec8652ba02fe51a5d0400451ce76407865a0cd99b19f8fb3'
-        $manifest = @{ application = 'web'; version = '1.0'; start = @('recipe/start.sh'); files = @($file) }
-        Set-FakeAnswer $node 'GET /v1/releases/web/1.0' (ConvertTo-Json $manifest -Depth 3)
+        $script = New-Item "$TestDrive/pooled/recipe/sql/pooler-facts.sql" -Force
+        $null = New-AppRelease "$TestDrive/pooled" web 1.0 /bin/true 3>$null
+        $earlier = 'c709b447589cb365ec8652ba02fe51a5d0400451ce76407865a0cd99b19f8fb3'
+        $manifest = (Get-Content "$TestDrive/pooled/release.json" -Raw) -replace (Get-FileHash $script).Hash, $earlier
+        Set-FakeAnswer $node 'GET /v1/releases/web/1.0' $manifest
         $expected = '*web 1.0 has the PostgreSQL recipe of 0.4.0*'
 
         (Invoke-InSession { Switch-AppVersion web -Node $args[0] -WhatIf } -ArgumentList $node.name).Warnings |
