@@ -39,6 +39,7 @@ public static class Parsers
             ["distribution-facts"] = DistributionParsers.ReadFacts,
             ["docker-config"] = RegistryParsers.ReadConfig,
             ["dump"] = RecipeParsers.ReadDump,
+            ["firewall-table"] = ReadFirewallTable,
             ["host-listeners"] = RecipeParsers.ReadListeners,
             ["postgresql-libraries"] = RecipeParsers.ReadLibraries,
             ["postgresql-rules"] = RecipeParsers.EditRules,
@@ -98,6 +99,14 @@ public static class Parsers
             // The connection is closed.
         }
     }
+
+    private static void ReadFirewallTable(byte[] input) =>
+        Check(
+            DataPath
+                .Rules.PortFilter.Find(Encoding.UTF8.GetString(input), ManagedPort.Parse("tcp/6379"), "input")
+                .TrueForAll(rule => !rule.Text.Contains('\n')),
+            "A restriction fits on one line."
+        );
 
     private static void ReadSocketRow(byte[] input)
     {

@@ -91,6 +91,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<FleetMembership>().Warnings,
             .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
             .. provider.GetRequiredService<HandoverTable>().Warnings,
+            .. provider.GetRequiredService<FirewallBypass>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;
     }

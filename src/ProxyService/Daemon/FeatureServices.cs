@@ -243,6 +243,7 @@ internal static class FeatureServices
             .AddSingleton<Poolers.PoolerPause>()
             .AddSingleton<RestartWatch>()
             .AddSingleton<HandoverGateway>()
+            .AddWith<FirewallBypass>(parts.Network.Address, parts.Network.Ip6 is not null)
             .AddSingleton<HandoverPlanner>()
             .AddSingleton<HandoverRunner>()
             .AddSingleton<Func<HandoverKind, IHandoverSteps>>(provider =>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using VersionManager.Contracts;
 using VersionManager.Hosting;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Routes;
 
@@ -14,6 +15,7 @@ namespace VersionManager.ProxyService.Daemon;
 /// <param name="dataPath">Repairs the node's rules.</param>
 /// <param name="guests">Repairs the guests' links.</param>
 /// <param name="health">Receives the result of each check.</param>
+/// <param name="firewall">Looks for input rules that imported servers bypass.</param>
 /// <param name="clock">Times the checks.</param>
 /// <param name="log">The log.</param>
 internal sealed class NetworkReconciler(
@@ -21,6 +23,7 @@ internal sealed class NetworkReconciler(
     IDataPath dataPath,
     IGuestHost guests,
     NetworkHealth health,
+    FirewallBypass firewall,
     TimeProvider clock,
     ILogger<NetworkReconciler> log
 ) : SupervisedLoop(clock)
@@ -54,6 +57,7 @@ internal sealed class NetworkReconciler(
         IReadOnlyList<string> obstacles = await dataPath.FindObstaclesAsync(stoppingToken);
         if (health.IsBlocked(obstacles))
             DaemonLog.NetworkBlocked(log, string.Join(" ", obstacles));
+        await firewall.RefreshAsync(stoppingToken);
         _looked = true;
         TimeSpan rest = RestsForEachLook * Stopwatch.GetElapsedTime(start);
         await Task.Delay(TimeSpan.FromTicks(Math.Clamp(rest.Ticks, LeastRest.Ticks, LongestRest.Ticks)), Clock, stoppingToken);

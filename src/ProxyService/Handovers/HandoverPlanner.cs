@@ -26,7 +26,8 @@ internal sealed class HandoverPlanner(
     ReleaseAdmission admission,
     VersionTable versions,
     UpgradeTable upgrades,
-    HostMembers members
+    HostMembers members,
+    FirewallBypass firewall
 )
 {
     /// <summary>The plan to show to the operator. The release to import need not be on the node yet.</summary>
@@ -47,7 +48,10 @@ internal sealed class HandoverPlanner(
             request.Script is null || request.Kind == HandoverKind.Restart
                 ? WithService(application, request)
                 : await script.PlanAsync(application, request, cancellation);
-        return await CheckAsync(application, request, plan with { Version = request.Version ?? plan.Version }, cancellation);
+        plan = await CheckAsync(application, request, plan with { Version = request.Version ?? plan.Version }, cancellation);
+        // The host itself accepts a gateway's clients.
+        IEnumerable<string> forwarded = (plan.Ports ?? []).Except(request.GatewayPorts ?? []);
+        return request.Kind == HandoverKind.Import ? await firewall.CheckAsync(request, plan, forwarded, cancellation) : plan;
     }
 
     /// <summary>Checks a request that has its plan, just before the handover starts.</summary>
@@ -70,6 +74,12 @@ internal sealed class HandoverPlanner(
         if (request.Kind != HandoverKind.Import)
             return request with { Plan = plan with { Folders = null, Settings = null, Secrets = null } };
         admission.CheckObsolete(release.Key);
+        plan = await firewall.CheckAsync(
+            request,
+            plan,
+            release.Manifest.Ports.Except(release.Manifest.Gateway?.Ports ?? []),
+            cancellation
+        );
         FolderGrant[] grants =
         [
             .. (plan.Folders ?? []).Select(grant =>

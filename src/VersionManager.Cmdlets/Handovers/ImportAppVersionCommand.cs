@@ -101,6 +101,11 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
+    /// <summary>Imports although input rules of the host's firewall restrict the service's ports. They do not apply to a guest,
+    /// so restrict the ports at the forward hook first.</summary>
+    [Parameter]
+    public SwitchParameter AcceptFirewallBypass { get; set; }
+
     private protected override string Activity => "Importing a service";
 
     private protected override void ProcessNode(NodeReference node)
@@ -111,7 +116,10 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
             Plan: new HostPlan(Unit, StopCommand, StartCommand),
             Port: Port,
             TimeoutSeconds: TimeoutSec
-        );
+        )
+        {
+            AcceptsFirewallBypass = AcceptFirewallBypass ? true : null,
+        };
         string path = SessionState.Path.GetUnresolvedProviderPathFromPSPath(Path ?? ".");
         ReleaseSigner? signer = SigningKey is null
             ? null

@@ -17,20 +17,46 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation)
     {
+        List<(string Name, string Listing)> tables = await ListAsync(["-n"], cancellation);
+        IPNetwork guests = PrivateAddress.RangeOf(node);
+        return [.. tables.Select(table => new FirewallTable(table.Name, table.Listing, guests).Advice()).OfType<string>()];
+    }
+
+    /// <summary>The rules at the input hook that restrict ports, and so would not apply to a guest's forwarded clients.</summary>
+    /// <exception cref="ToolException">nft failed.</exception>
+    public async Task<List<BypassedRules>> FindBypassedAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
+    {
+        List<(string Name, string Listing)> tables = await ListAsync([], cancellation);
+        return
+        [
+            .. from port in ports
+            let rules = tables
+                .SelectMany(table =>
+                    PortFilter.Find(table.Listing, port, "input").Select(rule => $"{rule.Text} (nft table '{table.Name}')")
+                )
+                .ToArray()
+            where rules.Length > 0
+            let forward = tables.SelectMany(table => PortFilter.Find(table.Listing, port, "forward"))
+            select new BypassedRules(port, rules, forward.Any(rule => !rule.IsGeneral)),
+        ];
+    }
+
+    private async Task<List<(string Name, string Listing)>> ListAsync(string[] options, CancellationToken cancellation)
+    {
         string chains = await tools.CheckAsync("nft", ["-j", "list", "chains"], cancellation: cancellation);
-        List<string> obstacles = [];
+        List<(string, string)> tables = [];
         foreach (string table in TablesOf(chains))
         {
             ToolResult listed = await tools.RunAsync(
                 "nft",
-                ["-s", "-t", "-n", "list", "table", .. table.Split(' ')],
+                ["-s", "-t", .. options, "list", "table", .. table.Split(' ')],
                 cancellation: cancellation
             );
             // One that has just been removed drops nothing.
-            if (listed.Succeeded && new FirewallTable(table, listed.Output, PrivateAddress.RangeOf(node)).Advice() is { } advice)
-                obstacles.Add(advice);
+            if (listed.Succeeded)
+                tables.Add((table, listed.Output));
         }
-        return obstacles;
+        return tables;
     }
 
     private IReadOnlyList<string> TablesOf(string chains)
@@ -53,4 +79,11 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
                 .Distinct(StringComparer.Ordinal),
         ];
     }
+}
+
+/// <summary>The input rules that restrict a port, and whether the forward hook restricts it too.</summary>
+internal sealed record BypassedRules(ManagedPort Port, string[] Rules, bool IsRestrictedAtForward)
+{
+    public override string ToString() =>
+        $"{Port} with {string.Join(", ", Rules.Take(5))}{(Rules.Length > 5 ? $" and {Rules.Length - 5} more" : "")}";
 }

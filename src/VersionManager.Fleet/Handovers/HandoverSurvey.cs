@@ -91,7 +91,15 @@ internal sealed class HandoverSurvey(VmNode node, HandoverRequest request, Cance
                 ),
             ],
         };
-        PlannedHandover planned = await PlanAsync(manifest.Application, request with { Version = manifest.Version, Plan = plan })
+        PlannedHandover planned = await PlanAsync(
+                manifest.Application,
+                request with
+                {
+                    Version = manifest.Version,
+                    Plan = plan,
+                    GatewayPorts = manifest.Gateway?.Ports,
+                }
+            )
             .ConfigureAwait(false);
         return planned with { Release = _ => release };
 
