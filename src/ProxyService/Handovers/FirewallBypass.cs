@@ -61,11 +61,15 @@ internal sealed class FirewallBypass(
                 from rules in found
                 where !rules.IsRestrictedAtForward
                 from each in imported
-                where each.Ports.Contains(rules.Port) && ListeningPorts.Find(each.Guest.Pid, [rules.Port]).Count > 0
+                where each.Ports.Contains(rules.Port) && MayServeNetwork(each.Guest, rules.Port)
                 select $"The clients of '{each.Guest.Application}' bypass the input rules that restrict {rules}. {Remedy}."
             ).Distinct(),
         ];
     }
+
+    // Only a command could read the sockets of a guest with its own kernel.
+    private static bool MayServeNetwork(GuestInfo guest, ManagedPort port) =>
+        guest.Isolation != Isolation.Namespace || ListeningPorts.Find(guest.Pid, [port]).Count > 0;
 
     private async Task<List<BypassedRules>> FindAsync(IReadOnlySet<ManagedPort> ports, CancellationToken cancellation)
     {

@@ -17,34 +17,41 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation)
     {
-        List<(string Name, string Listing)> tables = await ListAsync(["-n"], cancellation);
+        List<(string Name, string? Listing)> tables = await ListAsync(["-n"], cancellation);
         IPNetwork guests = PrivateAddress.RangeOf(node);
-        return [.. tables.Select(table => new FirewallTable(table.Name, table.Listing, guests).Advice()).OfType<string>()];
+        return [.. tables.Select(table => new FirewallTable(table.Name, table.Listing ?? "", guests).Advice()).OfType<string>()];
     }
 
     /// <summary>The rules at the input hook that restrict ports, and so would not apply to a guest's forwarded clients.</summary>
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<List<BypassedRules>> FindBypassedAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
     {
-        List<(string Name, string Listing)> tables = await ListAsync([], cancellation);
+        List<(string Name, string? Listing)> tables = await ListAsync([], cancellation);
         return
         [
             .. from port in ports
             let rules = tables
                 .SelectMany(table =>
-                    PortFilter.Find(table.Listing, port, "input").Select(rule => $"{rule.Text} (nft table '{table.Name}')")
+                    (
+                        table.Listing is null
+                            ? [new("rules that nft cannot list")]
+                            : PortFilter.Find(table.Listing, port, "input")
+                    ).Select(rule => $"{rule.Text} (nft table '{table.Name}')")
                 )
                 .ToArray()
             where rules.Length > 0
-            let forward = tables.SelectMany(table => PortFilter.Find(table.Listing, port, "forward"))
+            let forward = tables
+                .Where(table => !FirewallTable.IsOfIp6(table.Name))
+                .SelectMany(table => PortFilter.Find(table.Listing ?? "", port, "forward"))
             select new BypassedRules(port, rules, forward.Any(rule => !rule.IsGeneral)),
         ];
     }
 
-    private async Task<List<(string Name, string Listing)>> ListAsync(string[] options, CancellationToken cancellation)
+    // A table has no listing if nft fails, as it does if the table has just been removed.
+    private async Task<List<(string Name, string? Listing)>> ListAsync(string[] options, CancellationToken cancellation)
     {
         string chains = await tools.CheckAsync("nft", ["-j", "list", "chains"], cancellation: cancellation);
-        List<(string, string)> tables = [];
+        List<(string, string?)> tables = [];
         foreach (string table in TablesOf(chains))
         {
             ToolResult listed = await tools.RunAsync(
@@ -52,9 +59,7 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
                 ["-s", "-t", .. options, "list", "table", .. table.Split(' ')],
                 cancellation: cancellation
             );
-            // One that has just been removed drops nothing.
-            if (listed.Succeeded)
-                tables.Add((table, listed.Output));
+            tables.Add((table, listed.Succeeded ? listed.Output : null));
         }
         return tables;
     }

@@ -13,7 +13,7 @@ internal sealed record Restriction(string Text, bool IsGeneral = false);
 /// <remarks>A condition that this does not know may be true or false, so an unknown rule can only add a restriction.</remarks>
 internal sealed partial class PortFilter(string listing, ManagedPort port)
 {
-    private const string Value = @"(?<not>!= )?(?<value>\{[^}]*\}|\S+)";
+    private const string Value = @"(?<not>!=? )?(?<value>\{[^}]*\}|\S+)";
     private const string Verdict = @"accept|drop|return|reject(?: with [\w -]+)?|(?:jump|goto) [^\s,]+";
 
     private readonly Dictionary<string, string[]> _chains = Chain()
@@ -39,6 +39,14 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
         return match.Groups["not"].Success ? !isFound : isFound;
     }
 
+    // A new connection starts with a SYN.
+    private static string Simplify(string rule) =>
+        Noise()
+            .Replace(rule, "")
+            .Replace("flags != syn / fin,syn,rst,ack", "flags != syn")
+            .Replace("flags syn / fin,syn,rst,ack", "flags syn")
+            .Trim();
+
     // A verdict map stands for one rule per element.
     private static IEnumerable<string> Expand(string rule) =>
         VerdictMap().Match(rule) is { Success: true } map
@@ -63,12 +71,7 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
         if (!_returns.TryAdd(chain, true))
             return _returns[chain];
         bool mayReturn = false;
-        foreach (
-            string text in _chains
-                .GetValueOrDefault(chain, [])
-                .Select(rule => Noise().Replace(rule, "").Trim())
-                .SelectMany(Expand)
-        )
+        foreach (string text in _chains.GetValueOrDefault(chain, []).Select(Simplify).SelectMany(Expand))
         {
             if (Rule().Match(text) is not { Success: true } rule)
                 continue;
@@ -106,12 +109,17 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
             ["tcp" or "udp" or "icmp" or "icmpv6", ..] when key[0] != Protocol => false,
             [_, "dport"] => IsAmong(match, HasPort),
             [_, "l4proto" or "protocol" or "nexthdr"] => IsAmong(match, name => name == Protocol),
+            ["tcp", "flags"] => IsAmong(match, flag => flag == "syn"),
             ["ct", "state"] => IsAmong(match, state => state == "new"),
             ["fib", ..] => IsAmong(match, type => type == "local"),
             ["rt", "type"] => false,
             ["iif" or "iifname"] => IsAmong(match, name => name is "lo" or "vg*" ? false : null),
             ["oifname"] => IsAmong(match, name => name == "vg*"),
-            [_, "daddr"] => IsAmong(match, address => address is "127.0.0.0/8" or "::1" ? false : null),
+            // Rules for these stop forged packets. The last range is Tailscale's.
+            [_, "daddr" or "saddr"] => IsAmong(
+                match,
+                address => address is "127.0.0.0/8" or "::1" or "100.64.0.0/10" ? false : null
+            ),
             _ => null,
         };
 
@@ -124,7 +132,9 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
     [GeneratedRegex(@"^\tchain (\S+) \{.*\n((?:\t\t.*\n)*)", RegexOptions.Multiline)]
     private static partial Regex Chain();
 
-    [GeneratedRegex("""\b(comment "[^"]*"|log( prefix "[^"]*")?( level \w+)?|counter)( |$)""")]
+    [GeneratedRegex(
+        """(?<![^ ]|jump |goto )(comment "[^"]*"|log( prefix "[^"]*"| (level|group) \w+)*|counter( name \S+)?)( |$)"""
+    )]
     private static partial Regex Noise();
 
     [GeneratedRegex(@"^(.*) vmap \{ (.*) \}$")]
@@ -135,7 +145,7 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
 
     [GeneratedRegex(
         @"(?<![^ ])(?<!\. )(?<key>(tcp|udp|th) [ds]port|icmp(v6)? type|meta l4proto|ip protocol|ip6 nexthdr|ct state"
-            + $@"|fib daddr type|rt type|iif|[io]ifname|ip6? daddr) (?![.&]|vmap){Value}"
+            + $@"|tcp flags|fib daddr type|rt type|iif|[io]ifname|ip6? [ds]addr) (?![.&]|vmap){Value}"
     )]
     private static partial Regex Condition();
 }

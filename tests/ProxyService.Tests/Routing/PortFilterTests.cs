@@ -45,6 +45,12 @@ public sealed class PortFilterTests
     [InlineData("ip saddr . tcp dport { 10.0.0.1 . 6379 } accept|drop", true)]
     [InlineData("tcp dport . ip saddr { 6379 . 10.0.0.1 } accept|drop", true)]
     [InlineData("tcp dport 6379 xt target REJECT", true)]
+    [InlineData("ct state ! established counter drop", true)]
+    [InlineData("tcp dport 6379 jump drop-and-log", true)]
+    [InlineData("tcp flags != syn / fin,syn,rst,ack ct state new drop", false)]
+    [InlineData("tcp flags syn / fin,syn,rst,ack tcp dport 6379 accept|drop", false)]
+    [InlineData("iifname != \"tailscale0\" ip saddr 100.64.0.0/10 drop", false)]
+    [InlineData("counter name \"seen\" log group 2 accept|drop", false)]
     [InlineData("jump open|drop", false)]
     [InlineData("ip saddr 10.0.0.1 jump open|drop", true)]
     [InlineData("jump empty|drop", true)]
@@ -63,7 +69,8 @@ public sealed class PortFilterTests
     private static List<Restriction> Find(string hook, string rules) =>
         PortFilter.Find(
             $"table inet own {{\n\tchain base {{\n\t\ttype filter hook {hook} priority filter; policy accept;\n"
-                + $"\t\t{rules.Replace("|", "\n\t\t")}\n\t}}\n\tchain open {{\n\t\taccept\n\t}}\n\tchain empty {{\n\t}}\n}}\n",
+                + $"\t\t{rules.Replace("|", "\n\t\t")}\n\t}}\n\tchain open {{\n\t\taccept\n\t}}\n\tchain empty {{\n\t}}\n"
+                + "\tchain drop-and-log {\n\t\tdrop\n\t}\n}\n",
             ManagedPort.Parse("tcp/6379"),
             hook
         );
