@@ -41,14 +41,17 @@ internal sealed class HostPaths(DataFolder data, string runFolder)
             : RootedPath.Resolve("/", Absolute(grant.HostPath));
 
     /// <summary>Refuses a path through a link that a service's user could have planted. Root creates files there.</summary>
-    public static void RequireTrustedLinks(string path)
-    {
-        for (string? part = path; part is not null; part = Path.GetDirectoryName(part))
-        {
-            if (new FileInfo(part).LinkTarget is not null && FileStatus.Read(part, followsLink: false)?.User != 0)
-                throw Refuse($"{part} is a symbolic link that root does not own.", "Give the real path.");
-        }
-    }
+    /// <returns>The path without links.</returns>
+    public static string RequireTrustedLinks(string path) =>
+        RootedPath.Resolve(
+            "/",
+            path,
+            link =>
+            {
+                if (FileStatus.Read(link, followsLink: false)?.User != 0)
+                    throw Refuse($"{link} is a symbolic link that root does not own.", "Give the real path.");
+            }
+        );
 
     /// <summary>For a grant that a server's configuration has named. Root mounts whatever its path leads to.</summary>
     public static void RequireTrustedLinks(FolderGrant grant) =>
@@ -92,7 +95,8 @@ internal sealed class HostPaths(DataFolder data, string runFolder)
             throw Refuse($"{path} is a folder of the system.", "Choose a folder of the application's own.");
     }
 
-    private static string Absolute(string? path) =>
+    /// <exception cref="RefusalException">The path is malformed, or is the root folder.</exception>
+    public static string Absolute(string? path) =>
         path == "/" ? throw Refuse("/ is a folder of the system.", "Choose a folder of the application's own.")
         : ReleaseRules.WorkingFolder(path ?? "") is { } fault ? throw Refuse(fault)
         : path!;

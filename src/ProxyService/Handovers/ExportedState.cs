@@ -75,12 +75,7 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
         select (folder.Index, folder.Item);
 
     // The service's account often owns the parent, and could lead the renames to any other folder.
-    private static string Real(string path)
-    {
-        string real = HostPaths.Resolve(new FolderGrant(FolderKind.State, path));
-        HostPaths.RequireTrustedLinks(path);
-        return real;
-    }
+    private static string Real(string path) => HostPaths.RequireTrustedLinks(HostPaths.Absolute(path));
 
     private static string Beside(string path, ReleaseKey key) => $"{path}.{key.Version}";
 

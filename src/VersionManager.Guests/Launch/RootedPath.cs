@@ -11,8 +11,9 @@ internal static class RootedPath
     /// </summary>
     /// <param name="root">The guest's root on the node.</param>
     /// <param name="path">An absolute path of the guest; its last parts need not exist.</param>
+    /// <param name="checkLink">Gets each link before it is followed.</param>
     /// <exception cref="IOException">There are too many links.</exception>
-    public static string Resolve(string root, string path)
+    public static string Resolve(string root, string path, Action<string>? checkLink = null)
     {
         var left = new Stack<string>(path.Split('/', StringSplitOptions.RemoveEmptyEntries).Reverse());
         var done = new List<string>();
@@ -33,6 +34,7 @@ internal static class RootedPath
                 done.Add(part);
                 continue;
             }
+            checkLink?.Invoke(here);
             if (++links > MaximalLinks)
                 throw new IOException($"{path}: too many symbolic links.");
             if (target.StartsWith('/'))

@@ -55,14 +55,16 @@ internal static class Host
             .FirstOrDefault(path => File.Exists(path) && Libc.IsExecutable(path));
 
     /// <summary>For a program or library that a release names, before an export runs it.</summary>
-    public static IEnumerable<Finding> CheckProgram(string path)
-    {
-        string real = Libc.Resolve(path);
-        bool wouldRunAsRoot = Identity.Service?.User == "root" && File.Exists(real);
-        return HostPath.IsInGuestFolder(path) || HostPath.IsInGuestFolder(real) || (wouldRunAsRoot && !IsRoots(real))
+    public static IEnumerable<Finding> CheckProgram(string path) =>
+        HostPath.IsInGuestFolder(path)
+        || HostPath.IsInGuestFolder(Libc.Resolve(path))
+        || (Identity.Service?.User == "root" && CanOthersReplace(path))
             ? [ProgramOfGuests.Of(path)]
             : [];
-    }
+
+    /// <summary>Whoever can write to its folder could also replace a link, or create a missing file.</summary>
+    public static bool CanOthersReplace(string path) =>
+        new[] { Path.GetDirectoryName(path), path }.Any(part => Path.Exists(part) && !IsRoots(Libc.Resolve(part)));
 
     /// <summary>Whether nobody but root can change a file, or what its path leads to.</summary>
     public static bool IsRoots(string path)

@@ -101,18 +101,19 @@ public sealed class ExportedStateTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Move_ToAServicesLink_LeavesItsTarget()
+    public void Move_ThroughRootsLinkToAServicesLink_LeavesItsTarget()
     {
         string link = Path.Combine(_host.FullName, "link");
         Fill(Data + ".other", "other");
         File.CreateSymbolicLink(link, Data + ".other");
         if (Environment.IsPrivilegedProcess)
             Assert.Equal(0, ChangeLinkOwner(link));
+        File.CreateSymbolicLink(link + ".root", link);
 
-        var error = Assert.Throws<RefusalException>(() => State.Move(Later, Plan with { State = [link] }));
+        var error = Assert.Throws<RefusalException>(() => State.Move(Later, Plan with { State = [link + ".root"] }));
 
         Assert.Contains("root does not own", error.Message, StringComparison.Ordinal);
-        Assert.Equal(["db: stale", "db.other: other", "link: other"], Contents());
+        Assert.Equal(["db: stale", "db.other: other", "link: other", "link.root: other"], Contents());
     }
 
     private static int ChangeLinkOwner(string link)

@@ -42,6 +42,16 @@ public sealed class HostStepTests : IDisposable
     }
 
     [Fact]
+    public void Program_InAFolderOfEverybody_IsReplaceableEvenAsALinkOrMissing()
+    {
+        File.CreateSymbolicLink($"{_folder}/link", "/bin/sh");
+
+        Assert.True(Host.CanOthersReplace($"{_folder}/link"));
+        Assert.True(Host.CanOthersReplace($"{_folder}/missing"));
+        Assert.False(Host.CanOthersReplace("/bin/sh"));
+    }
+
+    [Fact]
     public void Write_ReplacesALinkAndNotItsTarget()
     {
         File.WriteAllText($"{_folder}/target", "kept");

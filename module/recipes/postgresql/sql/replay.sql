@@ -39,15 +39,14 @@ BEGIN
         EXECUTE command;
         RETURN;
     END IF;
-    -- The owner's code can alter this function, so it serves only one command.
-    EXECUTE format('CREATE FUNCTION %s(text) RETURNS void LANGUAGE plpgsql SECURITY DEFINER AS %L', runner,
+    -- The owner's code can alter this function, so each command gets it again.
+    EXECUTE format('CREATE OR REPLACE FUNCTION %s(text) RETURNS void LANGUAGE plpgsql SECURITY DEFINER AS %L', runner,
         'BEGIN EXECUTE $1; END');
     EXECUTE format('ALTER FUNCTION %s(text) OWNER TO %s', runner, owner);
     UPDATE pg_proc SET proacl = '{}' WHERE oid = format('%s(text)', runner)::regprocedure;
     EXECUTE format('SELECT %s($1::text)', runner) USING command;
     -- The owner's code may have changed it.
     SET LOCAL search_path = pg_catalog, pg_temp;
-    EXECUTE format('DROP FUNCTION %s(text)', runner);
 END $$;
 
 -- Applies messages of pgoutput, each after its length, and rolls them back. Returns the first error with its table, or else only
