@@ -144,24 +144,24 @@ Describe 'Redis on a host' -Tag DataSafety {
 
     Context 'without a password, behind an input rule' {
         BeforeAll {
-            $server = Start-HostServer walled 6409 'bind *', 'protected-mode no'
+            $server = Start-HostServer walled 6429 'bind *', 'protected-mode no'
             $null = Invoke-Host $Machine "nft 'add table inet wall
                 add chain inet wall input { type filter hook input priority 0; }
-                add rule inet wall input iifname != lo tcp dport 6409 reject with tcp reset'"
+                add rule inet wall input iifname != lo tcp dport 6429 reject with tcp reset'"
             $import = @{ Application = 'walled'; Recipe = 'redis'; Unit = $server.Unit; Path = "$TestDrive/walled" }
 
-            function Test-Reachable { (redis-cli -h $Machine.Address -p 6409 PING 2>&1) -eq 'PONG' }
+            function Test-Reachable { (redis-cli -h $Machine.Address -p 6429 PING 2>&1) -eq 'PONG' }
         }
 
         It 'is not imported without a confirmation' {
-            { Import-AppVersion @import @On } | Should -Throw "*tcp/6409 with*reject with tcp reset' in input*-AcceptFirewall*"
+            { Import-AppVersion @import @On } | Should -Throw "*tcp/6429 with*reject with tcp reset' in input*-AcceptFirewall*"
 
             Test-Reachable | Should -BeFalse
         }
 
         It "stays closed with the manual's forward rule" {
             $page = Get-Content (Get-RepositoryFile docs/reference/networking.md) -Raw
-            $rules = [regex]::Match($page, '(?ms)^table inet clients.*?^}').Value -replace 6379, 6409
+            $rules = [regex]::Match($page, '(?ms)^table inet clients.*?^}').Value -replace 6379, 6429
             $null = Invoke-Host $Machine "echo '$rules' | nft -f -"
 
             $null = Import-AppVersion @import -AcceptFirewallBypass @On 6>$null
@@ -174,7 +174,7 @@ Describe 'Redis on a host' -Tag DataSafety {
             $null = Invoke-Host $Machine 'nft delete table inet clients'
 
             Test-Reachable | Should -BeTrue
-            Wait-Until { (Test-VmNode -Node $Node).Detail -like "*'walled' bypass*tcp/6409*" } -TimeoutSeconds 90 `
+            Wait-Until { (Test-VmNode -Node $Node).Detail -like "*'walled' bypass*tcp/6429*" } -TimeoutSeconds 90 `
                 -Because 'the daemon reads the firewall'
         }
     }

@@ -53,6 +53,9 @@ Context 'as a single member for local clients' {
 
         $null = Import-AppVersion @import
         Assert-Access $story.Access
+        $password = [Net.NetworkCredential]::new('', 'correct-horse').SecurePassword
+        $null = Set-AppSetting @on -Name ETCD_ROOT_PASSWORD -Secret $password 3>$null
+        $null = Set-AppSetting @on -Name ETCD_AUTH_TOKEN -Value simple 3>$null
         $null = Restart-AppVersion @on -ObserveSec 0 @quiet
         Assert-Member
     }
@@ -74,9 +77,6 @@ Context 'as a single member for local clients' {
     }
 
     It 'stays local and requires a login after a switch and a rollback' {
-        $password = [Net.NetworkCredential]::new('', 'correct-horse').SecurePassword
-        $null = Set-AppSetting @on -Name ETCD_ROOT_PASSWORD -Secret $password 3>$null
-        $null = Set-AppSetting @on -Name ETCD_AUTH_TOKEN -Value simple 3>$null
         $imported = (Get-AppVersion @on).Version
         Publish-EtcdUpgrade $machine $import.Path @{ SigningKey = $demo.SigningKey }
 
