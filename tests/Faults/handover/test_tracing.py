@@ -1,9 +1,11 @@
+import os
 import subprocess
 import sys
 import time
 import unittest
+from unittest import mock
 
-from tests.Faults.handover.tracing import freeze
+from tests.Faults.handover.tracing import Tracee, freeze
 
 SERVER = """
 import signal, threading, time
@@ -28,3 +30,22 @@ class FreezeTests(unittest.TestCase):
                 thread.release()
             server.kill()
         self.assertTrue(is_seen)
+
+    def test_thread_that_is_killed_during_its_release_is_collected(self) -> None:
+        with subprocess.Popen([sys.executable, "-c", SERVER], stdout=subprocess.PIPE) as server:
+            assert server.stdout
+            server.stdout.readline()
+            main, other = freeze(server.pid)
+
+            def resume(request: int) -> bool:
+                """As when a thread that was released before takes a fatal signal."""
+                server.kill()
+                return Tracee.resume(other, request)
+
+            with mock.patch.object(other, "resume", resume):
+                other.release()
+            is_collected = not os.path.exists(f"/proc/{server.pid}/task/{other.pid}")
+            # Otherwise, a failure would hang.
+            other.interrupt()
+            main.release()
+        self.assertTrue(is_collected)

@@ -42,14 +42,18 @@ class Tracee:
         while not self.poll():
             time.sleep(0.001)
 
-    def resume(self, request: int = CONT) -> None:
-        self._request(request, self.signal)
+    def resume(self, request: int = CONT) -> bool:
+        """Returns false if it was killed meanwhile."""
+        is_resumed = self._request(request, self.signal)
         self.is_stopped, self.signal = False, 0
+        return is_resumed
 
     def release(self) -> None:
         if not self.poll():
             self.interrupt()
-        self.resume(DETACH)
+        # A killed thread stays traced, and its process does not end until it is collected here.
+        if not self.resume(DETACH):
+            self.interrupt()
 
     def is_told_to_stop(self) -> bool:
         pending = int("".join(status(self.pid, "ShdPnd")) or "0", 16)
