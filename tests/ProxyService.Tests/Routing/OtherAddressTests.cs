@@ -100,7 +100,10 @@ public sealed class FleetOtherAddressTests(OffloadedNetwork network) : OtherAddr
     {
         const int Port = 7015;
         using IDisposable server = Network.A["1.0"].ServeTagged(Port, "1.0");
-        using Socket client = await Network.B["2.0"].ConnectAsync(Other, Port);
-        await Assert.ThrowsAsync<SocketException>(() => client.AskAsync("x"));
+        await Assert.ThrowsAsync<SocketException>(async () =>
+        {
+            using Socket client = await Network.B["2.0"].ConnectAsync(Other, Port);
+            await client.AskAsync("x");
+        });
     }
 }

@@ -7,6 +7,7 @@ using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routing;
 using VersionManager.Kernel.Networking;
 using VersionManager.ProxyService.Tests.Fakes;
+using VersionManager.TestNetwork;
 
 namespace VersionManager.ProxyService.Tests.Routing;
 
@@ -123,17 +124,16 @@ public sealed class StrangerTests(OffloadedNetwork network)
             own = node["2.0"].ServeTagged(7018, "2.0"),
             plain = network.Host.ServeTagged(7018, "plain");
 
-        using Socket toNode = await node["2.0"].ConnectAsync(network.A.Address, 7018),
-            toHost = await node["2.0"].ConnectAsync(RoutedNetwork.HostAddress, 7018),
-            back = await network.A["1.0"].ConnectAsync(node.Address, 7018);
-        Assert.Equal("", await AnswerAsync(toNode));
-        Assert.Equal("", await AnswerAsync(back));
-        Assert.StartsWith("plain ", await AnswerAsync(toHost), StringComparison.Ordinal);
+        Assert.Equal("", await AnswerAsync(node["2.0"], network.A.Address));
+        Assert.Equal("", await AnswerAsync(network.A["1.0"], node.Address));
+        Assert.StartsWith("plain ", await AnswerAsync(node["2.0"], RoutedNetwork.HostAddress), StringComparison.Ordinal);
 
-        static async Task<string> AnswerAsync(Socket socket)
+        // The router accepts a connection before it refuses it, so the reset may come before or after connect returns.
+        static async Task<string> AnswerAsync(NetworkNamespace guest, IPAddress address)
         {
             try
             {
+                using Socket socket = await guest.ConnectAsync(address, 7018);
                 return await socket.AskAsync("x");
             }
             catch (SocketException)
@@ -155,8 +155,11 @@ public sealed class StrangerTests(OffloadedNetwork network)
         using IDisposable one = network.A["1.0"].ServeTagged(7018, "1.0"),
             two = network.A["2.0"].ServeTagged(7018, "2.0");
 
-        using Socket client = await node["2.0"].ConnectAsync(network.A.Address, 7018);
-        await Assert.ThrowsAsync<SocketException>(() => client.AskAsync("x"));
+        await Assert.ThrowsAsync<SocketException>(async () =>
+        {
+            using Socket client = await node["2.0"].ConnectAsync(network.A.Address, 7018);
+            await client.AskAsync("x");
+        });
     }
 
     /// <summary>A datagram that announces a version.</summary>
