@@ -73,7 +73,16 @@ internal sealed class HostService(
     }
 
     public Task BlockAsync(HandoverRecord record, CancellationToken cancellation) =>
-        InTurnAsync(record.Plan.Units(), unit => units.BlockAsync(record.Info.Application, unit, cancellation));
+        InTurnAsync(
+            record.Plan.Units(),
+            unit =>
+                units.BlockAsync(
+                    record.Info.Application,
+                    unit,
+                    isTrial: record.Info is { Kind: HandoverKind.Export, State: HandoverStatus.Running },
+                    cancellation
+                )
+        );
 
     public Task UnblockAsync(HandoverRecord record, CancellationToken cancellation) =>
         InTurnAsync(record.Plan.Units(), unit => units.UnblockAsync(record.Info.Application, unit, cancellation));

@@ -92,7 +92,11 @@ internal sealed class SystemdUnits(HostShell shell)
     }
 
     /// <summary>Keeps the unit from starting, also after a reboot. If it runs, it goes on.</summary>
-    public async Task BlockAsync(string application, string unit, CancellationToken cancellation)
+    /// <param name="application">The application that has its data.</param>
+    /// <param name="unit">The unit.</param>
+    /// <param name="isTrial">Whether a start may still be reverted, so that a reboot must not repeat it.</param>
+    /// <param name="cancellation">Cancels the operation.</param>
+    public async Task BlockAsync(string application, string unit, bool isTrial, CancellationToken cancellation)
     {
         string folder = Directory.CreateDirectory(FolderOf(unit)).FullName,
             marker = Path.Combine(folder, Marker);
@@ -104,7 +108,8 @@ internal sealed class SystemdUnits(HostShell shell)
 
             """;
         AtomicFile.Write(marker, []);
-        WriteDropIn(unit, DropIn, text);
+        File.Delete(PermitOf(unit));
+        WriteDropIn(unit, DropIn, isTrial ? $"{text}ConditionPathExists={PermitOf(unit)}\n" : text);
         await shell.RunAsync(application, ["systemctl", "daemon-reload"], cancellation);
     }
 
@@ -133,15 +138,19 @@ internal sealed class SystemdUnits(HostShell shell)
         if (!Directory.EnumerateFileSystemEntries(folder).Any())
             Directory.Delete(folder);
         await shell.RunAsync(application, ["systemctl", "daemon-reload"], cancellation);
+        File.Delete(PermitOf(unit));
     }
 
     private static void RemoveMarker(string unit)
     {
         if (!Directory.Exists(FolderOf(unit)))
             return;
+        File.WriteAllBytes(PermitOf(unit), []);
         File.Delete(Path.Combine(FolderOf(unit), Marker));
         FolderSync.Flush(FolderOf(unit));
     }
+
+    private static string PermitOf(string unit) => $"/run/vmproxy-may-start.{unit}";
 
     private static string FolderOf(string unit) => $"/etc/systemd/system/{unit}.d";
 }

@@ -122,15 +122,19 @@ Describe 'A web server without a recipe' {
         Invoke-Host $machine 'find /etc/systemd/system /etc/default /usr/local/lib -name "wiki-2*"' | Should -BeNullOrEmpty
     }
 
-    It 'returns to its guest if the unit hangs in its start and ignores the stop' {
+    It 'returns to its guest if the unit hangs in its start and ignores the stop, and a reboot would not start that unit' {
         $folder = '/run/systemd/system/wiki-2.0.service.d'
-        $hang = '[Service]', 'ExecStartPre=/usr/bin/env --ignore-signal sleep 900', 'SendSIGKILL=no', 'TimeoutSec=900'
+        # After a reboot, /run is empty.
+        Set-Content "$($machine.Folder)/tmp/boot.sh" 'mount -t tmpfs run /run',
+            'systemd-analyze condition $(grep ^Condition /etc/systemd/system/wiki-2.0.service.d/*.conf -h) 2>/tmp/boot; exit 0'
+        $hang = '[Service]', 'ExecStartPre=+/usr/bin/unshare -m sh /tmp/boot.sh',
+            'ExecStartPre=/usr/bin/env --ignore-signal sleep 900', 'SendSIGKILL=no', 'TimeoutSec=900'
         $null = Invoke-Host $machine "mkdir -p $folder; printf '%s\n' '$($hang -join "' '")' >$folder/hang.conf"
 
         { Export-AppVersion wiki @on -TimeoutSec 2 -Force 3>$null } | Should -Throw -ErrorId 'HandoverFailed,*'
 
         Get-Place | Should -Be guest
-        $null = Invoke-Host $machine "rm -r $folder"
+        Invoke-Host $machine "rm -r $folder; tail -n 1 /tmp/boot" | Should -Be 'Conditions failed.'
     }
 
     It 'is exported to a new unit, with its arguments and secrets unchanged' {
