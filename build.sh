@@ -100,6 +100,7 @@ command xz = xz-utils'
 long_test_needs='command nats-server = nats-server
 command serf = serf
 command tmux = tmux
+command ufw = ufw
 command ansible-inventory = ansible-core
 command promtool = prometheus
 command in.tftpd = tftpd-hpa

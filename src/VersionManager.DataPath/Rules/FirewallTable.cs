@@ -36,15 +36,33 @@ internal sealed record FirewallTable(string Name, string Listing, IPNetwork Gues
             Name == "inet firewalld"
                 ? $"firewall-cmd --permanent --zone=trusted --add-interface={LinksOfIptables}; "
                     + $"firewall-cmd --permanent --add-port={OverlayPort}/tcp --add-port={OverlayPort}/udp; firewall-cmd --reload"
-            : Has("chain ufw-")
-                ? $"sed -i '/^# End required lines/a -A {UfwBeforeInput} -i {LinksOfIptables} -j ACCEPT' /etc/ufw/before.rules; "
-                    + $"ufw route allow in on {LinksOfIptables}; ufw route allow out on {LinksOfIptables}; "
-                    + $"ufw allow {OverlayPort}; ufw reload"
-            : Has("chain ufw6-")
-                ? $"ufw route allow in on {LinksOfIptables}; ufw route allow out on {LinksOfIptables}; "
-                    + $"ufw allow {OverlayPort}"
+            : Has("chain ufw-") ? OfUfw("")
+            : Has("chain ufw6-") ? OfUfw("6")
             : string.Join("; ", rules);
         return $"The host's firewall (nft table '{Name}') drops packets of guests or of other nodes. Let them pass: {commands}";
+    }
+
+    // A client of a guest is forwarded. Leading it through the rules of 'ufw allow' opens no more than a host's program would.
+    private static string OfUfw(string family)
+    {
+        (string ufw, string toGuest) = ($"ufw{family}", $"-A ufw{family}-before-forward -o {LinksOfIptables} -m conntrack");
+        string versionPorts = $"{RuleText.Of(WellKnown.FirstVersionPort)}:{RuleText.Of(WellKnown.LastVersionPort)}";
+        string[] lines =
+        [
+            $":{ufw}-user-input - [0:0]",
+            $"-A {ufw}-before-forward -i {LinksOfIptables} -j ACCEPT",
+            $"{toGuest} --ctstate NEW -j {ufw}-user-input",
+            .. family == ""
+                ? new[]
+                {
+                    // Only for other nodes do these ports lead to a guest.
+                    $"{toGuest} --ctstate DNAT --ctorigdstport {versionPorts} -j ACCEPT",
+                    $"-A {UfwBeforeInput} -i {LinksOfIptables} -j ACCEPT",
+                }
+                : [],
+        ];
+        return $"sed -i '/^# End required lines/a {string.Join(@"\n", lines)}' /etc/ufw/before{family}.rules; "
+            + $"ufw allow {OverlayPort}; ufw reload";
     }
 
     // Tailscale drops 100.64.0.0/10 unless it comes from the tunnel.

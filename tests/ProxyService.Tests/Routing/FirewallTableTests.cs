@@ -59,7 +59,7 @@ public sealed class FirewallTableTests : IDisposable
 
     [Theory]
     [InlineData(Docker, "iptables -I DOCKER-USER -i vg+ -j ACCEPT; iptables -I DOCKER-USER -o vg+ -j ACCEPT")]
-    [InlineData(Ufw, "ufw route allow in on vg+; ufw route allow out on vg+; ufw allow 7077; ufw reload")]
+    [InlineData(Ufw, "-i vg+ -j ACCEPT' /etc/ufw/before.rules; ufw allow 7077; ufw reload")]
     [InlineData(Firewalld, "--permanent --add-port=7077/tcp --add-port=7077/udp; firewall-cmd --reload")]
     [InlineData(
         Own,
@@ -100,7 +100,7 @@ public sealed class FirewallTableTests : IDisposable
 
     [Theory]
     [InlineData(Docker, "ip6tables -I DOCKER-USER -i vg+ -j ACCEPT; ip6tables -I DOCKER-USER -o vg+ -j ACCEPT")]
-    [InlineData(Ufw6, "pass: ufw route allow in on vg+; ufw route allow out on vg+; ufw allow 7077")]
+    [InlineData(Ufw6, "--ctstate NEW -j ufw6-user-input' /etc/ufw/before6.rules; ufw allow 7077; ufw reload")]
     public async Task Firewall_ThatDropsGuestsPacketsOverIp6_IsNamedWhereTheyHaveIt(string rules, string advice)
     {
         _host.Nft(rules.Replace("table ip ", "table ip6 ", StringComparison.Ordinal));
