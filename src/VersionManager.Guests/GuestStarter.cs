@@ -132,7 +132,8 @@ internal sealed class GuestStarter(
         try
         {
             // A server's own lock file does not protect its data from a process in other namespaces.
-            if (stage == GuestStage.Started && HostFolders.FindHostUser(guest.Folders.Storage) is { } other)
+            string views = Path.Combine(GuestFolders.ViewsIn(options.RunFolder), guest.Application);
+            if (stage == GuestStage.Started && HostFolders.FindHostUser(guest.Folders.Storage, views) is { } other)
                 throw new GuestException(
                     ProblemCode.GuestFailed,
                     $"{guest.Application} {guest.Version} was not started, because its state is in use: {other}. Stop that first."

@@ -92,6 +92,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
             .. provider.GetRequiredService<HandoverTable>().Warnings,
             .. provider.GetRequiredService<FirewallBypass>().Warnings,
+            .. provider.GetRequiredService<DataLinks>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;
     }
@@ -168,6 +169,7 @@ internal static class DaemonServices
         services.AddHostedService<Resumption>();
         services.AddSingleton<Poolers.PoolerKeeper>();
         services.AddHostedService(provider => provider.GetRequiredService<Poolers.PoolerKeeper>());
+        services.AddHostedService<DataLinkKeeper>();
         services.AddHostedService<RolloutService>();
         // Begins migrations, so it stops before they are paused.
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<ReadAgreement>(provider, parts.Network.KnownAs));

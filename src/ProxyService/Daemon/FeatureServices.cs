@@ -129,6 +129,8 @@ internal static class FeatureServices
         services
             .AddWith<HostPaths>(parts.RunFolder)
             .AddWith<SocketLinks>(parts.RunFolder)
+            .AddWith<DataViews>(parts.RunFolder)
+            .AddSingleton<DataLinks>()
             .AddSingleton<FolderGrants>()
             .AddSingleton<FolderReport>();
 
@@ -231,6 +233,7 @@ internal static class FeatureServices
     private static void AddHandovers(IServiceCollection services, DaemonParts parts) =>
         services
             .AddSingleton<HandoverTable>()
+            .AddSingleton<IImports>(provider => provider.GetRequiredService<HandoverTable>())
             .AddWith<HostShell>(parts.RunFolder)
             .AddWith<HostScript>(parts.Network.Address)
             .AddSingleton<SystemdUnits>()

@@ -12,6 +12,7 @@ using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
+using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.State;
 using static Tmds.Linux.LibC;
@@ -68,6 +69,8 @@ internal static class NodeCleaner
         new SocketLinks(new GrantStore(folder, TimeProvider.System), runFolder).Publish(_ => null, (_, _) => { });
         if (!removesNetwork)
             return;
+        foreach (ImportedData imported in new HandoverTable(folder, TimeProvider.System).Imported)
+            new DataViews(runFolder).Withdraw(imported);
         await using var router = new Router(
             new RouterOptions
             {

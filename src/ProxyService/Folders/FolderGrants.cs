@@ -20,6 +20,7 @@ internal sealed class FolderGrants(
     GrantStore store,
     HostPaths paths,
     SocketLinks sockets,
+    DataViews views,
     ReleaseStore releases,
     IGuestHost guests
 )
@@ -119,8 +120,22 @@ internal sealed class FolderGrants(
         }
     }
 
-    /// <summary>Describes a process outside guests that uses one of the operator's folders of a version; null for none.</summary>
-    public string? FindHostUser(ReleaseKey key) => HostFolders.FindHostUser(data.StorageOf(key));
+    /// <summary>Like <see cref="MoveState"/>, but not while a guest of the application starts: that one has read the old
+    /// path, and would mount whatever replaces it.</summary>
+    /// <exception cref="RefusalException">The folder cannot be renamed to that path.</exception>
+    public void MoveStateUnlessStarting(ReleaseKey key, int index, string hostPath)
+    {
+        lock (_lock)
+            lock (VersionStorage.Moving)
+            {
+                if (guests.All.Any(guest => guest.Application == key.Application && guest.State == GuestState.Starting))
+                    throw Refuse($"It is renamed when no guest of '{key.Application}' is starting.");
+                MoveState(key, index, hostPath);
+            }
+    }
+
+    /// <summary>Describes a process outside guests that uses a version's state on the host; null for none.</summary>
+    public string? FindHostUser(ReleaseKey key) => HostFolders.FindHostUser(data.StorageOf(key), views.FolderOf(key.Application));
 
     private (StateFolder State, string Target)? PlanMove(ReleaseKey key, int index, string hostPath)
     {

@@ -89,7 +89,8 @@ internal sealed class HostPaths(DataFolder data, string runFolder)
     /// <param name="path">A path without links.</param>
     public void RequireOrdinary(string path)
     {
-        if (data.HiddenWith(runFolder).FirstOrDefault(own => Overlap(RootedPath.Resolve("/", own), path)) is { } daemons)
+        IEnumerable<string> folders = data.HiddenWith(runFolder).Append(GuestFolders.ViewsIn(runFolder));
+        if (folders.FirstOrDefault(own => Overlap(RootedPath.Resolve("/", own), path)) is { } daemons)
             throw Refuse($"{path} overlaps the daemon's own folder {daemons}.", "Choose a folder of the application's own.");
         if (path == "/" || Closed.Any(own => Overlap(own, path)) || Containers.Any(own => ReleaseRules.Covers(path, own)))
             throw Refuse($"{path} is a folder of the system.", "Choose a folder of the application's own.");

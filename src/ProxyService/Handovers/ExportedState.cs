@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Launch;
+using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Folders;
 using VersionManager.Storage;
@@ -10,7 +11,7 @@ namespace VersionManager.ProxyService.Handovers;
 /// <summary>Renames the state folders of an export to the paths in its plan. Every step can be repeated.</summary>
 /// <remarks>With <see cref="HostPlan.SetAside"/>, a later version takes the path of the imported one, whose data is kept beside
 /// it. A revert gives the path back, or the imported version's unit could start on another version's data.</remarks>
-internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
+internal sealed class ExportedState(FolderGrants folders, HandoverTable table, DataLinks links, DataViews views)
 {
     /// <summary>Completes a plan with the renames.</summary>
     /// <exception cref="RefusalException">One is not possible.</exception>
@@ -25,9 +26,24 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
             State = plan.State ?? [.. present],
         };
         List<string> changes = [.. plan.Changes ?? []];
+        foreach ((string path, string stale) in links.Imported(key.Application))
+        {
+            bool isImported = key.Version == table.OriginOf(key.Application)?.Version;
+            if (isImported && stale != path)
+                throw HostPaths.Refuse($"The data of {key} is in {stale}, because {path} is in use.", "Move that one away.");
+            if (!isImported && (stale != path || plan.SetAside != true))
+                changes.Add($"The imported server's stale data stays in {stale}.");
+        }
         foreach ((int index, string path) in Targets(plan))
         {
-            if (OriginOf(key, plan) is { } origin && Real(path) is var taken && taken != present[index] && Path.Exists(taken))
+            if (views.IsLink(key.Application, path))
+                folders.CheckMove(key, index, Beside(path, key));
+            else if (
+                OriginOf(key, plan) is { } origin
+                && Real(path) is var taken
+                && taken != present[index]
+                && Path.Exists(taken)
+            )
             {
                 if (Path.Exists(Beside(taken, origin)))
                     throw HostPaths.Refuse($"{Beside(taken, origin)} exists already.", "Move it away.");
@@ -45,6 +61,7 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
 
     public void Move(ReleaseKey key, HostPlan plan)
     {
+        links.Withdraw(key.Application);
         foreach ((int index, string path) in Targets(plan))
         {
             if (OriginOf(key, plan) is { } origin && folders.IndexOfState(key, path) is null && Path.Exists(Real(path)))
@@ -59,13 +76,16 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
 
     public void Revert(ReleaseKey key, HostPlan plan)
     {
-        if (OriginOf(key, plan) is not { } origin)
+        bool isLinked = links.Keeps(key.Application);
+        if (OriginOf(key, isLinked ? plan with { SetAside = true } : plan) is not { } origin)
             return;
         foreach (string path in Targets(plan).Select(target => Real(target.Path)).Where(p => Path.Exists(Beside(p, origin))))
         {
             if (folders.IndexOfState(key, path) is int index)
                 folders.MoveState(key, index, Beside(path, key));
-            Rename(origin, Beside(path, origin), path);
+            // Otherwise the path gets its link again.
+            if (!isLinked)
+                Rename(origin, Beside(path, origin), path);
         }
     }
 
@@ -77,7 +97,7 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table)
     // The service's account often owns the parent, and could lead the renames to any other folder.
     private static string Real(string path) => HostPaths.RequireTrustedLinks(HostPaths.Absolute(path));
 
-    private static string Beside(string path, ReleaseKey key) => $"{path}.{key.Version}";
+    private static string Beside(string path, ReleaseKey key) => VersionStorage.Aside(path, key.Version);
 
     private ReleaseKey? OriginOf(ReleaseKey key, HostPlan plan) =>
         plan.SetAside == true && table.OriginOf(key.Application) is { } origin && origin.Version != key.Version

@@ -1,11 +1,12 @@
 using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.State;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Handovers;
 
 /// <summary>The last handover of each application, and the services that were imported.</summary>
-internal sealed class HandoverTable
+internal sealed class HandoverTable : IImports
 {
     private readonly RepeatingFile<HandoversState> _file;
     private readonly Lock _lock = new();
@@ -17,7 +18,7 @@ internal sealed class HandoverTable
         _state = _file.Load(file => file.Load()) ?? new HandoversState(HandoversState.Latest, [], []);
     }
 
-    /// <summary>Raised when a handover has succeeded, or has been reverted.</summary>
+    /// <inheritdoc/>
     public event Action<HandoverInfo>? Ended;
 
     public IReadOnlyList<HandoverRecord> All => _state.Handovers;
@@ -27,6 +28,13 @@ internal sealed class HandoverTable
         from record in All
         where record is { IsOpen: true, Info.Obstacle: not null }
         select $"The handover of {record.Key} is at its step {record.Info.Step}. {record.Info.Obstacle}";
+
+    /// <inheritdoc/>
+    public IEnumerable<ImportedData> Imported =>
+        _state.Origins.Select(each => ImportedData.Of(new(each.Application, each.Version), each.Plan)).OfType<ImportedData>();
+
+    /// <inheritdoc/>
+    public bool IsHandingOver(string application) => Find(application) is { IsOpen: true, Info.Kind: not HandoverKind.Restart };
 
     public HandoverRecord? Find(string application) => All.FirstOrDefault(record => record.Info.Application == application);
 

@@ -79,6 +79,10 @@ internal static class GuestLayout
                 .Distinct(),
         ];
 
+    /// <inheritdoc cref="LaunchPlan.Reserved"/>
+    public static IReadOnlyList<string> Reserved(Guest guest) =>
+        [.. HostFolders.Renamable(guest.Folders.Options).Union(guest.Spec.Manifest.State)];
+
     /// <summary>The environment of the application and its hooks.</summary>
     public static IReadOnlyDictionary<string, string> Environment(Guest guest)
     {

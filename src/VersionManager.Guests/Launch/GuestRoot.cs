@@ -63,6 +63,8 @@ internal sealed class GuestRoot
         {
             root.PrepareImage(plan.ReadOnlyRoot);
         }
+        foreach (string reserved in plan.Reserved ?? [])
+            root.Reserve(reserved, plan.Views!, creates: plan.Hidden.Contains(reserved));
         foreach (string hidden in plan.Hidden)
             root.Hide(hidden);
         foreach (LaunchBind bind in plan.Binds)
@@ -228,6 +230,26 @@ internal sealed class GuestRoot
         Directory.CreateDirectory(folder);
         File.SetUnixFileMode(folder, mode);
         BindOver(folder, target, readOnly: false);
+    }
+
+    // The overlay would show whatever the node later has at that path. A mount point stays as it is.
+    private void Reserve(string path, string views, bool creates)
+    {
+        string parent = RootedPath.Resolve(Location, Path.GetDirectoryName(path) ?? "/"),
+            entry = Path.Combine(parent, Path.GetFileName(path));
+        string? link = new FileInfo(entry).LinkTarget;
+        if (link is null ? !creates || !Directory.Exists(parent) : !IsIn(link, views))
+            return;
+        try
+        {
+            if (link is not null)
+                File.Delete(entry);
+            Directory.CreateDirectory(entry);
+        }
+        catch (IOException) when (link is null)
+        {
+            // A file is there, or the guest sees that file system read-only.
+        }
     }
 
     private void Hide(string path)

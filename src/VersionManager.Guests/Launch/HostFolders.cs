@@ -46,12 +46,16 @@ internal static class HostFolders
                 + $"{manifest.Application} {manifest.Version}. Grant it with another guest path."
             : null;
 
-    /// <summary>Describes a process outside guests that uses one of the operator's folders; null for none.</summary>
-    public static string? FindHostUser(VersionStorage storage) =>
-        storage
-            .Folders.Where(state => state.IsOperators)
-            .Select(state => FolderUsers.Find(state.Path, IsInGuest))
-            .FirstOrDefault(user => user is not null);
+    /// <summary>Describes a process outside guests that uses a version's state on the host; null for none.</summary>
+    /// <param name="storage">The version's state.</param>
+    /// <param name="views">The folder in which the host sees the state of that application's active version.</param>
+    public static string? FindHostUser(VersionStorage storage, string views) =>
+        (
+            from state in storage.Folders
+            let path = state.IsOperators ? state.Path : Path.Combine(views, state.Index.ToString(CultureInfo.InvariantCulture))
+            where FileStatus.Read(path, followsLink: true) == FileStatus.Read(state.Path, followsLink: true)
+            select FolderUsers.Find(path, IsInGuest)
+        ).FirstOrDefault(user => user is not null);
 
     /// <summary>The guest's paths of the state folders that are the operator's.</summary>
     public static IReadOnlyList<string> PlacedPaths(Guest guest) =>
@@ -160,7 +164,18 @@ internal static class HostFolders
             .FindAll(Path.Combine(options.DataFolder, "guests"))
             .SelectMany(version => version.Storage.Folders)
             .Where(state => state.IsLinked)
-            .Select(state => state.Path);
+            .Select(state => state.Path)
+            .Union(Renamable(options));
+
+    /// <summary>Both paths of each of the operator's folders, which the daemon may rename while a guest runs.</summary>
+    public static IEnumerable<string> Renamable(GuestOptions options) =>
+        from version in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests"))
+        from state in version.Storage.Folders
+        where state.IsOperators
+        let suffix = VersionStorage.Aside("", version.Key.Version)
+        let own = state.Path.EndsWith(suffix, StringComparison.Ordinal) ? state.Path[..^suffix.Length] : state.Path
+        from path in new[] { own, own + suffix }
+        select path;
 
     private static GrantedPath[] GrantsOf(Guest guest, FolderKind kind) =>
         [

@@ -36,6 +36,13 @@ internal sealed record LaunchPlan
     /// <summary>Folders of the node that the guest finds empty.</summary>
     public required IReadOnlyList<string> Hidden { get; init; }
 
+    /// <summary>Hidden folders that the node may create later, and state folders. Each becomes a folder of the guest's own if it
+    /// is missing, or a link into <see cref="Views"/>.</summary>
+    public IReadOnlyList<string>? Reserved { get; init; }
+
+    /// <summary>The folder in which the host sees active versions' state.</summary>
+    public string? Views { get; init; }
+
     /// <summary>What the guest sees besides its root, in the order of mounting.</summary>
     public required IReadOnlyList<LaunchBind> Binds { get; init; }
 

@@ -35,6 +35,10 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
     /// <summary>The folder that has the sockets of all guests.</summary>
     public static string SocketsIn(string runFolder) => Path.GetFullPath(Path.Combine(runFolder, "sockets"));
 
+    /// <summary>The folder in which the host sees active versions' state. It is outside the run folder, so that nothing that
+    /// deletes that one reaches the data.</summary>
+    public static string ViewsIn(string runFolder) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(runFolder)) + "-data";
+
     /// <inheritdoc cref="Sockets"/>
     public static string SocketsOf(string runFolder, int slot) =>
         Path.Combine(SocketsIn(runFolder), slot.ToString(CultureInfo.InvariantCulture));

@@ -24,8 +24,8 @@ internal sealed record VersionStorage(string Root)
     private const UnixFileMode Private = (UnixFileMode)0b111_000_000;
     private const string MovePrefix = "move.";
 
-    // A boot must not take a move in progress for an interrupted one.
-    private static readonly Lock Moving = new();
+    /// <summary>Held during a move. A boot waits for it, and so does not take that move for an interrupted one.</summary>
+    public static readonly Lock Moving = new();
 
     /// <summary>The version's folder on a granted disk; null for none.</summary>
     public string? Disk => new FileInfo(DiskLink).LinkTarget;
@@ -41,6 +41,9 @@ internal sealed record VersionStorage(string Root)
 
     /// <summary>The folder on a granted disk that has an application's versions.</summary>
     public static string FolderOn(string disk, string application) => Path.Combine(disk, "vmproxy-state", application);
+
+    /// <summary>Where a version's folder is kept while another version has its path.</summary>
+    public static string Aside(string path, Version version) => $"{path}.{version}";
 
     /// <summary>Every version that has a folder in the data folder's <c>guests</c>, shadows included.</summary>
     public static IEnumerable<(ReleaseKey Key, VersionStorage Storage)> FindAll(string guests) =>

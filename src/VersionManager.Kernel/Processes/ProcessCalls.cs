@@ -66,6 +66,12 @@ internal static unsafe partial class ProcessCalls
     public static bool TryMount(string? source, string target, string? type, MountFlags flags, string? data) =>
         MountNative(source, target, type, (nuint)(uint)flags, data) == 0;
 
+    /// <summary>Detaches every mount at a folder. Files that are open there stay usable.</summary>
+    public static void Unmount(string folder)
+    {
+        while (UnmountNative(folder, MNT_DETACH | UMOUNT_NOFOLLOW) == 0) { }
+    }
+
     /// <summary>Makes <paramref name="folder"/>, a mount point, the root of this mount namespace; the old root is gone.</summary>
     public static void PivotRoot(string folder)
     {

@@ -27,6 +27,15 @@ Describe 'Redis on a host' -Tag DataSafety {
                     Should -Be "appendonly no appendfsync everysec save 3600 1 300 100 60 10000 maxmemory $Memory OK kept"
                 Assert-Access $access
             }
+
+            # A cron job of the server's account finds the last write, at the reported path and at the imported one.
+            function Assert-Backup([string] $Reported) {
+                $mark = "$(New-Guid)".Substring(0, 13)
+                Send-Local $server "SET mark $mark", 'SAVE', 'CONFIG GET dir' | Should -Be OK, OK, dir, $Reported
+                $files = "$Reported/dump.rdb $($server.Data)/dump.rdb"
+                Invoke-Host $Machine "runuser -u redis -- grep -l $mark $files" | Should -HaveCount 2
+                Invoke-Host $Machine "runuser -u www-data -- cat $files 2>&1 || :" | Should -BeLike '*Permission denied'
+            }
         }
 
         It 'is imported in place' {
@@ -44,10 +53,13 @@ Describe 'Redis on a host' -Tag DataSafety {
                 Restart-AppVersion cache -ObserveSec 0 @On 6>$null
                 Switch-Server cache 2.0
                 Assert-Same
+                Assert-Backup '/var/lib/redis-data'
                 Undo-AppUpgrade cache 2.0 @On 6>$null
             }
 
             Assert-Same
+            Assert-Backup $server.Data
+            Invoke-Host $Machine 'ls -d /var/lib/redis-data /run/vmproxy-data 2>/dev/null || :' | Should -BeNullOrEmpty
         }
 
         It 'returns to its unit and folder, with the changes made since' {
@@ -106,6 +118,25 @@ Describe 'Redis on a host' -Tag DataSafety {
             Assert-Same /var/lib/disk-secure
         }
 
+        It 'loses nothing when a purge deletes the imported path, and restarts both versions on their own data' {
+            $null = Send-Local $server 'SET later 1'
+            $null = Invoke-Host $Machine "touch $($server.Data)/marker; rm -rf $($server.Data)"
+
+            foreach ($version in '1.0', '2.0') { $null = Restart-AppVersion secure $version -ObserveSec 0 @On 6>$null }
+
+            Send-Local $server 'GET later', 'CONFIG GET dir' | Should -Be 1, dir, /var/lib/redis-data
+            Invoke-VmGuest secure 1.0 -Node $Node -Command ls, $server.Data 3>$null | Should -Not -Contain marker
+            Invoke-VmGuest secure 2.0 -Node $Node -Command ls, '-A', "$($server.Data).1.0" | Should -BeNullOrEmpty
+            Invoke-Host $Machine "rm -v $($server.Data)/marker" | Should -HaveCount 1
+        }
+
+        It 'is not restarted while a program of the host writes through the link' {
+            $writer = Invoke-Host $Machine "exec 3>$($server.Data)/marker; sleep 60 >/dev/null 2>&1 </dev/null & echo `$!"
+
+            try { { Restart-AppVersion secure @On 6>$null } | Should -Throw '*in use on the host*sleep*' }
+            finally { $null = Invoke-Host $Machine "kill $writer; rm $($server.Data)/marker" }
+        }
+
         It 'is exported in the later version, and the earlier one stays down' {
             Invoke-UnderLocalWriter $server { Export-AppVersion secure @On 6>$null }
 
@@ -115,6 +146,7 @@ Describe 'Redis on a host' -Tag DataSafety {
                 Should -Be dir, $data, tls-replication, yes, OK, OK
             Get-HostListener $server | Should -Not -BeNullOrEmpty
             Invoke-Host $Machine 'find /etc/systemd/system -name "secure*"' | Should -BeNullOrEmpty
+            $null = Invoke-Host $Machine "mv -T $($server.Data).1.0 $($server.Data)"
             { Invoke-Host $Machine $server.Start } | Should -Throw '*taken-over-by-versionmanager*'
         }
     }

@@ -93,7 +93,8 @@ function Invoke-UnderLocalWriter([hashtable] $Server, [scriptblock] $Action) {
     finally { $null = New-Item "$log.stop" }
     Wait-Until { (Get-Content $log) -eq 'end' } -TimeoutSeconds 120 -Because 'the client stops'
     $lines = @(Get-Content $log)
-    $lines -match 'Could not connect' | Should -BeNullOrEmpty
+    # A reset follows an accepted connection that the pause has closed. A slow client gets it before its connect returns.
+    $lines -match 'Could not connect' -notmatch 'reset by peer' | Should -BeNullOrEmpty
     $stored = Send-Local $Server "LRANGE $key 0 -1"
     $acknowledged = $lines -match '^\d+ \d+$' -replace ' .*'
     $acknowledged | Should -Not -BeNullOrEmpty

@@ -18,7 +18,7 @@ public sealed class ExportedStateTests : IAsyncLifetime
 
     private FolderGrants Grants => _node.Get<FolderGrants>();
 
-    private ExportedState State => new(Grants, _node.Get<HandoverTable>());
+    private ExportedState State => _node.Get<ExportedState>();
 
     private string Data => Path.Combine(_host.FullName, "db");
 

@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.ProxyService.Cutovers.Following;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Releases;
@@ -25,6 +26,7 @@ internal sealed class CutoverChecks(
     IRoutePublisher routes,
     SettingStore settings,
     ClientSurvey clients,
+    DataLinks links,
     PassedPlans plans
 )
 {
@@ -86,6 +88,8 @@ internal sealed class CutoverChecks(
             );
         var newer = new ReleaseKey(application, cutover.Newer);
         CheckReport report = await follow.LendAddressAsync(newer, cutover.Older!, RunHookAsync, cancellation);
+        if (cutover.MovesClients)
+            report = links.AddTo(report, new(application, cutover.To));
         if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)
             return report;
         string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerName.PortVariable}" : "";

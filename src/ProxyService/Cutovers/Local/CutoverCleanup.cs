@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.ProxyService.Cutovers.Following;
+using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Verifications;
@@ -16,6 +17,7 @@ internal sealed class CutoverCleanup(
     HookServers servers,
     FollowHook follow,
     CutoverEvidence evidence,
+    DataLinks links,
     StatusBoard board,
     TimeProvider clock,
     ILogger<CutoverCleanup> log
@@ -94,6 +96,7 @@ internal sealed class CutoverCleanup(
                             }
                             : progress
                 );
+            links.Apply(application);
             await servers.StopAsync(application, cutover, cancellation);
             if (runsHooks)
                 await hooks.RunAfterAsync(guest, result, "cleanup", cancellation);

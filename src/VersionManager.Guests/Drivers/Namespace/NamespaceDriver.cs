@@ -45,6 +45,8 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             Root = ReleaseRoot.FolderOf(guest.Spec),
             Usr = ReleaseRoot.UsrOf(guest.Spec),
             Hidden = guest.Spec.Manifest.Root is null ? GuestLayout.Hidden(guest) : [],
+            Reserved = guest.Spec.Manifest.Root is null ? GuestLayout.Reserved(guest) : null,
+            Views = GuestFolders.ViewsIn(guest.Folders.Options.RunFolder),
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,

@@ -49,6 +49,8 @@ internal sealed class UmlDriver(GuestOptions options, ToolRunner tools) : IGuest
             Scratch = options.Scratch,
             ReadOnlyRoot = guest.Spec.Manifest.ReadOnlyRoot,
             Hidden = GuestLayout.Hidden(guest),
+            Reserved = GuestLayout.Reserved(guest),
+            Views = GuestFolders.ViewsIn(guest.Folders.Options.RunFolder),
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,

@@ -47,9 +47,8 @@ internal sealed record ExportFacts(
         ];
         if (Service.Unit is null)
             findings.Add(ExportWithoutSystemd.Of());
-        string blocked = OriginUnit is null ? "" : $", and {OriginUnit} stays blocked";
-        if (Origin is not null)
-            findings.Add(Finding.Note($"Stale data stays in {Origin.Data}{blocked}."));
+        if (OriginUnit is not null)
+            findings.Add(Finding.Note($"{OriginUnit} stays blocked."));
         string[] start = HostService.StartCommand(account, "/", $"{folder.Target}/etcd.log", [.. options.Lines, program]);
         return (Service.Plan(Member.Client.Port, start) with { State = [folder.Target] }, findings);
     }

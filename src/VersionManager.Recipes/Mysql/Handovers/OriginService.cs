@@ -33,7 +33,7 @@ internal sealed class OriginService(Hook hook, HostServer server)
             unit,
             OptionFile,
             hook.Require("ORIGIN_DATA"),
-            HostFiles.IsFolder(hostData) ? HostFiles.RealPath(hostData) : hostData,
+            HostFiles.IsSame(hostData, hook.Require("ORIGIN_DATA")) ? hook.Require("ORIGIN_DATA") : hostData,
             StartRules.ParseVersion(globals["version"]) ?? throw new HookException("The server has given no version."),
             installed,
             hook.Require("VM_VERSION") == hook["VM_ORIGIN_VERSION"],

@@ -169,9 +169,7 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         if (Service.Unit is null)
             yield return NoStartAtBoot.Of();
         if (Origin is not null && Origin.Data != data)
-            yield return Finding.Note(
-                $"{Origin.Unit ?? $"The server of {Origin.Config}"} can no longer start. Stale data stays in {Origin.Data}."
-            );
+            yield return Finding.Note($"{Origin.Unit ?? $"The server of {Origin.Config}"} can no longer start.");
     }
 
     /// <summary>The raw text of a new service's configuration.</summary>
