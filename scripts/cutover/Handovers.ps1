@@ -20,7 +20,7 @@ function Import-HostService {
 
 # Makes release 2.0 from a copy of the imported one, which has the service's configuration.
 function New-ReleaseAfterImport {
-    param([pscustomobject] $Demo)
+    param([pscustomobject] $Demo, [hashtable] $With = @{})
     # With several nodes, each one's release is a subfolder, unless they are a cluster.
     $imported = Join-Path $Demo.Folder '1.0' ($Demo.Nodes -gt 1 -and -not $Demo.Driver['Topology'] ? $Demo.VmNodes[0].Name : '')
     Copy-Item -Path $imported -Destination (Join-Path $Demo.Folder '2.0') -Recurse
@@ -29,7 +29,7 @@ function New-ReleaseAfterImport {
     $null = Set-AppFolder $Demo.Application Disk /var/lib/disk -Node $Demo.VmNodes
     $parameters = Initialize-CutoverRelease -Demo $Demo -Version '2.0'
     # On a busy machine, the recipe's limit would abort a switch.
-    New-AppRelease @parameters -MaxPause 0:00:30 -Force
+    New-AppRelease @parameters @With -MaxPause 0:00:30 -Force
 }
 
 # Reboots, exports release 2.0, uninstalls the daemon and reboots again. Returns the export's pause.

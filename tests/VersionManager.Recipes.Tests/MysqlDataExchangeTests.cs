@@ -29,4 +29,20 @@ public sealed class MysqlDataExchangeTests : IDisposable
             Directory.GetFiles(_state.Data).Select(Path.GetFileName).Order()
         );
     }
+
+    [Fact]
+    public void Recover_WithLogsInAnotherFolder_MovesOnlyThoseAway()
+    {
+        string folder = Directory.CreateDirectory(_state["log"]).FullName;
+        string[] logs = ["bin-vmproxy.000001", "bin.000001", "bin.000001.idx", "bin.index", "bin.state"],
+            others = ["bin.log", "error.log", "slow.000001"];
+        Array.ForEach([.. logs, .. others], file => File.WriteAllText(Path.Join(folder, file), ""));
+        StateFolder.Save(_state.Logs, new Dictionary<string, string> { ["log_bin"] = $"{folder}/bin" });
+        Directory.CreateDirectory(_state["complete"]);
+
+        new DataExchange(_state).Recover();
+
+        Assert.Equivalent(others, Directory.GetFiles(folder).Select(Path.GetFileName), strict: true);
+        Assert.Equivalent(logs, Directory.GetFiles($"{folder}/.vmproxy-replaced").Select(Path.GetFileName), strict: true);
+    }
 }

@@ -6,7 +6,8 @@ function Start-MariadbReplicasHost {
     $Demo.Driver.Primary = $Demo.Hosts[0]
     $all = "rpl-semi-sync-master-timeout = 3600000`nrpl-semi-sync-master-wait-point = AFTER_SYNC`nslave-net-timeout = 10`n"
     $own = "log-bin`nsync-binlog = 1", "read-only`nrpl-semi-sync-slave-enabled", 'read-only'
-    Start-MariadbHost -Demo $Demo -Config ($own | ForEach-Object { $all + $_ })
+    $further = $Demo.Driver['HostOptions'] ?? @('') * $own.Count
+    Start-MariadbHost -Demo $Demo -Config (0..($Demo.Nodes - 1) | ForEach-Object { "$all$($own[$_])`n$($further[$_])" })
     Invoke-MysqlQuery -Demo $Demo -Query "CREATE USER replicator IDENTIFIED BY $($Demo.Driver.Literal);
         GRANT REPLICATION SLAVE ON *.* TO replicator"
     Connect-MariadbReplica -Demo $Demo -Node ($Demo.Hosts | Select-Object -Skip 1) -Primary $Demo.Hosts[0]

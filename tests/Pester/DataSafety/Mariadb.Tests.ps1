@@ -158,13 +158,28 @@ systemctl daemon-reload; systemctl restart mariadb
 
     It "switches to Debian 13's server with a physical copy" {
         Skip-Offline
-        $messages = Invoke-Stage switch { Switch-AppVersion db 2.0 -MaxPause 0:03:00 @on -WarningVariable said 6>&1; $said }
+        $script:messages = Invoke-Stage switch { Switch-AppVersion db 2.0 -MaxPause 0:03:00 @on -WarningVariable all 6>&1; $all }
 
         # Only the plan of a physical copy says so.
         "$messages" | Should -BeLike '*At the end, commits wait briefly*'
         "$messages" | Should -Not -BeLike '*CopyIsLogical*'
         Get-Server | Should -Be (@('11.8') + ($before | Select-Object -Skip 1))
         Assert-Access $access -Except $forwarded
+    }
+
+    It "is backed up by the plan's command" {
+        Skip-Offline
+        $command = "$messages" -replace '(?s).*run: (Invoke-VmGuest .*?) \[BackupNeedsNewProgram\].*', '$1'
+        $command | Should -BeLike 'Invoke-VmGuest db 2.0 *'
+        $null = Invoke-Sql $root 'CREATE TABLE app.after_switch (n int KEY)'
+
+        $command = $command.Replace('NODE', $node.Name).Replace('backup.xb', "$TestDrive/backup.xb")
+        & ([scriptblock]::Create($command)) 2>$null
+
+        bash -c "cd '$TestDrive' && mkdir backup && mbstream -x -C backup <backup.xb"
+        "$TestDrive/backup/app/after_switch.frm" | Should -Exist
+        Get-Content "$TestDrive/backup/*backup_info" | Select-String '^tool_version = 11\.8\.' | Should -HaveCount 1
+        $null = Invoke-Sql $root 'DROP TABLE app.after_switch'
     }
 
     It 'is not exported while the host has the older package' {
@@ -212,14 +227,25 @@ systemctl daemon-reload; systemctl restart mariadb
         $plan | Should -Match 'will be closed:[\s\S]*\b\d from 10\.77\.\d+\.254 \((\w+, )?user shop\)'
     }
 
-    It 'gets a later version back, with its data and settings, and keeps the old data aside' {
+    It "shows a later version's files to the host's backup, and keeps serving through the package's jobs" {
         $null = Invoke-Stage 'third switch' { Switch-AppVersion db 3.0 -MaxPause 0:03:00 @on 6>$null }
         Wait-Cleanup
+        $null = Invoke-Sql $root 'CREATE TABLE app.latest (n int KEY)'
+        $servers = Invoke-Host $machine 'pgrep -x mariadbd'
+
+        Invoke-Host $machine 'runuser -u mysql -- mariadb-backup --backup --user=mysql --target-dir=/tmp/backup 2>/tmp/log &&
+            mariadb-backup --prepare --target-dir=/tmp/backup 2>/tmp/log &&
+            ls /tmp/backup/app/latest.ibd || tail /tmp/log' | Should -Be /tmp/backup/app/latest.ibd
+        Invoke-PackageUpgrade
+
+        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
+        Invoke-Sql $web 'DROP TABLE app.latest; SELECT * FROM app.t' | Should -Be 1, 2
+    }
+
+    It 'gets a later version back, with its data and settings, and keeps the old data aside' {
         # As Debian 13's file does.
         $null = Invoke-Host $machine "sed -i '/^character-set-server\|^collation-server/d' /etc/mysql/*.conf.d/50-server.cnf"
         $null = Invoke-Sql $root 'INSERT app.t VALUES (3)'
-        # As in the imported version's folder, where the package has made it.
-        $null = Invoke-Host $machine 'install -m 644 /dev/null "$(echo /var/lib/disk/vmproxy-state/db/3.0/*/)debian-10.11.flag"'
 
         $warnings = Invoke-Stage export { $null = Export-AppVersion db @on -WarningVariable said 6>$null; $said }
 

@@ -1,5 +1,5 @@
 # A primary and a semi-synchronous replica, from their import to their export, under clients: briefly Debian's MariaDB, and then
-# MySQL. The demo's steps check the data, settings and roles of both servers.
+# MySQL. The demo's steps check the data, settings and roles of both servers. The logs are where Debian's example has them.
 
 BeforeDiscovery { $noMysql = -not (Get-Command micromamba -ErrorAction Ignore) }
 
@@ -19,6 +19,17 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         Start-CutoverFleet -Demo $mariadb -With @{ Systemd = $true }
         $n1, $n2 = $mariadb.Hosts
         $limit = @{ MaxPause = '0:01:00' }
+        $binaryLog, $relayLog = 'log_bin = /var/log/mysql/mysql-bin.log', 'relay_log = /var/log/mysql/relay-bin'
+        $newLogFolder = 'rm -rf /var/log/mysql; install -d -o mysql -g adm -m 2750 /var/log/mysql'
+
+        # The host has the primary's current binary log at the path that the server reports. Returns that path's folder.
+        function Assert-BinaryLog {
+            $base, $logs = Invoke-MysqlQuery -Demo $demo -Query 'FLUSH LOCAL BINARY LOGS; SELECT @@log_bin_basename;
+                SHOW BINARY LOGS'
+            $current = Join-Path (Split-Path $base) (-split $logs[-1])[0]
+            Invoke-Host $demo.Driver.Primary "find $current -mmin -2 -user mysql" | Should -Be $current
+            Split-Path $base
+        }
 
         # The clients take the first server that accepts writes. With n1 first, none waits for n2 while that has no power.
         function Start-Client {
@@ -48,27 +59,33 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         BeforeAll {
             $demo = $mariadb
             $on = @{ Application = 'mariadb'; Node = $demo.VmNodes; ErrorAction = 'Stop'; WarningAction = 'Ignore' }
+            $null = Invoke-Host $demo.Hosts $newLogFolder
+            $demo.Driver.HostOptions = $binaryLog, $relayLog
             $unit = Start-HostService -Demo $demo -Megabytes 1
             Start-Client
         }
 
         AfterAll {
             $null = Uninstall-VmNode -Node $demo.VmNodes -Force -WarningAction Ignore 6>$null
-            $null = Invoke-Host $demo.Hosts 'systemctl disable --quiet --now mariadb; rm -rf /var/lib/disk'
+            $null = Invoke-Host $demo.Hosts 'systemctl disable --quiet --now mariadb; rm -rf /var/lib/disk /var/*/mysql.1.0'
         }
 
         It 'is imported without a copy of its data' {
             (Import-HostService -Demo $demo -Unit $unit).Handover | Should -Be import
         }
 
-        It 'is switched' {
-            Publish-StandbyRelease -Demo $demo -Release (New-ReleaseAfterImport -Demo $demo)
+        It 'is switched to a release that keeps the folder of the logs' {
+            $state = @{ State = '/var/lib/mysql', '/var/log/mysql' }
+            Publish-StandbyRelease -Demo $demo -Release (New-ReleaseAfterImport -Demo $demo -With $state)
             Invoke-Switch forward 2.0 { Switch-AppVersion @on @limit -Version 2.0 }
+
+            Assert-BinaryLog | Should -Be /var/log/mysql
         }
 
         It 'is exported with every acknowledged write' {
             $null = Invoke-DemoHandover -Demo $demo -Stage export -Version 2.0 -Command { Export-AppVersion @on -Force }
             Assert-History -Report (Complete-Workload -Demo $demo)
+            Assert-BinaryLog | Should -Be /var/log/mysql
         }
     }
 
@@ -79,7 +96,9 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             $demo.SigningKey = "$($demo.Folder)/publisher"
             # These shrink a server's memory, which it clears at each start, and keep an idle one from spinning.
             $demo.Driver.Options = 'innodb-buffer-pool-size = 32M', 'innodb-log-writer-threads = OFF',
-                'performance-schema-error-size = 0', 'performance-schema-events-statements-history-long-size = 0'
+                'performance-schema-error-size = 0', 'performance-schema-events-statements-history-long-size = 0',
+                $binaryLog, $relayLog
+            $null = Invoke-Host $demo.Hosts $newLogFolder
             Install-DemoDaemon -Demo $demo
             Initialize-CutoverFleet -Demo $demo
             $unit = Start-HostService -Demo $demo -Megabytes 1
@@ -161,6 +180,7 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
         It 'switches with the new roles, and says what it has compared' {
             Invoke-Switch forward 2.0 { $script:results = Switch-AppVersion @on @limit -Version 2.0 }
 
+            Assert-BinaryLog | Should -Be /var/lib/mysql
             $results.Verification.Phase | Select-Object -Unique | Should -Be precopy, verify
             $results.Verification.Differences + $results.Verification.Repaired | Should -BeNullOrEmpty
         }
@@ -208,7 +228,9 @@ Describe 'The mysql recipe with a replica' -Tag DataSafety {
             Invoke-Switch 'full copy' 1.0 { Switch-AppVersion @on @limit -Version 1.0 }
             $null = Remove-AppSetting @on -Name MYSQL_FULL_COPY -Force
 
-            Invoke-Host $demo.Hosts 'ls /var/lib/mysql/.vmproxy/replaced/mysql.ibd' | Should -HaveCount 2
+            Invoke-Host $demo.Hosts 'ls /var/lib/mysql/.vmproxy/replaced/mysql.ibd /var/log/mysql/.*replaced/mysql-bin.index' |
+                Should -HaveCount 4
+            Assert-BinaryLog | Should -Be /var/log/mysql
             Invoke-Switch 'last switch' 2.0 { Switch-AppVersion @on @limit -Version 2.0 }
         }
 

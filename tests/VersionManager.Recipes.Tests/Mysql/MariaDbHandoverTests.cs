@@ -113,6 +113,8 @@ public sealed class MariaDbHandoverTests
     [InlineData("ORIGIN_FLAVOR=mariadb VM_VERSION=2.0 ORIGIN_DATA=", false)]
     [InlineData("ORIGIN_FLAVOR=mariadb VM_VERSION=2.0 ORIGIN_DATA=/mount", false)]
     [InlineData("ORIGIN_FLAVOR=mariadb VM_VERSION=1.0 ORIGIN_DATA=/mount", true)]
+    [InlineData("ORIGIN_FLAVOR=mariadb VM_VERSION=2.0 ORIGIN_LOGS=/l VM_STATE=/d:/l", true)]
+    [InlineData("ORIGIN_FLAVOR=mariadb VM_VERSION=2.0 ORIGIN_LOGS=/l VM_STATE=/d", false)]
     [InlineData("VM_VERSION=1.0", true)]
     [InlineData("VM_VERSION=2.0 VM_ROOT=1", false)]
     public void Export_ChoosesTheUnit(string variables, bool isOrigin)

@@ -68,6 +68,27 @@ public sealed class MysqlImportTests
     }
 
     [Theory]
+    [InlineData("/var/log/mysql/bin", "")]
+    [InlineData("/var/lib/mysql/logs/bin", "ExternalLog")]
+    [InlineData("/var/lib/bin", "ExternalLog")]
+    [InlineData("/var/log/my:sql/bin", "SpecialPath")]
+    public void Logs_NeedASeparateFolder(string path, string ids) =>
+        Assert.Equal(ids, Ids(Facts with { Logs = [new("log_bin_basename", path, false, HasOwnFolder: true)] }));
+
+    [Fact]
+    public void Plan_MakesTheLogsFolderStateInsteadOfSharingIt()
+    {
+        LogFile log = new("log_bin_basename", "/var/log/mysql/bin", false, HasOwnFolder: true);
+
+        HostPlan plan = Plan(Facts with { Logs = [log], Folders = ["/var/log/mysql"] });
+
+        Assert.Equal(["/var/lib/mysql", "/var/log/mysql"], plan.State!);
+        Assert.Equal(FolderKind.State, Assert.Single(plan.Folders!, grant => grant.HostPath == "/var/log/mysql").Kind);
+        Assert.Contains("log_bin = /var/log/mysql/bin", plan.Settings!["MYSQL_NODE_CONFIG"].Split('\n'));
+        Assert.Contains(plan.Changes!, change => change.EndsWith("-State /var/lib/mysql,/var/log/mysql."));
+    }
+
+    [Theory]
     [InlineData("--skip-name-resolve", "skip_name_resolve", "")]
     [InlineData("--init-connect=a=\"b-\\\"", "init_connect = \"a=\\\"b-\\\\\\\"\"", "")]
     [InlineData("--ssl-ca=/var/lib/mysql/ca.pem", "ssl_ca = \"ca.pem\"", "")]

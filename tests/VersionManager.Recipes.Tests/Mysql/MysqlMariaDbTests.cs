@@ -18,6 +18,13 @@ public sealed class MysqlMariaDbTests
         Assert.Equal(ids, Configuration.Check(Configuration.Parse([option])).Ids());
 
     [Theory]
+    [InlineData("10.11", "11.8", "BackupNeedsNewProgram")]
+    [InlineData("11.8", "11.8", "")]
+    [InlineData("11.8", "10.11", "")]
+    public void Check_NamesABackupCommandForANewSeries(string from, string to, string ids) =>
+        Assert.Equal(ids, new BackupFacts(new(from), new(to), "db 2.0", "backup", "/s", "mysql").Check().Ids());
+
+    [Theory]
     [InlineData("10.11", "11.8", "NewerData")]
     [InlineData("11.8", "10.11", "")]
     [InlineData("11.8", "11.8", "")]

@@ -73,6 +73,22 @@ public sealed class MysqlSettingTests
         Assert.Equal(ids, Configuration.Check(Configuration.Parse([option])).Ids());
 
     [Theory]
+    [InlineData("--log-bin=/logs/bin.log", "/data:/logs", "bin.log", "/logs/bin.log", "")]
+    [InlineData("--log-bin=/logs/bin.log", "/data", "bin.log", "", "LogsMoveToData")]
+    [InlineData("--log-bin=/logs/bin --general-log-file=/logs/all", "/data", "bin all", "", "LogsMoveToData")]
+    [InlineData("--log-bin=/logs/bin --general-log-file=/logs/all", "/data:/logs", "bin", "/logs/bin", "")]
+    [InlineData("--relay-log=/data/relay", "/data:/logs", "relay", "", "")]
+    [InlineData("--log-bin=bin", "/data:/logs", "", "", "")]
+    public void Start_KeepsLogsOnlyInStateFolders(string option, string state, string plain, string kept, string ids)
+    {
+        var logs = new LogFiles(Configuration.Parse(option.Split(' ')), state.Split(':'));
+
+        Assert.Equal(plain, string.Join(' ', logs.Plain.Select(log => log.Value)));
+        Assert.Equal(kept, string.Concat(logs.Kept.Select(log => log.Path)));
+        Assert.Equal(ids, logs.Check().Ids());
+    }
+
+    [Theory]
     [InlineData("8.0.30-0ubuntu0.22.04.1", "")]
     [InlineData("8.4.2", "")]
     [InlineData("8.0.29", "UnsupportedVersion")]

@@ -46,6 +46,7 @@ internal sealed record Variables(
         "slave_load_tmpdir",
         "log_bin_basename",
         "log_bin_index",
+        "relay_log",
         "relay_log_basename",
         "relay_log_index",
     ];

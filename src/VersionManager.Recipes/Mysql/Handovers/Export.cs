@@ -43,6 +43,7 @@ internal sealed class Export : IExport
             || (
                 hook["ORIGIN_FLAVOR"] == "mariadb"
                 && (hook["VM_ROOT"] is not null || (Options.Bin.Text(hook) ?? "/usr/bin") == hook["ORIGIN_PROGRAMS"])
+                && LogsOf(hook).SequenceEqual(OriginLogs(hook))
                 && canReplace(data)
             )
         );
@@ -55,12 +56,13 @@ internal sealed class Export : IExport
         RestartFacts restart = ObserveRestart(client);
         ExportFacts? facts = _new is null ? null : Observe(_new, client);
         string unit = _new?.Unit ?? _hook.Require("VM_ORIGIN_UNIT");
+        CreateLink[] logs = PlaceLogs();
         var plan = new HostPlan(
             Unit: unit,
             Ready: _server.Ping(),
-            State: ReplacesOrigin ? [_hook.Require("ORIGIN_DATA")]
+            State: ReplacesOrigin ? [_hook.Require("ORIGIN_DATA"), .. logs.Select(log => log.Target)]
                 : facts is null ? null
-                : [facts.Folder.Target],
+                : [facts.Folder.Target, .. logs.Select(log => log.Target)],
             SetAside: ReplacesOrigin ? true : null,
             Variables: new Dictionary<string, string> { ["EXPORT_ROLE"] = restart.Role }
         );
@@ -78,6 +80,8 @@ internal sealed class Export : IExport
             null,
             () => ObserveRestart(HostClient.OfRecipe(_server)).Persist(HostClient.OfRecipe(_server))
         );
+        foreach (CreateLink log in PlaceLogs().Where(log => log.Link != log.Target))
+            yield return log;
         if (_origin is not null)
             yield return _origin.KeepSettings();
         if (_new is null)
@@ -102,6 +106,11 @@ internal sealed class Export : IExport
     // After the plan, VM_HOST_STATE is where the daemon has moved the folder.
     private static string DataOf(Hook hook) => hook.Require("VM_HOST_STATE").Split(':')[0];
 
+    private static string[] OriginLogs(Hook hook) => hook["ORIGIN_LOGS"]?.Split(':') ?? [];
+
+    // A publisher must not choose where root moves a folder, so only the imported server's count.
+    private static string[] LogsOf(Hook hook) => [.. (hook["VM_STATE"] ?? "").Split(':').Skip(1).Intersect(OriginLogs(hook))];
+
     private static NewService Describe(Hook hook)
     {
         string name = $"{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}";
@@ -119,19 +128,36 @@ internal sealed class Export : IExport
         return new(name, program!, new(Account.Current, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, isMariaDb));
     }
 
+    // The logs' index names their folder. A later version's own folder stays on its disk, so that path may become a link.
+    private CreateLink[] PlaceLogs() =>
+        [
+            .. from log in LogsOf(_hook)
+            where _new is not null || ReplacesOrigin
+            let index = _hook.Require("VM_STATE").Split(':').IndexOf(log)
+            let state = _hook.Require("VM_HOST_STATE").Split(':')[index]
+            let isFree = !HostFiles.Exists(log) || HostFiles.LinkTarget(log) is not null
+            let name = $"{_hook["VM_APPLICATION"]}-{_hook["VM_VERSION"]}-logs{index}"
+            select new CreateLink(log, isFree && !Host.CanReplace(log, state) ? ExportFolder.Observe(state, name).Target : log),
+        ];
+
     private string DescribeOptions(NewService service)
     {
+        Dictionary<string, string> stated = Configuration.Parse(HostOptions.ReadRelease(_server, _hook));
+        var logs = new LogFiles(stated, _hook.Require("VM_STATE").Split(':'));
+        IEnumerable<string> moved = logs
+            .Plain.ExceptBy(logs.Kept.Select(log => log.Name), log => log.Name)
+            .Select(log => Configuration.ToLine(log.Name, log.Value));
         IEnumerable<string> kept = _server.IsMariaDb
             ?
             [
                 "ignore_db_dirs = .vmproxy",
                 .. ObserveRuntime(HostClient.OfRecipe(_server)).Lines(),
-                .. MariaDbStart.Forced(Configuration.Parse(HostOptions.ReadRelease(_server, _hook))),
+                .. MariaDbStart.Forced(stated),
             ]
             : [];
         return service.DescribeOptions(
             NewService.ReadRelease(_hook),
-            string.Join('\n', [Options.NodeConfig.Text(_hook), .. kept])
+            string.Join('\n', [Options.NodeConfig.Text(_hook), .. kept, .. moved])
         );
     }
 

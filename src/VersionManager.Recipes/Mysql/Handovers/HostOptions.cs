@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
@@ -32,12 +33,13 @@ internal static partial class HostOptions
         return [.. arguments.Prepend(printed).SelectMany(text => text.Split('\n')).Where(line => line != "")];
     }
 
-    /// <summary>The options that MariaDB finds in the release and the node's lines.</summary>
+    /// <summary>The options that the server finds in the release and the node's lines.</summary>
     public static string[] ReadRelease(HostServer server, Hook hook) =>
         [
             .. WithFile(
                 NewService.JoinOptions(NewService.ReadRelease(hook), Options.NodeConfig.Text(hook)),
-                folder => Read(server, [$"--defaults-file={folder}/my.cnf"], "--mysqld")
+                folder =>
+                    Read(server, [$"--defaults-file={folder}/my.cnf"], server.IsMariaDb ? ["--mysqld"] : ["mysqld", "server"])
             ),
             // Data that a rollback has replaced stays, and would look like a database.
             .. HostFiles.IsFolder(new StateFolder(server.Data)["replaced"]) ? [HideState] : Array.Empty<string>(),
@@ -65,14 +67,11 @@ internal static partial class HostOptions
         where !OfRecipe().IsMatch(NameOf(option)) && !WithoutGtids().IsMatch(option)
         // A later version starts without installed plugins and components, until it has the copy.
         let name = (OfPlugin().IsMatch(NameOf(option)) || Removed().IsMatch(NameOf(option)) ? "loose_" : "") + NameOf(option)
-        select option.Split('=', 2) is [_, var value] ? ToLine(name, value) : name;
+        select option.Split('=', 2) is [_, var value] ? Configuration.ToLine(name, value) : name;
 
     /// <summary>Each version has its own data directory, so paths in it become relative.</summary>
     public static string[] ToLines(string[] options, string data) =>
         [.. ToLines(options).Select(line => line.Replace($"\"{data}/", "\""))];
-
-    public static string ToLine(string name, string value) =>
-        $"{name} = \"{value.Replace(@"\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n")}\"";
 
     /// <summary>The option that one of these lines sets.</summary>
     public static string NameIn(string line) => line.Split(' ')[0].Replace("loose_", "");

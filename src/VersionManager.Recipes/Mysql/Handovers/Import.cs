@@ -106,10 +106,7 @@ internal sealed class Import(Hook hook) : IImport
             listeners.Where(listener => listener.Port > 0).DistinctBy(listener => listener.Port).Count(),
             isMariaDb ? MariaDbServer.OwnThreads : client.Column(OwnThreads).Count,
             isMariaDb ? MariaDbServer.FindPrimary(client) : client.Column(Primary).Find(uuid => uuid != ""),
-            [
-                .. from log in logs
-                select new LogFile(log.Key, log.Value, HostFiles.IsSame(Path.GetDirectoryName(log.Value) ?? "", server.Data)),
-            ],
+            [.. logs.Select(log => ObserveLog(server, new(log.Key, log.Value, IsInData: false)))],
             [
                 .. from folder in client.Rows(WrittenFiles)[0].Select(Path.GetDirectoryName)
                 where Path.IsPathRooted(folder) && HostFiles.IsFolder(folder)
@@ -122,6 +119,18 @@ internal sealed class Import(Hook hook) : IImport
             client.CountReplicas()
         );
     }
+
+    private static LogFile ObserveLog(HostServer server, LogFile log) =>
+        HostFiles.IsSame(log.Folder, server.Data)
+            ? log with
+            {
+                IsInData = true,
+            }
+            : log with
+            {
+                HasOwnFolder =
+                    HostFiles.Status(log.Folder)?.Owner == Identity.User && HostFiles.RealPath(log.Folder) == log.Folder,
+            };
 
     private HostClient ClientOf(HostServer server) =>
         HostClient.Administrator(hook, HostServer.ClientIn(server.Programs, server.IsMariaDb), server.Socket);

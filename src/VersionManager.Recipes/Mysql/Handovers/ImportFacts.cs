@@ -2,8 +2,19 @@ using VersionManager.Recipes.Hosts;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
-/// <summary>The variable that names a binary or relay log, its value, and whether that is in the data directory.</summary>
-internal sealed record LogFile(string Variable, string Path, bool IsInData);
+/// <summary>A binary or relay log, or its index.</summary>
+/// <param name="Variable">The variable that names it.</param>
+/// <param name="Path">That variable's value.</param>
+/// <param name="IsInData">Whether it is in the data directory.</param>
+/// <param name="HasOwnFolder">Whether the server's user owns its folder, and that path has no links.</param>
+internal sealed record LogFile(string Variable, string Path, bool IsInData, bool HasOwnFolder = false)
+{
+    public string Folder => System.IO.Path.GetDirectoryName(Path) ?? "";
+
+    /// <summary>The line for my.cnf. A default name depends on the host's name.</summary>
+    public string Line =>
+        $"{Variable.Replace("_basename", "")} = {(IsInData || !HasOwnFolder ? System.IO.Path.GetFileName(Path) : Path)}";
+}
 
 /// <summary>A running server of the host.</summary>
 /// <param name="Server">Its user and paths, with links resolved.</param>
@@ -41,7 +52,12 @@ internal sealed record ImportFacts(
     DataDisk Disk,
     MariaDbFacts? MariaDb,
     int Readers = 0
-);
+)
+{
+    /// <summary>The folders of logs outside the data directory. They become state folders.</summary>
+    public string[] LogFolders =>
+        [.. Logs.Where(log => !log.IsInData).Select(log => log.Folder).Distinct().Order(StringComparer.Ordinal)];
+}
 
 /// <summary>The command line of a MariaDB, and what has changed since its start.</summary>
 internal sealed record MariaDbFacts(string[] Arguments, RuntimeOptions Runtime);

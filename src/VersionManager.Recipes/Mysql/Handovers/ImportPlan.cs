@@ -26,13 +26,13 @@ internal static class ImportPlan
     {
         HostServer server = facts.Server;
         (string data, string user, bool isReplica) = (server.Data, server.Account.Name, restart.ConnectRetry is not null);
+        string[] state = [data, .. facts.LogFolders];
         string[] lines = HostOptions.ToLines(facts.Options, data);
         string[] config = [.. lines.Where(line => !HostOptions.IsOfNode(line))];
         string[] node =
         [
             .. lines.Where(HostOptions.IsOfNode),
-            // Their default names depend on the host's name.
-            .. facts.Logs.Select(log => $"{log.Variable.Replace("_basename", "")} = {Path.GetFileName(log.Path)}"),
+            .. facts.Logs.Select(log => log.Line),
             .. facts.MariaDb?.Runtime.Lines() ?? [],
         ];
         string[] shared =
@@ -40,6 +40,7 @@ internal static class ImportPlan
             $"version {facts.Version}",
             $"programs {server.Programs}",
             $"datadir {data}",
+            .. facts.LogFolders.Select(folder => $"log_folder {folder}"),
             $"user {user}",
             .. config,
         ];
@@ -49,9 +50,14 @@ internal static class ImportPlan
             Version: facts.Version,
             User: user,
             Ports: [$"tcp/{server.Port}"],
-            State: [data],
+            State: state,
             Files: new Dictionary<string, string> { ["my.cnf"] = $"[mysqld]\n{string.Join('\n', config)}\n" },
-            Folders: [new(FolderKind.State, data), new(FolderKind.Socket, server.Socket, GuestSocket), .. OtherFolders(facts)],
+            Folders:
+            [
+                .. state.Select(folder => new FolderGrant(FolderKind.State, folder)),
+                new(FolderKind.Socket, server.Socket, GuestSocket),
+                .. OtherFolders(facts, state),
+            ],
             Environment: new Dictionary<string, string> { [Options.Bin.Name] = server.Programs },
             Settings: new Dictionary<string, string>
             {
@@ -65,6 +71,7 @@ internal static class ImportPlan
                 ["IMPORT_SHARED"] = string.Join('\n', shared.Order(StringComparer.Ordinal)),
                 ["IMPORT_SERVER"] = facts.Program,
                 ["IMPORT_OPTIONS"] = string.Join('\n', lines),
+                ["ORIGIN_LOGS"] = string.Join(':', facts.LogFolders),
                 ["ORIGIN_SERVER"] = facts.Program,
                 ["ORIGIN_ARGUMENTS"] = string.Join('\n', facts.MariaDb?.Arguments ?? []),
                 ["ORIGIN_CLUSTERED"] = isClustered ? "yes" : "",
@@ -76,7 +83,8 @@ internal static class ImportPlan
             server.IsMariaDb
                 ? "An upgrade copies the data with mariadb-backup."
                 : "The server loads the clone plugin, with which an upgrade copies it.",
-            $"Later releases need -Recipe mysql -User {user} -Port tcp/{server.Port}{(isClustered ? " -Clustered" : "")}.",
+            $"Later releases need -Recipe mysql -User {user} -Port tcp/{server.Port}{(isClustered ? " -Clustered" : "")}"
+                + (state is ["/var/lib/mysql"] ? "." : $" -State {string.Join(',', state)}."),
         ];
         return plan.With([
             .. restart.Check(),
@@ -107,8 +115,8 @@ internal static class ImportPlan
             yield return ReplicaDiffers.Of(string.Join(' ', names.Distinct().Order(StringComparer.Ordinal)));
     }
 
-    private static IEnumerable<FolderGrant> OtherFolders(ImportFacts facts) =>
+    private static IEnumerable<FolderGrant> OtherFolders(ImportFacts facts, string[] state) =>
         from folder in facts.Folders.Distinct().Order(StringComparer.Ordinal)
-        where folder is not ("/" or "/tmp") && !$"{folder}/".StartsWith($"{facts.Server.Data}/", StringComparison.Ordinal)
+        where folder is not ("/" or "/tmp") && !state.Any(folder.IsAtOrBelow)
         select new FolderGrant(FolderKind.Shared, folder);
 }

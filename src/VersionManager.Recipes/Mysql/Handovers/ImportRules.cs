@@ -36,8 +36,8 @@ internal static class ImportRules
     );
     public static readonly Rule SocketInData = Rule.Refusal("The socket {path} must be outside the data directory.");
     public static readonly Rule ExternalLog = Rule.Refusal(
-        "{variable} is {path}, but each version keeps those files in its data directory.",
-        "Stop the server. Move the files there, and remove the folder from the option and from each line of the index file."
+        "{variable} is {path}, but each version needs those logs in its data directory or in a separate folder of their own.",
+        "Use a folder that the server's user owns, and name it without symbolic links in the option and in the index file."
     );
     public static readonly Rule ExternalPathOption = Rule.Refusal("These options are not supported: {options}.");
     public static readonly Rule MemoryTable = Rule.Refusal("A restart would empty these MEMORY tables: {tables}.");
@@ -97,6 +97,7 @@ internal static class ImportRules
     public static Finding[] Check(ImportFacts facts, string application) =>
         [
             .. HostRules.Plain(facts.Server.Data, facts.Server.Programs, facts.Server.Socket),
+            .. HostRules.Plain(facts.LogFolders),
             .. CheckServer(facts),
             .. Probes.Where(probe => probe.Rule != GtidsOff).SelectMany(probe => probe.Check(facts.Found)),
             .. facts.SocketFolder.Check("777"),
@@ -116,7 +117,7 @@ internal static class ImportRules
             yield return BindAddress.Of();
         if (server.Socket.StartsWith($"{server.Data}/", StringComparison.Ordinal))
             yield return SocketInData.Of(server.Socket);
-        foreach (LogFile log in facts.Logs.Where(log => hasLog && !log.IsInData))
+        foreach (LogFile log in facts.Logs.Where(log => hasLog && !log.IsInData && !CanKeep(log)))
             yield return ExternalLog.Of(log.Variable, log.Path);
         if (facts.Listeners != 1)
             yield return OtherPortsClose.Of(server.Port);
@@ -126,5 +127,7 @@ internal static class ImportRules
         int possible = GuestTasks - RecipeTasks - facts.OwnThreads;
         if (wanted > possible && globals["thread_handling"] == "one-thread-per-connection")
             yield return TaskLimit.Of(wanted, GuestTasks, possible);
+
+        bool CanKeep(LogFile log) => log.HasOwnFolder && !log.Folder.IsBelow(server.Data) && !server.Data.IsBelow(log.Folder);
     }
 }

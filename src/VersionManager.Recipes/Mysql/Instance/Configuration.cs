@@ -47,8 +47,8 @@ internal static class Configuration
 
     public static string Argument => $"--defaults-file={Options.Temporary("vmproxy.cnf")}";
 
-    /// <summary>Writes the file, and returns the options in it as MySQL reads them.</summary>
-    public static Dictionary<string, string> Write(Options options, string series, string defaults)
+    /// <summary>Writes the file, and returns the options in it as MySQL reads them. The file's logs name no folder.</summary>
+    public static (Dictionary<string, string> Stated, LogFiles Logs) Write(Options options, string series, string defaults)
     {
         string release = Path.Join(options.Hook.Require("VM_PATH"), "my.cnf");
         // MySQL ignores an included file that it cannot parse, and does not know byte order marks.
@@ -66,9 +66,18 @@ internal static class Configuration
         string[] groups = options.IsMariaDb ? ["--mariadbd"] : ["--show", "mysqld", "server", $"mysqld-{series}"];
         string printed = options.Program("my_print_defaults", [Argument, .. groups]).Run();
         Dictionary<string, string> stated = Parse(RawText.Decode(printed).Split('\n'));
-        Check(stated).Require();
-        return stated;
+        var logs = new LogFiles(new(stated), options.Hook.Require("VM_STATE").Split(':'));
+        foreach ((string name, string value) in logs.Plain)
+        {
+            File.AppendAllText(Options.Temporary("vmproxy.cnf"), $"{ToLine(name, value)}\n");
+            stated[name] = value;
+        }
+        options.Hook.Report([.. Check(stated), .. logs.Check()]);
+        return (stated, logs);
     }
+
+    public static string ToLine(string name, string value) =>
+        $"{name} = \"{value.Replace(@"\", @"\\").Replace("\"", "\\\"").Replace("\n", @"\n")}\"";
 
     /// <summary>Returns the last value of each option such as --loose-some-name=value, by the name of its variable.</summary>
     public static Dictionary<string, string> Parse(IEnumerable<string> arguments)

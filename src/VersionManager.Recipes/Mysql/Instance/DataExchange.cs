@@ -25,11 +25,15 @@ internal sealed class DataExchange(StateFolder state)
                 .Where(path => Path.GetFileName(path) is not (['.', ..] or "lost+found") && Path.GetExtension(path) != ".pem"),
         ];
 
+    // They describe the previous data, and may be on another disk.
+    private IEnumerable<string> Logs => File.Exists(state.Logs) ? StateFolder.Load(state.Logs).Values : [];
+
     public void Install()
     {
         foreach (string path in Directory.GetFileSystemEntries(Build, "*", SearchOption.AllDirectories).Append(Build))
             Files.Sync(path);
-        Files.DeleteFolder(Replaced);
+        foreach (string folder in Logs.Select(ReplacedBeside).Append(Replaced))
+            Files.DeleteFolder(folder);
         Files.MoveFolder(Build, state["complete"]);
         Recover();
     }
@@ -47,6 +51,12 @@ internal sealed class DataExchange(StateFolder state)
         if (Directory.Exists(state["complete"]))
         {
             Move(Entries, Directory.CreateDirectory(Replaced).FullName);
+            foreach (string log in Logs)
+            {
+                string[] files = [.. Directory.GetFiles(Path.GetDirectoryName(log)!).Where(file => LogFiles.IsOf(log, file))];
+                Move(files, Directory.CreateDirectory(ReplacedBeside(log)).FullName);
+                Files.Sync(Path.GetDirectoryName(log)!);
+            }
             Files.MoveFolder(state["complete"], state["installing"]);
         }
         if (!Directory.Exists(state["installing"]))
@@ -55,6 +65,8 @@ internal sealed class DataExchange(StateFolder state)
         Directory.Delete(state["installing"]);
         Files.Sync(state[""]);
     }
+
+    private static string ReplacedBeside(string log) => Path.Join(Path.GetDirectoryName(log), ".vmproxy-replaced");
 
     private void Move(string[] paths, string folder)
     {

@@ -101,7 +101,7 @@ internal sealed class Launcher(Options options)
             own.GetValueOrDefault("origin")
             ?? older.GetValueOrDefault("origin")
             ?? $"{MariaDbStart.SeriesOf(_state.Data) ?? _series}";
-        Dictionary<string, string> stated = Configuration.Write(
+        (Dictionary<string, string> stated, LogFiles logs) = Configuration.Write(
             options,
             $"{_series}",
             Configuration.DefaultsFor(_isMariaDb, origin)
@@ -121,11 +121,14 @@ internal sealed class Launcher(Options options)
                 HideState,
             ]
             : ["--replicate-same-server-id", ClonePlugin];
+        _forced = [.. _forced, .. logs.Kept.Select(log => $"--{log.Name}={log.Path}")];
         string port = stated.GetValueOrDefault("port", "3306");
         StartRules.CheckPort(port, options.Hook.Require("VM_PORTS")).Require();
         Directory.CreateDirectory(_state["tmp"]);
         Files.Sync(_state.Data);
         StateFolder.Save(_state.Stated, stated);
+        if (logs.Kept.Any() || File.Exists(_state.Logs))
+            StateFolder.Save(_state.Logs, logs.Kept.ToDictionary());
         // Replication allows 32 characters, and validate_password wants several kinds.
         string password = File.Exists(_state.Login) ? options.Server.Password : $"aZ1-{RandomNumberGenerator.GetHexString(28)}";
         StateFolder.Save(
@@ -137,6 +140,7 @@ internal sealed class Launcher(Options options)
                 ["program"] = Program.Program,
                 ["origin"] = origin,
                 ["serverId"] = id,
+                ["logState"] = $"{logs.BinaryLogState}",
             }
         );
 

@@ -34,7 +34,7 @@ internal sealed class Check(ServerPair servers)
         hook.Report(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
         string? reason = Precopy.FindReasonToCopy(servers) ?? Verifier.Describe(Ledger.Load(servers).Differences);
         var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.FindObstacle(servers));
-        hook.Report(copy.Check());
+        hook.Report([.. copy.Check(), .. BackupFacts.Observe(servers)?.Check() ?? []]);
         hook.Print(copy.Describe());
     }
 

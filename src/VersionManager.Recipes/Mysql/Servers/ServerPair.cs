@@ -1,3 +1,4 @@
+using System.Globalization;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 
@@ -18,6 +19,12 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
     public StateFolder SourceState => State(isOwn: !Cutover.RunsInTarget);
 
     public StateFolder TargetState => State(isOwn: Cutover.RunsInTarget);
+
+    /// <summary>The folder of the source's binary log.</summary>
+    public string SourceLogs =>
+        StateFolder.Load(SourceState.Login).GetValueOrDefault("logState", "0") is var index && Cutover.RunsInTarget
+            ? Path.Join(hook.Require("VM_PREDECESSOR_STATE"), $"{Number(index)}")
+            : hook.Require("VM_STATE").Split(':')[Number(index)];
 
     public Session Source => _source ??= OpenSource();
 
@@ -58,6 +65,8 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
         _target?.Dispose();
         _source = _target = null;
     }
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
     private StateFolder State(bool isOwn) =>
         isOwn ? new Options(hook).State : new(Path.Join(hook.Require("VM_PREDECESSOR_STATE"), "0"));

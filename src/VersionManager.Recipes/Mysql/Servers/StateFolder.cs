@@ -25,6 +25,9 @@ internal sealed class StateFolder(string data)
     /// <summary>The options that the server's configuration states.</summary>
     public string Stated => this["options"];
 
+    /// <summary>The options that keep logs outside the data directory. It exists only if there have been any.</summary>
+    public string Logs => this["logs"];
+
     /// <summary>The global variables that the running server started with.</summary>
     public string Started => this["started"];
 

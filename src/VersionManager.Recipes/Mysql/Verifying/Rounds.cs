@@ -16,7 +16,7 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
     // A longer log takes more time than a follow hook has.
     private const long LongestLog = 1L << 30;
 
-    private readonly string _folder = servers.SourceState.Data;
+    private readonly string _folder = servers.SourceLogs;
     private readonly Dictionary<string, Digest> _compared = [];
 
     public Observer Source { get; } = new(servers.Source, servers.SourceState);

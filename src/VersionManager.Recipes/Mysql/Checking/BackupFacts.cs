@@ -1,0 +1,39 @@
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Checking;
+
+/// <summary>Whether the host's mariadb-backup still fits after a switch. It must be of the server's series.</summary>
+/// <param name="From">The source's series.</param>
+/// <param name="To">The target's.</param>
+/// <param name="Release">The target's application and version.</param>
+/// <param name="Program">Its own mariadb-backup.</param>
+/// <param name="Socket">Its socket.</param>
+/// <param name="User">The account that its commands run as.</param>
+internal sealed record BackupFacts(Version From, Version To, string Release, string Program, string Socket, string User)
+{
+    public static readonly Rule BackupNeedsNewProgram = Rule.Warning(
+        "The mariadb-backup of {series} does not support the new server, even if it reports success.",
+        "Until the host has the new one, run: Invoke-VmGuest {version} -Node NODE -OutFile backup.xb -Command {command}"
+    );
+
+    /// <summary>Null for MySQL, and for a server that has no socket on the host, and so no such job.</summary>
+    public static BackupFacts? Observe(ServerPair servers) =>
+        servers.Source.IsMariaDb && Options.SocketPath.Text(servers.Hook) is { } socket
+            ? new(
+                Version.Parse(servers.Source.Version.ToString(2)),
+                Version.Parse(servers.Target.Version.ToString(2)),
+                $"{servers.Hook["VM_APPLICATION"]} {servers.Cutover.To}",
+                new Options(servers.Hook).Program("mariadb-backup").Program,
+                socket,
+                Environment.UserName
+            )
+            : null;
+
+    public Finding[] Check()
+    {
+        string[] words = [Program, "--no-defaults", "--backup", "--stream=xbstream", $"--socket={Socket}", $"--user={User}"];
+        IEnumerable<string> quoted = words.Append("--target-dir=/tmp").Select(word => $"'{word.Replace("'", "''")}'");
+        return To > From ? [BackupNeedsNewProgram.Of(From, Release, quoted)] : [];
+    }
+}
