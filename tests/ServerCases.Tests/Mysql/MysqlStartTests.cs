@@ -4,7 +4,7 @@ public sealed class MysqlStartTests
 {
     [Theory]
     [InlineData("default_authentication_plugin", "x")]
-    [InlineData("log_bin", "/x/y")]
+    [InlineData("innodb_undo_directory", "/x/y")]
     public async Task Start_UnusableOption_FailsWithItsName(string name, string value)
     {
         Release release = MysqlClient.Oracle("2.0", $"{name}={value}");

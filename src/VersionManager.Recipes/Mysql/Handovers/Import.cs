@@ -129,7 +129,9 @@ internal sealed class Import(Hook hook) : IImport
             : log with
             {
                 HasOwnFolder =
-                    HostFiles.Status(log.Folder)?.Owner == Identity.User && HostFiles.RealPath(log.Folder) == log.Folder,
+                    HostFiles.Status(log.Folder) is { } folder
+                    && folder.Owner == HostFiles.Status(server.Data)?.Owner
+                    && HostFiles.RealPath(log.Folder) == log.Folder,
             };
 
     private HostClient ClientOf(HostServer server) =>

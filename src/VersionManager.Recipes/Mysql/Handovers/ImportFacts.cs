@@ -6,7 +6,7 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 /// <param name="Variable">The variable that names it.</param>
 /// <param name="Path">That variable's value.</param>
 /// <param name="IsInData">Whether it is in the data directory.</param>
-/// <param name="HasOwnFolder">Whether the server's user owns its folder, and that path has no links.</param>
+/// <param name="HasOwnFolder">Whether its folder has the data directory's owner, and that path has no links.</param>
 internal sealed record LogFile(string Variable, string Path, bool IsInData, bool HasOwnFolder = false)
 {
     public string Folder => System.IO.Path.GetDirectoryName(Path) ?? "";
