@@ -10,6 +10,7 @@ using VersionManager.Guests.Api;
 using VersionManager.Guests.Model;
 using VersionManager.Kernel.Netlink;
 using VersionManager.Kernel.Networking;
+using VersionManager.Kernel.Sockets;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Coordination;
 using VersionManager.ProxyService.Daemon;
@@ -97,7 +98,10 @@ internal static class ServeCommand
             Identity = identity,
             Authentication = authentication,
             Network = network,
-            Kernel = obstacle is null ? kernel : kernel.WithoutIp6(obstacle),
+            Kernel = (obstacle is null ? kernel : kernel.WithoutIp6(obstacle)) with
+            {
+                HostListeners = AcceptInterceptor.IsSupported(),
+            },
             Isolations = guests.Isolations,
             Guests = new GuestHost(guests, settings, grants),
             Grants = grants,

@@ -13,6 +13,7 @@ using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Membership;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Reconciling;
@@ -92,6 +93,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
             .. provider.GetRequiredService<HandoverTable>().Warnings,
             .. provider.GetRequiredService<FirewallBypass>().Warnings,
+            .. provider.GetRequiredService<HostListeners>().Warnings,
             .. provider.GetRequiredService<DataLinks>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;

@@ -18,6 +18,7 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Metrics;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
@@ -143,7 +144,14 @@ internal static class FeatureServices
             .AddSingleton<PredecessorRoutes>()
             .AddSingleton<RouteTableBuilder>()
             .AddSingleton<RouteGenerations>()
-            .AddAlias<IRouterUsage, IDataPath>()
+            .AddWith<ListenerSurvey>(parts.Network.Address, parts.RunFolder)
+            .AddWith<ClientPathChoice>(parts.Kernel.HostListeners, parts.Network.Address)
+            .AddSingleton<HostListeners>()
+            .AddSingleton<HostClients>()
+            .AddSingleton<IRouterUsage>(provider => new NodeUsage(
+                provider.GetRequiredService<IDataPath>(),
+                provider.GetRequiredService<HostClients>()
+            ))
             .AddAlias<IRoutePublisher, RouteGenerations>()
             .AddSingleton<ClientCloser>()
             .AddSingleton<TrafficHooks>()
@@ -234,6 +242,9 @@ internal static class FeatureServices
         services
             .AddSingleton<HandoverTable>()
             .AddSingleton<IImports>(provider => provider.GetRequiredService<HandoverTable>())
+            .AddAlias<IImportedServers, HandoverTable>()
+            .AddSingleton<SocketHold>()
+            .AddSingleton<LoopbackLease>()
             .AddWith<HostShell>(parts.RunFolder)
             .AddWith<HostScript>(parts.Network.Address)
             .AddSingleton<SystemdUnits>()

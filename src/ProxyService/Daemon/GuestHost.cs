@@ -53,6 +53,14 @@ internal sealed class GuestHost : IGuestHost
         [.. _guests.Guests.Where(guest => PoolerName.IsPooler(guest.Application)).Select(guest => guest.ToInfo())];
 
     /// <inheritdoc/>
+    public IReadOnlyList<AcceptingGuest> Accepting =>
+        [
+            .. _guests
+                .Guests.Where(guest => guest.Spec.UsesHostListeners && guest.State != GuestState.Failed)
+                .Select(AcceptingGuest.Of),
+        ];
+
+    /// <inheritdoc/>
     public void ForgetPooler(string name) => _guests.ForgetPooler(name);
 
     /// <inheritdoc/>
@@ -70,8 +78,20 @@ internal sealed class GuestHost : IGuestHost
         GuestLayout.OfPredecessor(Require(key), from);
 
     /// <inheritdoc/>
-    public Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation) =>
-        BootAsync(new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest), cancellation);
+    public Task BootAsync(
+        Release release,
+        Release? predecessor,
+        Isolation isolation,
+        bool usesHostListeners,
+        CancellationToken cancellation
+    ) =>
+        BootAsync(
+            new GuestSpec(release.Manifest, release.Tree, isolation, predecessor?.Manifest)
+            {
+                UsesHostListeners = usesHostListeners,
+            },
+            cancellation
+        );
 
     /// <inheritdoc/>
     public Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation) =>

@@ -1,19 +1,23 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using System.Net.Sockets;
+using Microsoft.Win32.SafeHandles;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Files;
+using VersionManager.Kernel.Processes;
 
 namespace VersionManager.ProxyService.Folders;
 
-/// <summary>Keeps a symbolic link at each granted socket's host path. Clients connect to the guest's own socket, so the server
-/// sees who they are.</summary>
+/// <summary>Keeps a symbolic link at each granted socket's host path. It leads to the guest's own socket, or to a listener
+/// whose connections the guest gets, so the server sees who its clients are.</summary>
 internal sealed class SocketLinks(GrantStore store, string runFolder)
 {
+    private const string Displaced = ".vmproxy";
+
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<GrantedPath, string> _problems = new();
 
@@ -23,7 +27,8 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
     /// <summary>Points each link to the guest that gets new clients, or removes it if there is none.</summary>
     /// <param name="slotOf">The slot of that guest of an application; null for none.</param>
     /// <param name="report">Gets the application and the text of each new problem.</param>
-    public void Publish(Func<string, int?> slotOf, Action<string, string> report)
+    /// <param name="listenerOf">The host's listener for a socket, which takes precedence; null for none.</param>
+    public void Publish(Func<string, int?> slotOf, Action<string, string> report, Func<GrantedPath, string?>? listenerOf = null)
     {
         lock (_lock)
         {
@@ -31,7 +36,9 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
             {
                 try
                 {
-                    if (slotOf(grant.Application) is { } slot)
+                    if (listenerOf?.Invoke(grant) is { } listener)
+                        Link(grant.HostPath, listener);
+                    else if (slotOf(grant.Application) is { } slot)
                         Link(grant.HostPath, HostFolders.SocketOf(runFolder, slot, grant));
                     else
                         Unlink(grant.HostPath);
@@ -61,9 +68,48 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         }
     }
 
+    /// <summary>Leads the new clients of a running service's socket to a listener. The service deletes the path when it stops,
+    /// so the link is a mount point until <see cref="Unpin"/>. Removing the link gives the service its socket back.</summary>
+    public void TakeOver(GrantedPath grant, string listener)
+    {
+        lock (_lock)
+        {
+            using FolderHandle folder = FolderHandle.Create(Path.GetDirectoryName(grant.HostPath)!);
+            string name = Path.GetFileName(grant.HostPath);
+            File.Delete(folder.PathOf(name + Displaced));
+            if (!FileSystemCalls.TryLink(folder.PathOf(name), folder.PathOf(name + Displaced)))
+                throw new IOException($"The socket {grant.HostPath} cannot be kept for a revert: {ProcessCalls.LastError()}.");
+            Replace(folder, name, listener);
+            using SafeFileHandle link = folder.OpenEntry(name);
+            string opened = FormattableString.Invariant($"/proc/self/fd/{link.DangerousGetHandle()}");
+            ProcessCalls.Mount(opened, opened, type: null, MountFlags.Bind, data: null);
+        }
+    }
+
+    /// <summary>Makes it an ordinary link, once the service has stopped.</summary>
+    public static void Unpin(GrantedPath grant)
+    {
+        using FolderHandle? folder = FolderHandle.Find(Path.GetDirectoryName(grant.HostPath)!);
+        if (folder?.PathOf(Path.GetFileName(grant.HostPath)) is not { } entry)
+            return;
+        ProcessCalls.Unmount(entry);
+        File.Delete(entry + Displaced);
+    }
+
+    private static void Replace(FolderHandle folder, string name, string target)
+    {
+        string staged = folder.PathOf(".vmproxy-socket");
+        File.Delete(staged);
+        File.CreateSymbolicLink(staged, target);
+        FileSystemCalls.Rename(staged, folder.PathOf(name));
+    }
+
     private void Link(string path, string target)
     {
-        if (FileStatus.Read(Path.GetDirectoryName(target)!, followsLink: false) is not { } guests)
+        if (
+            (FileStatus.Read(target, followsLink: false) ?? FileStatus.Read(Path.GetDirectoryName(target)!, followsLink: false))
+            is not { } guests
+        )
         {
             Unlink(path);
             throw new IOException("The guest started before the grant, or has the isolation 'uml'. Restart the version.");
@@ -72,8 +118,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         // A host service that takes over later must be able to create its socket here.
         if (folder.IsNew)
             FileOwner.TryGive(folder.PathOf("."), guests.User, guests.Group);
-        string entry = folder.PathOf(Path.GetFileName(path)),
-            staged = folder.PathOf(".vmproxy-socket");
+        string entry = folder.PathOf(Path.GetFileName(path));
         if (new FileInfo(entry).LinkTarget == target)
             return;
         if (!IsOurs(entry) && FileStatus.Read(entry, followsLink: false) is { } present)
@@ -83,15 +128,18 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
             if (HasListener(entry))
                 throw new IOException("A program of the host listens there. Stop it.");
         }
-        File.Delete(staged);
-        File.CreateSymbolicLink(staged, target);
-        FileSystemCalls.Rename(staged, entry);
+        Replace(folder, Path.GetFileName(path), target);
     }
 
     private void Unlink(string path)
     {
         using FolderHandle? folder = FolderHandle.Find(Path.GetDirectoryName(path)!);
-        if (folder?.PathOf(Path.GetFileName(path)) is { } entry && IsOurs(entry))
+        if (folder?.PathOf(Path.GetFileName(path)) is not { } entry || !IsOurs(entry))
+            return;
+        ProcessCalls.Unmount(entry);
+        if (FileStatus.Read(entry + Displaced, followsLink: false) is { IsSocket: true })
+            FileSystemCalls.Rename(entry + Displaced, entry);
+        else
             File.Delete(entry);
     }
 

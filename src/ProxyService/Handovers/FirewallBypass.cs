@@ -1,20 +1,23 @@
 using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Names the host's input rules that an imported server loses, because its clients are forwarded to a guest.</summary>
+/// <summary>Names the host's input rules that an imported server loses, if its clients are forwarded to a guest.</summary>
 internal sealed class FirewallBypass(
     IPAddress address,
     bool hasIp6,
     ToolRunner tools,
     HandoverTable table,
     ReleaseStore store,
+    ClientPathChoice paths,
     IGuestHost guests
 )
 {
@@ -32,6 +35,8 @@ internal sealed class FirewallBypass(
         CancellationToken cancellation
     )
     {
+        if (paths.HostAccepts(plan))
+            return plan;
         IReadOnlySet<ManagedPort> open = ListeningPorts.Find(Environment.ProcessId, [.. ports.Select(ManagedPort.Parse)]);
         if (await FindAsync(open, cancellation) is not [_, ..] found)
             return plan;
@@ -44,27 +49,56 @@ internal sealed class FirewallBypass(
             : throw new RefusalException(ProblemCode.HandoverBlocked, text, $"{Remedy}. Then use -AcceptFirewallBypass.");
     }
 
+    /// <summary>Warns in an export's plan if only the host's listeners have kept the server to some addresses.</summary>
+    public HostPlan WarnOfAddresses(ReleaseKey key, HostPlan plan)
+    {
+        if (
+            table.ServerOf(key.Application) is not { HasNamedAddresses: true, Listeners: { } listeners }
+            || table.OriginOf(key.Application)?.Version == key.Version
+        )
+            return plan;
+        string text =
+            $"The host listens only at {string.Join(", ", listeners)}. The service gets the release's addresses, "
+            + "which may be all. Check them in its configuration afterwards.";
+        return plan with { Warnings = [.. (plan.Warnings ?? []).Union([text])] };
+    }
+
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task RefreshAsync(CancellationToken cancellation)
     {
-        (GuestInfo Guest, ManagedPort[] Ports)[] imported =
-        [
-            .. from guest in guests.All
-            where table.OriginOf(guest.Application) is not null
-            let ports = store.Find(new(guest.Application, guest.Version))?.Manifest.Ports ?? []
-            select (guest, ports.Select(ManagedPort.Parse).ToArray()),
-        ];
-        List<BypassedRules> found = await FindAsync(imported.SelectMany(each => each.Ports).ToHashSet(), cancellation);
-        Warnings =
-        [
-            .. (
-                from rules in found
-                where !rules.IsRestrictedAtForward
-                from each in imported
-                where each.Ports.Contains(rules.Port) && MayServeNetwork(each.Guest, rules.Port)
-                select $"The clients of '{each.Guest.Application}' bypass the input rules that restrict {rules}. {Remedy}."
-            ).Distinct(),
-        ];
+        List<string> warnings = [];
+        foreach (
+            GuestInfo guest in guests.All.Where(each =>
+                each.State != GuestState.Failed && table.OriginOf(each.Application) is not null
+            )
+        )
+        {
+            var key = new ReleaseKey(guest.Application, guest.Version);
+            if (store.Find(key)?.Manifest is { } release && !guests.Accepting.Any(each => each.Key == key))
+                warnings.AddRange(await FindWarningsAsync(guest, release, cancellation));
+        }
+
+        Warnings = [.. warnings.Distinct()];
+    }
+
+    private async Task<IEnumerable<string>> FindWarningsAsync(
+        GuestInfo guest,
+        ReleaseManifest release,
+        CancellationToken cancellation
+    )
+    {
+        bool canMove = paths.HostCanAccept(release, guest.Isolation);
+        string restart = $"Restart-AppVersion {guest.Application} {guest.Version}";
+        if (canMove && await paths.FindForwardRulesAsync(release, cancellation) is [_, ..] forward)
+            return
+            [
+                $"The clients of '{guest.Application}' bypass the host's input rules, because only a forward rule restricts them: "
+                    + $"{forward[0]}. Add an input rule for that port, and then run {restart}.",
+            ];
+        return from rules in await FindAsync(release.Ports.Select(ManagedPort.Parse).ToHashSet(), cancellation)
+            where !rules.IsRestrictedAtForward && MayServeNetwork(guest, rules.Port)
+            select $"The clients of '{guest.Application}' bypass the input rules that restrict {rules}. "
+                + (canMove ? $"They apply again after {restart}." : $"{Remedy}.");
     }
 
     // Only a command could read the sockets of a guest with its own kernel.

@@ -27,6 +27,7 @@ internal sealed class HandoverPlanner(
     VersionTable versions,
     UpgradeTable upgrades,
     HostMembers members,
+    SocketHold sockets,
     FirewallBypass firewall
 )
 {
@@ -49,6 +50,8 @@ internal sealed class HandoverPlanner(
                 ? WithService(application, request)
                 : await script.PlanAsync(application, request, cancellation);
         plan = await CheckAsync(application, request, plan with { Version = request.Version ?? plan.Version }, cancellation);
+        if (request.Kind == HandoverKind.Import)
+            plan = await sockets.DescribeAsync(application, plan, cancellation);
         // The host itself accepts a gateway's clients.
         IEnumerable<string> forwarded = (plan.Ports ?? []).Except(request.GatewayPorts ?? []);
         return request.Kind == HandoverKind.Import ? await firewall.CheckAsync(request, plan, forwarded, cancellation) : plan;
@@ -230,7 +233,7 @@ internal sealed class HandoverPlanner(
             var key = new ReleaseKey(application, plan.Version!);
             foreach (CarriedDirectives carried in await service.FindCarriedAsync(key, request with { Plan = plan }, cancellation))
                 plan = carried.AddTo(plan);
-            return state.Plan(key, WarnOfGateway(application, plan));
+            return state.Plan(key, WarnOfGateway(application, firewall.WarnOfAddresses(key, plan)));
         }
         IReadOnlyList<string> wanted = plan.Ports ?? [];
         if (wanted.FirstOrDefault(port => !ManagedPort.TryParse(port, out _)) is { } wrong)

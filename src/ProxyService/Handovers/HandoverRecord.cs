@@ -12,13 +12,15 @@ namespace VersionManager.ProxyService.Handovers;
 /// <param name="IsCommitted">Whether the next process keeps the data.</param>
 /// <param name="Granted">The folders that an import has added, and revokes if it fails.</param>
 /// <param name="AddedSettings">The settings that it has added, and removes if it fails.</param>
+/// <param name="Listeners">The addresses and ports of the service that it imports.</param>
 internal sealed record HandoverRecord(
     HandoverInfo Info,
     HandoverRequest Request,
     bool HasPaused = false,
     bool IsCommitted = false,
     IReadOnlyList<FolderGrant>? Granted = null,
-    IReadOnlyList<string>? AddedSettings = null
+    IReadOnlyList<string>? AddedSettings = null,
+    IReadOnlyList<string>? Listeners = null
 )
 {
     [JsonIgnore]
@@ -52,7 +54,7 @@ internal sealed record HandoverRecord(
 }
 
 /// <summary>The service from which an application was imported.</summary>
-internal sealed record ImportOrigin(string Application, Version Version, HostPlan Plan);
+internal sealed record ImportOrigin(string Application, Version Version, HostPlan Plan, IReadOnlyList<string>? Listeners = null);
 
 /// <summary>The content of <c>state/handovers.json</c>.</summary>
 internal sealed record HandoversState(int Format, IReadOnlyList<HandoverRecord> Handovers, IReadOnlyList<ImportOrigin> Origins)

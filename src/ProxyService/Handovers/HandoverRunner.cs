@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
@@ -12,6 +13,8 @@ internal sealed class HandoverRunner(
     HandoverTable table,
     HandoverGuest guest,
     HandoverGateway gateway,
+    HostService service,
+    ClientPathChoice paths,
     FolderGrants folders,
     SettingStore settings,
     Func<HandoverKind, IHandoverSteps> createSteps,
@@ -54,7 +57,10 @@ internal sealed class HandoverRunner(
                         info,
                         HandoverRecord.Storable(request),
                         Granted: [.. (plan.Folders ?? []).Where(grant => !folders.Has(application, grant))],
-                        AddedSettings: added
+                        AddedSettings: added,
+                        Listeners: request.Kind == HandoverKind.Import && paths.HostAccepts(plan)
+                            ? service.FindListeners(plan)
+                            : null
                     )
                 );
             }

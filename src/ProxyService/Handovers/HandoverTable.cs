@@ -1,12 +1,13 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.State;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Handovers;
 
 /// <summary>The last handover of each application, and the services that were imported.</summary>
-internal sealed class HandoverTable : IImports
+internal sealed class HandoverTable : IImports, IImportedServers
 {
     private readonly RepeatingFile<HandoversState> _file;
     private readonly Lock _lock = new();
@@ -35,6 +36,14 @@ internal sealed class HandoverTable : IImports
 
     /// <inheritdoc/>
     public bool IsHandingOver(string application) => Find(application) is { IsOpen: true, Info.Kind: not HandoverKind.Restart };
+
+    /// <inheritdoc/>
+    public ImportedServer? ServerOf(string application)
+    {
+        if (Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Import } import)
+            return ImportedServer.Of(import.Plan, import.Listeners);
+        return OriginOf(application) is { } origin ? ImportedServer.Of(origin.Plan, origin.Listeners) : null;
+    }
 
     public HandoverRecord? Find(string application) => All.FirstOrDefault(record => record.Info.Application == application);
 
@@ -70,7 +79,11 @@ internal sealed class HandoverTable : IImports
                 {
                     Origins = info.Kind switch
                     {
-                        HandoverKind.Import when !hasFailed => [.. others, new(application, info.Version, record.Plan)],
+                        HandoverKind.Import when !hasFailed =>
+                        [
+                            .. others,
+                            new(application, info.Version, record.Plan, record.Listeners),
+                        ],
                         HandoverKind.Export when !hasFailed => others,
                         _ => state.Origins,
                     },

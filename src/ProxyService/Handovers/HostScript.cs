@@ -4,6 +4,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
@@ -20,6 +21,8 @@ internal sealed class HostScript(
     FolderGrants folders,
     GrantStore grants,
     IGuestHost guests,
+    ClientPathChoice paths,
+    LoopbackLease loopback,
     SettingStore settings
 )
 {
@@ -82,6 +85,7 @@ internal sealed class HostScript(
             ["VM_ADDRESS"] = address.ToString(),
             ["VM_ADVERTISED_ADDRESS"] = self.Value,
             ["VM_VERSION"] = request.Version?.ToString(),
+            ["VM_HOST_LISTENERS"] = paths.IsSupported ? "1" : null,
             ["VM_UNIT"] = request.Plan?.Unit,
             ["VM_PORT"] = $"{request.Port}",
             ["VM_ORIGIN_UNIT"] = origin?.Plan.Unit,
@@ -113,12 +117,15 @@ internal sealed class HostScript(
             request.Plan?.Variables,
             own.Where(variable => !string.IsNullOrEmpty(variable.Value)).ToDictionary(named => named.Key, named => named.Value!),
         ];
-        return shell.RunScriptAsync(
-            application,
-            request.Script!,
-            phase,
-            variables.OfType<IReadOnlyDictionary<string, string>>().SelectMany(source => source),
-            cancellation
-        );
+        return phase is "plan-export" or "prepare-export" ? loopback.RunAsync(application, Run, cancellation) : Run();
+
+        Task<string> Run() =>
+            shell.RunScriptAsync(
+                application,
+                request.Script!,
+                phase,
+                variables.OfType<IReadOnlyDictionary<string, string>>().SelectMany(source => source),
+                cancellation
+            );
     }
 }

@@ -4,6 +4,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Kernel.Networking;
+using VersionManager.Kernel.Sockets;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Releases;
 
@@ -28,6 +29,18 @@ internal sealed class HostService(
 
     /// <summary>The host's program that listens on one of the ports; null for none.</summary>
     public string? FindListener(IEnumerable<string> ports) => FindHolder(ports)?.Program;
+
+    /// <summary>The addresses and ports at which a plan's service accepts TCP connections.</summary>
+    public string[] FindListeners(HostPlan plan) =>
+        [
+            .. from port in plan.Ports ?? []
+            from name in ProcessSockets.ListenersOf(FindHolder(port)?.Process ?? 0)
+            where name.Port == ManagedPort.Parse(port).Port
+            select name.ToString(),
+        ];
+
+    /// <summary>The process that listens on the first of the ports; null for none.</summary>
+    public int? FindServer(IEnumerable<string> ports) => FindHolder(ports.Take(1))?.Process;
 
     /// <summary>Who listens on a port of a host with systemd; null if nobody does.</summary>
     public async Task<PortOwner?> FindOwnerAsync(string application, string port, CancellationToken cancellation) =>
@@ -60,15 +73,16 @@ internal sealed class HostService(
         return pairs;
     }
 
-    /// <summary>The service's open TCP connections.</summary>
-    public IReadOnlySet<IPEndPoint> Connections(ReleaseKey key)
+    /// <summary>The service's open TCP connections, and those to some of its Unix sockets.</summary>
+    public IReadOnlySet<string> Connections(ReleaseKey key, IEnumerable<string> sockets)
     {
         int[] ports = TcpPortsOf(key);
         return IPGlobalProperties
             .GetIPGlobalProperties()
             .GetActiveTcpConnections()
             .Where(open => open.State is TcpState.Established or TcpState.SynReceived && ports.Contains(open.LocalEndPoint.Port))
-            .Select(open => open.RemoteEndPoint)
+            .Select(open => open.RemoteEndPoint.ToString())
+            .Concat(HostSockets.FindUnixConnections([.. sockets.Select(path => Path.GetFileName(path))]))
             .ToHashSet();
     }
 

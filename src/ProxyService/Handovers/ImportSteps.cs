@@ -1,4 +1,3 @@
-using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
@@ -18,6 +17,7 @@ internal sealed class ImportSteps(
     HandoverGateway gateway,
     HostService service,
     HostScript script,
+    SocketHold sockets,
     HandoverTable table,
     FolderGrants folders,
     SettingStore settings,
@@ -32,7 +32,8 @@ internal sealed class ImportSteps(
 {
     private static readonly TimeSpan ShortestHold = TimeSpan.FromSeconds(30);
 
-    private IReadOnlySet<IPEndPoint> _pooled = new HashSet<IPEndPoint>();
+    private IReadOnlySet<string> _pooled = new HashSet<string>();
+    private string[] _heldSockets = [];
 
     // Spans all attempts of a revert.
     private Task? _deadline;
@@ -50,8 +51,20 @@ internal sealed class ImportSteps(
             folders.Grant(record.Key.Application, grant);
         }
         await guest.BootAsync(record, cancellation);
+        if (
+            await sockets.IsPossibleAsync(
+                record.Key.Application,
+                record.Plan with
+                {
+                    Ports = store.Require(record.Key).Manifest.Ports,
+                },
+                cancellation
+            )
+        )
+            _heldSockets = [.. folders.SocketsOf(record.Key.Application)];
         // A connection that outlasts the grace period belongs to a pool, and the pause does not wait for it.
-        _pooled = service.Connections(record.Key);
+        // One that is still queued has the inode 0.
+        _pooled = service.Connections(record.Key, _heldSockets).Except(["0"]).ToHashSet();
         if (_pooled.Count > 0)
             await Task.Delay(HandoverGuest.ConnectionGrace, clock, cancellation);
     }
@@ -65,13 +78,17 @@ internal sealed class ImportSteps(
         ports.Register(key.Application, key.Version, taken, PortSource.Manifest, takesFromHost: true);
         await reconciler.WaitForRoutesAsync(cancellation);
         await gateway.HoldAsync(record, cancellation);
+        if (_heldSockets is not [])
+            sockets.Begin(key.Application);
         await Polling.TryWaitAsync(
-            () => Task.FromResult(service.Connections(key).IsSubsetOf(_pooled)),
+            () => Task.FromResult(service.Connections(key, _heldSockets).IsSubsetOf(_pooled)),
             HandoverGuest.ConnectionGrace,
             clock,
             cancellation
         );
         await service.StopAsync(record, mayBeStopped: false, cancellation);
+        if (_heldSockets is not [])
+            sockets.AfterStop(key.Application);
         await guest.StartAsync(record, cancellation);
         versions.Apply(key.Application, new TrafficEvent.Imported(key.Version));
         await guest.WaitForRoleAsync(key, cancellation);
@@ -96,6 +113,7 @@ internal sealed class ImportSteps(
     {
         ReleaseKey key = record.Key;
         await guest.AbandonAsync(record, cancellation);
+        await sockets.CancelAsync(key.Application, cancellation);
         if (versions.View.StateOf(key).ShallRun)
             versions.SetStopped(key);
         if (record.HasPaused && _deadline is not { IsCompleted: true })

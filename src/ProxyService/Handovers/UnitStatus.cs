@@ -54,6 +54,11 @@ internal sealed partial record UnitStatus(ILookup<string, string> Properties)
         : Restrictions.FirstOrDefault(name => this[name] == "yes") is { } restriction ? $"{restriction}=yes"
         : null;
 
+    /// <summary>Whether its stop is known to need no connection to the server with this process id.</summary>
+    public bool StopsBySignal(int? server) =>
+        this["MainPID"] == $"{server}"
+        && Properties["ExecStop"].All(command => command == "" || SignalCommand().IsMatch(command));
+
     /// <summary>Describes a process of another unit that uses one of the state folders; null for none.</summary>
     public static string? FindOtherUser(List<UnitStatus> own, IEnumerable<FolderGrant> grants) =>
         grants
@@ -68,4 +73,7 @@ internal sealed partial record UnitStatus(ILookup<string, string> Properties)
 
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]
     private static partial Regex Word();
+
+    [GeneratedRegex(@"^\{ path=(\S*/)?(kill|pg_ctl|pg_ctlcluster) ;")]
+    private static partial Regex SignalCommand();
 }

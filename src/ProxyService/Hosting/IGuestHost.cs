@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Guests;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Releases;
 
@@ -28,6 +29,9 @@ internal interface IGuestHost
     /// <see cref="Ended"/>.</summary>
     IReadOnlyList<GuestInfo> Poolers => [];
 
+    /// <summary>The guests that get their clients from the host's listeners, except failed ones.</summary>
+    IReadOnlyList<AcceptingGuest> Accepting => [];
+
     /// <summary>Deletes the files of a pooler that has no guest.</summary>
     void ForgetPooler(string name) { }
 
@@ -47,8 +51,15 @@ internal interface IGuestHost
     /// <param name="predecessor">The release whose state the guest may read, for its migrate hook; null where there is
     /// none.</param>
     /// <param name="isolation">What isolates it.</param>
+    /// <param name="usesHostListeners">Whether the host accepts its clients.</param>
     /// <param name="cancellation">Cancels the operation.</param>
-    Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation);
+    Task BootAsync(
+        Release release,
+        Release? predecessor,
+        Isolation isolation,
+        bool usesHostListeners,
+        CancellationToken cancellation
+    );
 
     /// <summary>Boots a shadow of the release, with the limits of its manifest.</summary>
     Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation);

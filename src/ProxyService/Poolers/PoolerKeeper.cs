@@ -155,6 +155,7 @@ internal sealed class PoolerKeeper(
             },
             null,
             Isolation.Namespace,
+            usesHostListeners: false,
             cancellation
         );
         await guests.InstallAsync(key, cancellation);

@@ -4,6 +4,7 @@ using VersionManager.DataPath.Fencing;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -33,6 +34,7 @@ internal abstract record Closure
 /// <summary>The reconciler's step that drains and fences clients, in the kernel and in the gateway.</summary>
 internal sealed class ClientCloser(
     IDataPath path,
+    HostClients accepted,
     RouteGenerations generations,
     GatewayFence gateway,
     IGuestHost guests,
@@ -55,14 +57,17 @@ internal sealed class ClientCloser(
             _drains.TryRemove(key, out _);
             // Closing the watch blocks nft for a moment, which would delay the rules that admit clients to the target.
             if (traffic.View.IsDefault(key))
-                drain.Connections.Dispose();
+                drain.Dispose();
             else
-                afterPause(key.Application, drain.Connections.Dispose);
+                afterPause(key.Application, drain.Dispose);
         }
         foreach ((string application, TrafficPlan plan) in traffic.Plans)
         {
             if (plan.Closing is { From: { } from } closing && traffic.View.TrafficOf(application).Owner == from)
-                _drains.GetOrAdd(new ReleaseKey(application, from), key => new Drain(closing.Id, path.BeginDrain(key)));
+                _drains.GetOrAdd(
+                    new ReleaseKey(application, from),
+                    key => new Drain(closing.Id, path.BeginDrain(key), accepted.BeginDrain(key))
+                );
         }
     }
 
@@ -71,14 +76,14 @@ internal sealed class ClientCloser(
         {
             Closure.Drain drain => DrainAsync(step.Key, drain.Closing, cancellation),
             Closure.Fence fence => FenceAsync(step.Key, fence, step.Before, cancellation),
-            _ => _drains.GetValueOrDefault(step.Key)?.Connections.WaitUntilReadyAsync(cancellation) ?? Task.CompletedTask,
+            _ => _drains.GetValueOrDefault(step.Key)?.WaitUntilReadyAsync(cancellation) ?? Task.CompletedTask,
         };
 
     /// <inheritdoc/>
     public void Dispose()
     {
         foreach (Drain drain in _drains.Values)
-            drain.Connections.Dispose();
+            drain.Dispose();
     }
 
     private async Task DrainAsync(ReleaseKey key, Closing closing, CancellationToken cancellation)
@@ -92,7 +97,7 @@ internal sealed class ClientCloser(
         await Task.WhenAll(
             gateway.WaitAsync(key.Application, cancellation),
             _drains.GetValueOrDefault(key) is { } drain && drain.Id == closing.Id && drain.TryUse()
-                ? drain.Connections.CloseAsync(closing.Grace, cancellation)
+                ? drain.CloseAsync(closing.Grace, cancellation)
                 : DisconnectAsync(key, cancellation)
         );
         if (closing.Cutover is not { } cutover)
@@ -112,21 +117,42 @@ internal sealed class ClientCloser(
             await generations.WaitAsync(generations.Requested, cancellation);
             await DisconnectAsync(key, cancellation);
         }
+        else if (before is Closure.Drain)
+        {
+            // The drain has left pooled clients of Unix sockets to a hook, which a release may lack.
+            _ = accepted.Disconnect(key);
+        }
+
         if (fence.CutsOffGateway)
             await gateway.WaitAsync(key.Application, cancellation);
     }
 
     private async Task DisconnectAsync(ReleaseKey key, CancellationToken cancellation)
     {
-        if (await path.DisconnectClientsAsync(key, cancellation) is > 0 and var connections)
+        if (accepted.Disconnect(key) + await path.DisconnectClientsAsync(key, cancellation) is > 0 and var connections)
             TrafficLog.ClientsDisconnected(log, key.ToString(), connections);
     }
 
-    private sealed record Drain(string Id, IClientDrain Connections)
+    private sealed record Drain(string Id, IClientDrain Forwarded, IClientDrain? Accepted) : IDisposable
     {
         private int _uses;
 
         // A drain closes once. After a failure, the remaining connections are reset.
         public bool TryUse() => Interlocked.Increment(ref _uses) == 1;
+
+        public Task WaitUntilReadyAsync(CancellationToken cancellation) =>
+            ForBothAsync(drain => drain.WaitUntilReadyAsync(cancellation));
+
+        public Task CloseAsync(TimeSpan grace, CancellationToken cancellation) =>
+            ForBothAsync(drain => drain.CloseAsync(grace, cancellation));
+
+        public void Dispose()
+        {
+            Forwarded.Dispose();
+            Accepted?.Dispose();
+        }
+
+        private Task ForBothAsync(Func<IClientDrain, Task> step) =>
+            Accepted is null ? step(Forwarded) : Task.WhenAll(step(Forwarded), step(Accepted));
     }
 }

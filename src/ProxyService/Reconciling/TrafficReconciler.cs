@@ -5,6 +5,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Routes;
@@ -33,6 +34,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
     private readonly TrafficHooks _hooks;
     private readonly WorkerSwitch _workers;
     private readonly SocketLinks _sockets;
+    private readonly HostListeners _listeners;
     private readonly ILogger _log;
     private readonly BackgroundTasks _tasks = new();
     private readonly VersionSteps<Closure> _closures;
@@ -59,6 +61,7 @@ internal sealed class TrafficReconciler : SupervisedLoop
         WorkerSwitch workers,
         GrantStore grants,
         SocketLinks sockets,
+        HostListeners listeners,
         StatusBoard board,
         TimeProvider clock,
         ILogger<TrafficReconciler> log
@@ -68,7 +71,8 @@ internal sealed class TrafficReconciler : SupervisedLoop
         (_versions, _guests, _store, _generations, _tables) = (versions, guests, store, generations, tables);
         (_path, _gateways, _closer, _hooks, _log) = (path, gateways, closer, hooks, log);
         (_closures, _roles) = (new(_tasks, board, clock, log), new(_tasks, board, clock, log));
-        (_sockets, _workers) = (sockets, workers);
+        (_sockets, _listeners, _workers) = (sockets, listeners, workers);
+        listeners.Outdated += () => generations.Request();
         grants.Changed += () => generations.Request();
         versions.Changed += () => Reconcile();
         guests.Changed += () => Reconcile(force: true);
@@ -88,7 +92,8 @@ internal sealed class TrafficReconciler : SupervisedLoop
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         _isStarted = true;
-        await _path.StartAsync(_tables.Build(Reconcile(force: true)!), cancellationToken);
+        NodeTraffic traffic = Reconcile(force: true)!;
+        await _path.StartAsync(_tables.Build(traffic, _listeners.Prepare(traffic)), cancellationToken);
         await base.StartAsync(cancellationToken);
         await _generations.FlushAsync(cancellationToken);
     }
@@ -179,13 +184,15 @@ internal sealed class TrafficReconciler : SupervisedLoop
     {
         _applying = await _generations.NextAsync(stoppingToken);
         NodeTraffic traffic = Observe();
+        RouteTable table = _tables.Build(traffic, _listeners.Prepare(traffic));
         _sockets.Publish(
             application =>
                 traffic.PlanOf(application).Default is { } version ? traffic.GuestOf(new(application, version))?.Slot : null,
-            (application, problem) => TrafficLog.Problem(_log, application, problem)
+            (application, problem) => TrafficLog.Problem(_log, application, problem),
+            _listeners.PathOf
         );
-        RouteTable table = _tables.Build(traffic);
         await _path.ApplyAsync(table, stoppingToken);
+        _listeners.Admit();
         _generations.ReportApplied(_applying, table);
         TrafficLog.RoutesApplied(_log, table.Guests.Count, table.Ports.Count);
     }

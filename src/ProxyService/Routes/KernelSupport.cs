@@ -12,6 +12,9 @@ internal sealed record KernelSupport(bool Offload, bool Ip6, string? Fault, IRea
     /// <summary>A kernel on which everything works.</summary>
     public static KernelSupport Full { get; } = new(Offload: true, Ip6: true, Fault: null, []);
 
+    /// <summary>Whether the host can accept clients for imported servers.</summary>
+    public bool HostListeners { get; init; }
+
     /// <summary>Probes the configured paths.</summary>
     /// <param name="offload">Whether offload is configured.</param>
     /// <param name="ip6">Whether IPv6 is configured.</param>

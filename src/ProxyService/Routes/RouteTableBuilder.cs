@@ -4,6 +4,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Wire;
 using VersionManager.DataPath.Routes;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.ShadowRecords;
@@ -21,7 +22,7 @@ internal sealed class RouteTableBuilder(
     ShadowTable shadowTable
 )
 {
-    public RouteTable Build(NodeTraffic traffic)
+    public RouteTable Build(NodeTraffic traffic, IReadOnlyDictionary<string, ListenerScope> listeners)
     {
         PortEntry[] managed = [.. ports.All];
         RouteGuest[] routed =
@@ -62,7 +63,12 @@ internal sealed class RouteTableBuilder(
                 .. names.Select(name =>
                     PoolerName.IsPooler(name)
                         ? PoolerRoutes.ApplicationOf(name, poolers)
-                        : ApplicationOf(name, traffic.View, traffic.PlanOf(name))
+                        : ApplicationOf(
+                            name,
+                            traffic.View,
+                            traffic.PlanOf(name),
+                            listeners.TryGetValue(name, out ListenerScope scope) ? scope : null
+                        )
                 ),
                 .. shadows.Select(shadow => shadow.Application),
             ],
@@ -74,12 +80,14 @@ internal sealed class RouteTableBuilder(
         );
     }
 
-    private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan) =>
+    private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan, ListenerScope? scope) =>
         new(name, view.Announced(name), plan.Default, VersionMark.Digest(view.Marks(name)))
         {
             Canary = plan.Canary,
             HoldsClients = plan.HoldsClients,
-            SharesPorts = plan.SharesPorts,
+            HasHostListeners = scope == ListenerScope.All,
+            // The host's listeners are about to open or close.
+            SharesPorts = plan.SharesPorts || (scope is not null && plan.Default is null),
             HeldPorts = plan.HeldPorts,
             FencesPeers = plan.FencesPeers,
             LoopbackClients = releases.All.Any(release =>

@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Releases;
@@ -12,6 +13,7 @@ namespace VersionManager.ProxyService.Upgrades;
 /// <summary>Steps 3 to 5, which bring up the version's guest, and their undo.</summary>
 internal sealed class GuestSteps(
     IGuestHost guests,
+    ClientPathChoice paths,
     PortRegistry ports,
     MigrationSources sources,
     ReleaseStore store,
@@ -41,7 +43,9 @@ internal sealed class GuestSteps(
         );
         Version? from = await sources.FindAsync(context.Key, cancellation);
         Release? predecessor = from is null ? null : store.Find(new ReleaseKey(context.Key.Application, from));
-        await guests.BootAsync(release, predecessor, context.Isolation ?? release.Manifest.Isolation, cancellation);
+        Isolation isolation = context.Isolation ?? release.Manifest.Isolation;
+        bool usesHostListeners = await paths.HostAcceptsAsync(release.Manifest, isolation, cancellation);
+        await guests.BootAsync(release, predecessor, isolation, usesHostListeners, cancellation);
         return null;
     }
 

@@ -46,7 +46,14 @@ public sealed class RouteTable
         _shadowPorts = ShadowPorts.Select(p => (Named(p.Application).Id, Key(p.Port.Protocol, p.Port.Port))).ToFrozenSet();
         foreach (RouteGuest guest in guests)
             guest.ApplicationEntry = Named(guest.Application);
-        RoutePort[] holding = [.. ports.Where(port => Named(port.Application).HoldsClients)];
+        AcceptedPorts = Ports
+            .Where(port => Named(port.Application).HasHostListeners && port.Port.Protocol == TransportProtocol.Tcp)
+            .Select(port => port.Port)
+            .ToHashSet();
+        RoutePort[] holding =
+        [
+            .. ports.Where(port => Named(port.Application).HoldsClients && !AcceptedPorts.Contains(port.Port)),
+        ];
         ManagedPort[] held = [.. applications.SelectMany(application => application.HeldPorts)];
         HoldingPorts = holding.Select(port => port.Port).Concat(held).ToHashSet();
         PausedPorts = holding
@@ -76,7 +83,10 @@ public sealed class RouteTable
     /// <summary>The managed ports.</summary>
     public IReadOnlyList<RoutePort> Ports { get; }
 
-    /// <summary>The ports of applications with <see cref="RouteApplication.HoldsClients"/>.</summary>
+    /// <summary>The TCP ports of applications with <see cref="RouteApplication.HasHostListeners"/>.</summary>
+    internal IReadOnlySet<ManagedPort> AcceptedPorts { get; }
+
+    /// <summary>The other ports of applications with <see cref="RouteApplication.HoldsClients"/>.</summary>
     internal IReadOnlySet<ManagedPort> HoldingPorts { get; }
 
     /// <summary>Those of them whose clients wait now, because no default version is ready.</summary>
@@ -166,6 +176,9 @@ public sealed record RouteApplication(string Name, Version? Maximal, Version? De
 
     /// <summary>Whether new clients wait, instead of being refused, while there is no <see cref="Default"/>.</summary>
     public bool HoldsClients { get; init; }
+
+    /// <summary>Whether the host accepts its TCP clients, so that the rules neither forward nor hold them.</summary>
+    public bool HasHostListeners { get; init; }
 
     /// <summary>Whether a service of the host is giving up or taking over the ports. Its new clients wait too.</summary>
     public bool SharesPorts { get; init; }

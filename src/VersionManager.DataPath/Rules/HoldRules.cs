@@ -4,7 +4,7 @@ using static VersionManager.DataPath.Rules.HoldScript;
 
 namespace VersionManager.DataPath.Rules;
 
-/// <summary>Keeps the table of <see cref="HoldScript"/> in the kernel, from the time that an application first needs it. One
+/// <summary>Keeps the table of <see cref="HoldScript"/> in the kernel, while an application needs it. One
 /// caller at a time.</summary>
 internal sealed class HoldRules(NodeRuleOptions options, ToolRunner tools)
 {
@@ -39,6 +39,13 @@ internal sealed class HoldRules(NodeRuleOptions options, ToolRunner tools)
     /// <returns>What was restored.</returns>
     public async Task<IReadOnlyList<string>> RepairAsync(CancellationToken cancellation)
     {
+        // Every packet of the host passes its chains. Removing it with the last port would lengthen that pause.
+        if (_listing is not null && _sets is { } sets && !sets.Any(set => set.Elements.Any()))
+        {
+            await RemoveAsync(cancellation);
+            _sets = sets;
+        }
+
         if (_listing is null || _sets is null || (await ListAsync(cancellation)).Output == _listing)
             return [];
         await InstallAsync(_sets, cancellation);

@@ -25,6 +25,9 @@ internal sealed record Ip6Guest(
     int CanaryPercent = 0
 )
 {
+    /// <inheritdoc cref="RouteApplication.HasHostListeners"/>
+    public bool HasHostListeners { get; init; }
+
     /// <summary>What packets to its managed ports match; see <see cref="RuleText.Match"/>.</summary>
     public IEnumerable<string> To(TransportProtocol? only = null) => RuleText.Match("dport", Ports, only);
 
@@ -54,6 +57,9 @@ internal sealed record Ip6Guest(
                 only.guest.IsDefault,
                 only.guest.ApplicationEntry.HoldsClients,
                 only.guest.Canary?.Percent ?? 0
-            ),
+            )
+            {
+                HasHostListeners = only.guest.ApplicationEntry.HasHostListeners,
+            },
         ];
 }

@@ -215,7 +215,11 @@ internal static class Ip6RuleScript
     {
         HashSet<Ip6Default> ports =
         [
-            .. from guest in guests where guest.IsDefault from port in guest.Ports select new Ip6Default(port, guest.Address),
+            .. from guest in guests
+            where guest.IsDefault
+            from port in guest.Ports
+            where !guest.HasHostListeners || port.Protocol == TransportProtocol.Udp
+            select new Ip6Default(port, guest.Address),
         ];
         return
         [
@@ -266,8 +270,13 @@ internal static class Ip6RuleScript
     public static string Remove(string set, IPAddress address) =>
         Add(set, address) + $"delete element ip6 {Table} {set} {{ {address} }}\n";
 
-    private static IEnumerable<string> DropClients(Ip6Guest guest) =>
-        guest.IsDefault || guest.HoldsClients ? guest.To().Select(ports => $"{ports} drop") : [];
+    private static IEnumerable<string> DropClients(Ip6Guest guest)
+    {
+        // A peer's guest must not reach the host's listener, which leads to the default version.
+        if (guest.HasHostListeners)
+            return guest.To().Select(ports => $"ip6 flowlabel {guest.Label} {ports} drop");
+        return guest.IsDefault || guest.HoldsClients ? guest.To().Select(ports => $"{ports} drop") : [];
+    }
 
     // Only the default version keeps a managed source port. Another version's packet would draw that client's traffic to it.
     private static IEnumerable<string> Remap(Ip6Guest guest, NodeRuleOptions options, IPAddress host) =>

@@ -35,6 +35,12 @@ internal sealed record NodeElements(
     /// <summary>The guests with <c>loopbackClients</c>.</summary>
     public IReadOnlySet<RuleAddress> Loopback { get; init; } = FrozenSet<RuleAddress>.Empty;
 
+    /// <summary>The ports at which the host accepts clients for a guest.</summary>
+    public IReadOnlySet<RulePort> Accepted { get; init; } = FrozenSet<RulePort>.Empty;
+
+    /// <summary>The guests of poolers.</summary>
+    public IReadOnlySet<RuleAddress> Poolers { get; init; } = FrozenSet<RuleAddress>.Empty;
+
     /// <summary>The rules of <see cref="CanaryScript.Chain"/>.</summary>
     public string Canaries { get; init; } = "";
 
@@ -48,6 +54,7 @@ internal sealed record NodeElements(
             .Select(served => new RulePort(served.Port))
             .Concat(Offload.Inward.Select(port => new RulePort(port.At)))
             .Concat(Holding)
+            .Except(Accepted)
             .ToHashSet();
 
     /// <summary>The sets and maps whose elements only the daemon changes, in the order in which they are changed: the maps that
@@ -55,6 +62,8 @@ internal sealed record NodeElements(
     public IReadOnlyList<RuleSet> Sets() =>
         [
             new RuleSet<HeldPort>("held", Held),
+            new RuleSet<RulePort>("accepted", Accepted),
+            new RuleSet<RuleAddress>("poolers", Poolers),
             new RuleSet<DefaultGuest>("defaults", Defaults),
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),
             new RuleSet<RuleAddress>("fenced", Fenced),

@@ -73,6 +73,15 @@ internal static class NodeRuleScript
                 type ipv4_addr . inet_proto . inet_service
                 {{Initial(elements.Held)}}
               }
+              # The ports at which the host accepts clients for a guest.
+              set accepted {
+                type inet_proto . inet_service
+                {{Initial(elements.Accepted)}}
+              }
+              set poolers {
+                type ipv4_addr
+                {{Initial(elements.Poolers)}}
+              }
               # Who gets what arrives without a version header.
               map defaults {
                 type inet_proto . inet_service : ipv4_addr . inet_service
@@ -185,15 +194,21 @@ internal static class NodeRuleScript
                 {{elements.Canaries}}
               }
               chain to_default {
+                meta l4proto . th dport @accepted accept
                 ip daddr . meta l4proto . th dport @held accept
+                jump {{CanaryScript.Chain}}
+                meta l4proto { tcp, udp } dnat ip addr . port to meta l4proto . th dport map @defaults
+              }
+              chain to_other_application {
+                # A pooler belongs to its server, so the host's input rules do not apply to it.
+                meta l4proto . th dport @accepted ip saddr != @poolers return
                 jump {{CanaryScript.Chain}}
                 meta l4proto { tcp, udp } dnat ip addr . port to meta l4proto . th dport map @defaults
               }
               chain headerless {
                 type nat hook prerouting priority dstnat
                 # Another application's port, or one of the host's own programs.
-                meta mark {{PacketMarks.ToHost}} jump {{CanaryScript.Chain}}
-                meta mark {{PacketMarks.ToHost}} meta l4proto { tcp, udp } dnat ip addr . port to meta l4proto . th dport map @defaults
+                meta mark {{PacketMarks.ToHost}} jump to_other_application
                 {{ToHostBehindNat(options)}}
                 meta mark {{PacketMarks.ToHost}} accept
                 iifname "{{options.GuestLinkPrefix}}*" ip daddr {{WellKnown.PredecessorAddress}} dnat to ip saddr map @predecessors

@@ -47,6 +47,20 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
         ];
     }
 
+    /// <summary>The rules at the forward hook that restrict ports which no input rule restricts.</summary>
+    /// <exception cref="ToolException">nft failed.</exception>
+    public async Task<string[]> FindForwardOnlyAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
+    {
+        List<(string Name, string? Listing)> tables = await ListAsync([], cancellation);
+        return [.. ports.Where(port => !RulesAt("input", port).Any()).SelectMany(port => RulesAt("forward", port))];
+
+        IEnumerable<string> RulesAt(string hook, ManagedPort port) =>
+            from table in tables
+            from rule in PortFilter.Find(table.Listing ?? "", port, hook)
+            where !rule.IsGeneral
+            select $"{rule.Text} (nft table '{table.Name}')";
+    }
+
     // A table has no listing if nft fails, as it does if the table has just been removed.
     private async Task<List<(string Name, string? Listing)>> ListAsync(string[] options, CancellationToken cancellation)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using VersionManager.Contracts;
 using VersionManager.DataPath.Routes;
 using VersionManager.Kernel.Networking;
 
@@ -39,6 +40,11 @@ internal static class RouteElements
             Canaries = CanaryScript.Rules(table),
             Loopback = table
                 .Guests.Where(guest => guest.LoopbackClients)
+                .Select(guest => new RuleAddress(guest.PrivateAddress))
+                .ToHashSet(),
+            Accepted = table.AcceptedPorts.Select(port => new RulePort(port)).ToHashSet(),
+            Poolers = table
+                .Guests.Where(guest => PoolerName.IsPooler(guest.Application))
                 .Select(guest => new RuleAddress(guest.PrivateAddress))
                 .ToHashSet(),
             Holding = table.HoldingPorts.Select(port => new RulePort(port)).ToHashSet(),

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Networking;
+using VersionManager.Kernel.Sockets;
 using static Tmds.Linux.LibC;
 
 namespace VersionManager.DataPath.Sockets;
@@ -16,19 +17,19 @@ internal static unsafe class LinkSockets
 
     // Classic BPF (linux/filter.h). Takes UDP in one piece whose link-layer destination is a group or everybody; this also leaves
     // out what the node sends to the guest.
-    private static readonly ulong[] s_toGroups =
+    private static readonly FilterInstruction[] s_toGroups =
     [
-        Instruction(0x20, 0xFFFFF000), // the protocol
-        Instruction(0x15, 0x0800, onFalse: 8), // IPv4
-        Instruction(0x20, 0xFFFFF004), // the kind of destination: ...
-        Instruction(0x15, 1, onTrue: 1), // ... everybody
-        Instruction(0x15, 2, onFalse: 5), // ... or a group
-        Instruction(0x30, 9), // the protocol
-        Instruction(0x15, 17, onFalse: 3), // UDP
-        Instruction(0x28, 6), // the place in a datagram of several pieces
-        Instruction(0x45, 0x3FFF, onTrue: 1), // none
-        Instruction(0x06, 0x40000),
-        Instruction(0x06, 0),
+        new(FilterCode.LoadWord, 0xFFFFF000), // the protocol
+        new(FilterCode.JumpIfEqual, 0x0800, ifFalse: 8), // IPv4
+        new(FilterCode.LoadWord, 0xFFFFF004), // the kind of destination: ...
+        new(FilterCode.JumpIfEqual, 1, ifTrue: 1), // ... everybody
+        new(FilterCode.JumpIfEqual, 2, ifFalse: 5), // ... or a group
+        new(FilterCode.LoadByte, 9), // the protocol
+        new(FilterCode.JumpIfEqual, 17, ifFalse: 3), // UDP
+        new(FilterCode.LoadHalfWord, 6), // the place in a datagram of several pieces
+        new(FilterCode.JumpIfAnyBit, 0x3FFF, ifTrue: 1), // none
+        new(FilterCode.Return, 0x40000),
+        new(FilterCode.Return, 0),
     ];
 
     /// <summary>A socket that receives the datagrams that the guest behind a link sends to groups, as IP packets, and sends such
@@ -41,12 +42,12 @@ internal static unsafe class LinkSockets
             return -1;
         uint mark = PacketMarks.Proxy;
         LinkAddress at = new(EveryProtocol, link, destination: 0);
-        fixed (ulong* instructions = s_toGroups)
+        fixed (FilterInstruction* instructions = s_toGroups)
         {
-            Filter filter = new() { Length = (ushort)s_toGroups.Length, Instructions = instructions };
+            FilterProgram filter = new((ushort)s_toGroups.Length, instructions);
             if (
                 LibC.SetOption(descriptor, SOL_SOCKET, SO_MARK, &mark, sizeof(uint)) == 0
-                && LibC.SetOption(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, (uint)sizeof(Filter)) == 0
+                && LibC.SetOption(descriptor, SOL_SOCKET, SO_ATTACH_FILTER, &filter, (uint)sizeof(FilterProgram)) == 0
                 && LibC.Bind(descriptor, (SocketAddress4*)&at, LinkAddress.Size) == 0
             )
                 return descriptor;
@@ -94,16 +95,6 @@ internal static unsafe class LinkSockets
             return descriptor;
         LibC.Close(descriptor);
         return -1;
-    }
-
-    private static ulong Instruction(ushort code, uint value, byte onTrue = 0, byte onFalse = 0) =>
-        code | ((ulong)onTrue << 16) | ((ulong)onFalse << 24) | ((ulong)value << 32);
-
-    /// <summary>struct sock_fprog.</summary>
-    private struct Filter
-    {
-        public ushort Length;
-        public ulong* Instructions;
     }
 
     /// <summary>struct ip_mreqn.</summary>

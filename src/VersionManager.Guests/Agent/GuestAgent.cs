@@ -209,6 +209,8 @@ internal sealed class GuestAgent : IDisposable
             // Never released: the agent's exit ends every process of the guest.
             _stateLocks ??= [.. (_spec.Locks ?? []).Select(FolderHandle.Lock)];
             _worker ??= SuperviseWorker(command.Environment);
+            if (_spec.UsesHostListeners)
+                ClientFeeder.Start();
             application = _application = _spec.IsWorkerOnly
                 ? null
                 : _processes.Start(_spec.Start, command.Environment, pipes: null);

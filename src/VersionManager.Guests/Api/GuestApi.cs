@@ -107,6 +107,7 @@ public static class GuestApi
             Locks = HostFolders.PlacedPaths(guest) is [_, ..] locks ? locks : null,
             StopSignal = guest.Spec.Manifest.StopSignal is { } signal ? LinuxSignal.Parse(signal) : null,
             StopHook = guest.Spec.Manifest.Hooks.Stop,
+            UsesHostListeners = guest.Spec.UsesHostListeners,
         };
 
     private static async Task NextAsync(HttpContext http, GuestManager guests, Guest guest)

@@ -75,6 +75,10 @@ internal sealed record LaunchPlan
 
     /// <summary>What makes the guest a shadow, for a daemon that has lost its records; null for a real version.</summary>
     public ShadowSpec? Shadow { get; init; }
+
+    /// <summary>Likewise, <see cref="GuestSpec.UsesHostListeners"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UsesHostListeners { get; init; }
 }
 
 /// <summary>How a <see cref="LaunchPlan"/> is written.</summary>

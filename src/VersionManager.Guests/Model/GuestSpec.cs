@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
@@ -21,6 +22,10 @@ public sealed record GuestSpec(
 {
     /// <summary>What makes the guest a shadow; null for a real version.</summary>
     public ShadowSpec? Shadow { get; init; }
+
+    /// <summary>Whether its agent gives the server the clients of listeners on the host. Otherwise clients are forwarded.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UsesHostListeners { get; init; }
 
     /// <summary>The application's name, or its <see cref="ShadowName"/>.</summary>
     public string Application => Shadow is null ? Manifest.Application : ShadowName.Of(Manifest.Application);

@@ -54,6 +54,10 @@ internal sealed record AgentSpec
 
     /// <summary>The operator's state folders, which the agent locks before it starts the application; null for none.</summary>
     public IReadOnlyList<string>? Locks { get; init; }
+
+    /// <inheritdoc cref="GuestSpec.UsesHostListeners"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool UsesHostListeners { get; init; }
 }
 
 /// <summary>The application has ended, and the guest is about to: <c>POST /v1/guest/ended</c>.</summary>
@@ -75,6 +79,7 @@ internal sealed record AgentEnd(string Reason, int ExitCode);
 [JsonSerializable(typeof(GuestCommand))]
 [JsonSerializable(typeof(CommandResult))]
 [JsonSerializable(typeof(AgentEnd))]
+[JsonSerializable(typeof(ListenerOrder))]
 [JsonSerializable(typeof(CommandProgress))]
 [JsonSerializable(typeof(GuestCommandOutput))]
 [JsonSerializable(typeof(Problem))]

@@ -12,7 +12,13 @@ namespace VersionManager.Guests.Recovery;
 /// <param name="Binds">The mounts, among them the release tree and the predecessor's state.</param>
 /// <param name="ForgetFlowsOf">The guest's private addresses: a list, or a single string in 904ad65.</param>
 /// <param name="Shadow">What makes the guest a shadow; null for a real version.</param>
-internal sealed record StoredPlan(IReadOnlyList<LaunchBind> Binds, JsonElement? ForgetFlowsOf, ShadowSpec? Shadow = null)
+/// <param name="UsesHostListeners">See <see cref="GuestSpec.UsesHostListeners"/>.</param>
+internal sealed record StoredPlan(
+    IReadOnlyList<LaunchBind> Binds,
+    JsonElement? ForgetFlowsOf,
+    ShadowSpec? Shadow = null,
+    bool UsesHostListeners = false
+)
 {
     /// <summary>Whether the guest was started with IPv6.</summary>
     public bool HasIp6 => ForgetFlowsOf is { ValueKind: JsonValueKind.Array } addresses && addresses.GetArrayLength() > 1;
@@ -36,6 +42,7 @@ internal sealed record StoredPlan(IReadOnlyList<LaunchBind> Binds, JsonElement? 
         return new GuestSpec(ManifestIn(release), tree, isolation, Directory.Exists(predecessor) ? ManifestIn(predecessor) : null)
         {
             Shadow = Shadow,
+            UsesHostListeners = UsesHostListeners,
         };
     }
 

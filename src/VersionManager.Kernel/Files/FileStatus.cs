@@ -5,7 +5,7 @@ using Status = Tmds.Linux.statx;
 namespace VersionManager.Kernel.Files;
 
 /// <summary>What statx(2) says about a file. Equal values mean the same file.</summary>
-internal sealed partial record FileStatus(ulong Device, ulong Inode, uint User, uint Group, bool IsSocket)
+internal sealed partial record FileStatus(ulong Device, ulong Inode, uint User, uint Group, bool IsSocket, UnixFileMode Mode)
 {
     /// <summary>The status of a file; null if there is none, or it cannot be reached.</summary>
     public static unsafe FileStatus? Read(string path, bool followsLink)
@@ -18,7 +18,8 @@ internal sealed partial record FileStatus(ulong Device, ulong Inode, uint User, 
                 status.stx_ino,
                 status.stx_uid,
                 status.stx_gid,
-                S_ISSOCK(status.stx_mode)
+                S_ISSOCK(status.stx_mode),
+                (UnixFileMode)(status.stx_mode & 0b111_111_111)
             );
     }
 

@@ -42,6 +42,9 @@ internal sealed partial class FolderHandle : IDisposable
     /// <summary>A path of an entry of this folder, valid while the folder is open.</summary>
     public string PathOf(string name) => FormattableString.Invariant($"/proc/self/fd/{_handle.DangerousGetHandle()}/{name}");
 
+    /// <summary>Opens an entry without following it, if it is a link. The handle is invalid if there is none.</summary>
+    public SafeFileHandle OpenEntry(string name) => OpenNative(PathOf(name), O_PATH | O_NOFOLLOW | O_CLOEXEC);
+
     /// <inheritdoc/>
     public void Dispose() => _handle.Dispose();
 

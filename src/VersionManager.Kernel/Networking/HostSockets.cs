@@ -12,6 +12,7 @@ public static class HostSockets
 {
     private const string Listening = "0A",
         Connecting = "02",
+        Accepting = "03",
         Unconnected = "07",
         // What an IPv4 address begins with in an IPv6 one (RFC 4291, section 2.5.5.2).
         Mapped = "0000000000000000FFFF0000";
@@ -64,6 +65,17 @@ public static class HostSockets
             ];
     }
 
+    /// <summary>Whether a client's TCP handshake with one of some ports is unfinished.</summary>
+    internal static bool HasHandshake(int[] ports) =>
+        ports.Length > 0
+        && ReadTable("tcp").Concat(ReadTable("tcp6")).Any(fields => fields[3] == Accepting && ports.Contains(PortOf(fields[1])));
+
+    /// <summary>The inodes of the connections to Unix sockets with some file names, in any folder.</summary>
+    internal static IEnumerable<string> FindUnixConnections(IReadOnlyCollection<string> names) =>
+        from fields in names.Count == 0 ? [] : ReadTable("unix")
+        where fields is [_, _, _, _, _, not "01", _, var path] && names.Contains(Path.GetFileName(path))
+        select fields[6];
+
     /// <summary>Whether a program takes what comes to a port of an address.</summary>
     internal static bool IsHeld(ManagedPort port, IPAddress address)
     {
@@ -85,6 +97,7 @@ public static class HostSockets
             from socket in Read(protocol)
             let port = new ManagedPort(protocol, socket.Port)
             where ports.Contains(port) && !IsEvery(socket.Address) && IsVersion4(socket.Address)
+            where !Exempted.ContainsKey(socket.Socket)
             select (AddressOf(socket.Address), port),
         ];
         if (held.Length == 0)

@@ -20,7 +20,9 @@ internal static unsafe class DescriptorCalls
         if (owner < 0)
             return -1;
         int copy = (int)LibC.SystemCall(GetDescriptor, owner, descriptor, 0);
+        int error = LibC.Error;
         _ = LibC.Close(owner);
+        Marshal.SetLastPInvokeError(error);
         return copy;
     }
 

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using VersionManager.Kernel.Native;
 using static Tmds.Linux.LibC;
@@ -11,7 +10,7 @@ internal sealed class ProcessConnections(IReadOnlySet<IPAddress> peers)
 {
     // SO_PEERNAME. Unlike getpeername(2), it also works while a socket is connecting.
 
-    private readonly HashSet<string> _shutDown = [];
+    private readonly HashSet<ulong> _shutDown = [];
 
     /// <summary>Whether a process has such a socket that was not shut down here.</summary>
     public bool AnyOpen(int process) => Find(process).Any();
@@ -23,54 +22,20 @@ internal sealed class ProcessConnections(IReadOnlySet<IPAddress> peers)
     public int ShutDown(int process)
     {
         int before = _shutDown.Count;
-        foreach ((string name, int descriptor) in Find(process))
+        foreach (SharedSocket socket in Find(process))
         {
             // It fails only if the connection is already closed.
-            _ = LibC.Shutdown(descriptor, SHUT_RDWR);
-            _shutDown.Add(name);
+            _ = LibC.Shutdown(socket.Descriptor, SHUT_RDWR);
+            _shutDown.Add(socket.Inode);
         }
         return _shutDown.Count - before;
     }
 
     // Each descriptor is a copy that is valid until the next item.
-    private IEnumerable<(string Name, int Descriptor)> Find(int process)
-    {
-        foreach (string link in DescriptorLinks(process))
-        {
-            if (SocketName(link) is not { } name || _shutDown.Contains(name))
-                continue;
-            int copy = DescriptorCalls.CopyOf(process, int.Parse(Path.GetFileName(link), CultureInfo.InvariantCulture));
-            if (copy < 0 && SocketName(link) == name)
-                throw new IOException($"pidfd_getfd(2) failed for {link}.");
-            if (copy < 0)
-                continue;
-            try
-            {
-                if (PeerOf(copy) is { } peer && peers.Contains(peer))
-                    yield return (name, copy);
-            }
-            finally
-            {
-                _ = LibC.Close(copy);
-            }
-        }
-    }
-
-    private static string[] DescriptorLinks(int process)
-    {
-        string folder = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/fd");
-        try
-        {
-            return Directory.GetFileSystemEntries(folder);
-        }
-        catch (IOException) when (!Directory.Exists(folder))
-        {
-            return [];
-        }
-    }
-
-    private static string? SocketName(string link) =>
-        new FileInfo(link).LinkTarget is { } target && target.StartsWith("socket:", StringComparison.Ordinal) ? target : null;
+    private IEnumerable<SharedSocket> Find(int process) =>
+        from each in ProcessSockets.Of(process)
+        where !_shutDown.Contains(each.Socket.Inode) && PeerOf(each.Socket.Descriptor) is { } peer && peers.Contains(peer)
+        select each.Socket;
 
     private static unsafe IPAddress? PeerOf(int descriptor)
     {

@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Hosts;
@@ -19,6 +20,9 @@ internal static class HostRules
         "Port {port} also opens at 127.0.0.1, where the recipe's hooks connect.",
         "If a firewall keeps the host's own users from the port, extend its rule to that address."
     );
+
+    /// <summary>Whether the node forwards clients to the guest. Otherwise the host accepts them where the server did.</summary>
+    public static bool ForwardsClients(Hook hook) => hook["VM_HOST_LISTENERS"] is null;
 
     /// <summary>For a server whose addresses an import replaces with the wildcard.</summary>
     public static IEnumerable<Finding> CheckWidened(int port, IEnumerable<string> addresses) =>

@@ -26,7 +26,7 @@ function Assert-Access {
         [hashtable] $Test,
         # A pooler's port. It has no socket.
         [int] $Port = $Test.Port,
-        # The answers that differ because a guest's clients are forwarded, or because a pooler logs in from loopback.
+        # The answers that differ because a pooler logs in from loopback.
         [string[]] $Except = @()
     )
     $expected = foreach ($line in $Test.Answers) {

@@ -40,8 +40,6 @@ systemctl start mariadb
             "GRANT ALL ON app.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
         . "$PSScriptRoot/Access.ps1"
         $access = New-AccessTest $machine mysql 3306 /run/mysqld/mysqld.sock
-        # In a guest, the host's own clients of its network address appear as 169.254.77.1.
-        $forwarded = 'address by_address right: denied'
         $schemas = Invoke-Sql $root 'SHOW DATABASES'
         $settings = "SELECT CONCAT_WS(' ', @@collation_server, @@max_connections, @@log_bin + 0)"
         $demo = [pscustomobject]@{ Application = 'mysql'; Folder = "$TestDrive"; Client = $null; TimeoutSeconds = 120 }
@@ -117,7 +115,7 @@ systemctl daemon-reload; systemctl restart mariadb
         "$warnings" | Should -BeLike '*BinaryLogStarts*'
         Invoke-Sql $web 'INSERT app.t VALUES (1); CREATE FUNCTION app.f () RETURNS int RETURN 1', $settings |
             Should -Be 'utf8mb4_general_ci 222 1'
-        Assert-Access $access -Except $forwarded
+        Assert-Access $access
     }
 
     It "is not exported while its guest has linked the recipe's login to another application's" {
@@ -164,7 +162,7 @@ systemctl daemon-reload; systemctl restart mariadb
         "$messages" | Should -BeLike '*At the end, commits wait briefly*'
         "$messages" | Should -Not -BeLike '*CopyIsLogical*'
         Get-Server | Should -Be (@('11.8') + ($before | Select-Object -Skip 1))
-        Assert-Access $access -Except $forwarded
+        Assert-Access $access
     }
 
     It "is backed up by the plan's command" {
@@ -194,7 +192,7 @@ systemctl daemon-reload; systemctl restart mariadb
 
         "$messages" | Should -BeLike '*catches up by replication*'
         Get-Server | Should -Be $before
-        Assert-Access $access -Except $forwarded
+        Assert-Access $access
     }
 
     It "is rolled back with a full copy into the package's own data directory" {

@@ -174,42 +174,7 @@ Describe 'Redis on a host' -Tag DataSafety {
         }
     }
 
-    Context 'without a password, behind an input rule' {
-        BeforeAll {
-            $server = Start-HostServer walled 6429 'bind *', 'protected-mode no'
-            $null = Invoke-Host $Machine "nft 'add table inet wall
-                add chain inet wall input { type filter hook input priority 0; }
-                add rule inet wall input iifname != lo tcp dport 6429 reject with tcp reset'"
-            $import = @{ Application = 'walled'; Recipe = 'redis'; Unit = $server.Unit; Path = "$TestDrive/walled" }
-
-            function Test-Reachable { (redis-cli -h $Machine.Address -p 6429 PING 2>&1) -eq 'PONG' }
-        }
-
-        It 'is not imported without a confirmation' {
-            { Import-AppVersion @import @On } | Should -Throw "*tcp/6429 with*reject with tcp reset' in input*-AcceptFirewall*"
-
-            Test-Reachable | Should -BeFalse
-        }
-
-        It "stays closed with the manual's forward rule" {
-            $page = Get-Content (Get-RepositoryFile docs/reference/networking.md) -Raw
-            $rules = [regex]::Match($page, '(?ms)^table inet clients.*?^}').Value -replace 6379, 6429
-            $null = Invoke-Host $Machine "echo '$rules' | nft -f -"
-
-            $null = Import-AppVersion @import -AcceptFirewallBypass @On 6>$null
-
-            Test-Reachable | Should -BeFalse
-            Send-Local $server PING | Should -Be PONG
-        }
-
-        It 'is named by Test-VmNode once that rule is gone' {
-            $null = Invoke-Host $Machine 'nft delete table inet clients'
-
-            Test-Reachable | Should -BeTrue
-            Wait-Until { (Test-VmNode -Node $Node).Detail -like "*'walled' bypass*tcp/6429*" } -TimeoutSeconds 90 `
-                -Because 'the daemon reads the firewall'
-        }
-    }
+    . "$PSScriptRoot/RedisHost/Listeners.ps1"
 
     Context 'with a replica, bound to the only address of its host' {
         BeforeAll {
@@ -228,9 +193,9 @@ Describe 'Redis on a host' -Tag DataSafety {
         It 'is imported, restarted and exported, and its replica follows' {
             Assert-Serving first
             $access = New-AccessTest $Machine redis 6405
-            Import-Server $server | Should -BeLike '*Purging the package redis-tools*opens at 127.0.0.1*Replicas reconnect*'
+            Import-Server $server | Should -BeLike '*Purging the package redis-tools*Replicas reconnect*'
             Assert-Serving imported
-            Assert-Access $access -Except ($access.Answers -match '^address' -replace '^address', 'loopback')
+            Assert-Access $access
             $null = Restart-AppVersion primary -ObserveSec 0 @On 6>$null
             Assert-Serving restarted
             $null = Export-AppVersion primary @On 6>$null

@@ -30,7 +30,7 @@ BeforeAll {
         Connect-Host
     }
 
-    # MediaWiki uses MariaDB's Unix socket, whose clients get an error in a pause.
+    # MediaWiki uses MariaDB's Unix socket, whose clients get an error in an export's pause.
     function Invoke-Stage([string] $Name, [scriptblock] $Action, [int] $Switches, [switch] $Faults) {
         foreach ($demo in $workloads) {
             Set-WorkloadStage $demo $Name -Switches $Switches -Faults:($Faults -or $demo.Application -eq 'mediawiki')

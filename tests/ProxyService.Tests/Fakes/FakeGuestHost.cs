@@ -87,7 +87,13 @@ internal sealed class FakeGuestHost : IGuestHost
             Commands = CommandsSurvive ? Commands : new FakeNamedCommands(),
         };
 
-    public async Task BootAsync(Release release, Release? predecessor, Isolation isolation, CancellationToken cancellation)
+    public async Task BootAsync(
+        Release release,
+        Release? predecessor,
+        Isolation isolation,
+        bool usesHostListeners,
+        CancellationToken cancellation
+    )
     {
         await Before(UpgradeStep.Boot, release.Key, cancellation);
         Boots++;
@@ -120,6 +126,7 @@ internal sealed class FakeGuestHost : IGuestHost
             },
             predecessor,
             release.Manifest.Isolation,
+            usesHostListeners: false,
             cancellation
         );
 

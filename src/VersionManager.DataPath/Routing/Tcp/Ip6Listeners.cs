@@ -23,7 +23,7 @@ internal sealed class Ip6Listeners(IReadOnlyList<TcpLoop> loops, RouterLog log)
         HashSet<int> served =
         [
             .. from port in table.Ports
-            where port.Port.Protocol == TransportProtocol.Tcp
+            where port.Port.Protocol == TransportProtocol.Tcp && !table.AcceptedPorts.Contains(port.Port)
             where
                 table.OwnerOf(TransportProtocol.Tcp, port.Port.Port)
                     is { Default: not null }

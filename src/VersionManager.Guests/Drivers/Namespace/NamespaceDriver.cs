@@ -50,6 +50,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             Binds = GuestLayout.Binds(guest),
             Log = guest.Folders.Log,
             Shadow = guest.Spec.Shadow,
+            UsesHostListeners = guest.Spec.UsesHostListeners,
             Program = ToolRunner.Find("runc"),
             Arguments =
             [

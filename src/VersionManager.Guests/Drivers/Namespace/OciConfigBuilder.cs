@@ -42,6 +42,9 @@ internal static class OciConfigBuilder
         bool isShadow = guest.Spec.Shadow is not null;
         // With raw sockets, a shadow could forge a source address that passes while its link's rules are flushed.
         string[] capabilities = isShadow ? [.. Capabilities.Except(["CAP_NET_RAW"])] : Capabilities;
+        // An agent that stays root must reach the sockets of a server that changes its user.
+        if (guest.Spec.UsesHostListeners)
+            capabilities = [.. capabilities, "CAP_SYS_PTRACE"];
         return new OciConfig(
             "1.0.2",
             new OciProcess(
@@ -94,7 +97,7 @@ internal static class OciConfigBuilder
                         : null,
                     new OciPids(guest.Folders.Options.Processes / (isShadow ? 2 : 1))
                 ),
-                OciFilter.Filter,
+                OciFilter.Allowing(guest.Spec.UsesHostListeners ? ["pidfd_getfd"] : []),
                 [
                     "/proc/acpi",
                     "/proc/kcore",

@@ -7,14 +7,14 @@ namespace VersionManager.Guests.Drivers.Namespace;
 /// <summary>The refusals of <see cref="SystemCalls"/>, as runc takes them.</summary>
 internal static class OciFilter
 {
-    /// <summary>The filter.</summary>
-    public static OciSeccomp Filter { get; } =
+    /// <summary>The filter, without some of its refusals.</summary>
+    public static OciSeccomp Allowing(string[] allowed) =>
         new(
             "SCMP_ACT_ALLOW",
             [.. Platform.Current.SeccompArchitectures.Select(name => "SCMP_ARCH_" + name.ToUpperInvariant())],
             [
                 .. SystemCalls.All.Select(calls => new OciCalls(
-                    calls.Names,
+                    [.. calls.Names.Except(allowed)],
                     "SCMP_ACT_ERRNO",
                     calls.Error,
                     calls.When is { } when ? [Condition(when)] : null

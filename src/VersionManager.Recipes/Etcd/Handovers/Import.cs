@@ -56,7 +56,8 @@ internal sealed class Import(Hook hook) : IImport
             DataDisk.Observe(data.Folder!),
             HostService.Observe(process.Unit),
             Listener.HostAddresses(includesIPv6: true),
-            member.Config is null ? "" : Programs.ReadHelp(Host.Command(process.Program))
+            member.Config is null ? "" : Programs.ReadHelp(Host.Command(process.Program)),
+            HostRules.ForwardsClients(hook)
         );
     }
 }

@@ -16,7 +16,8 @@ internal sealed partial record ImportFacts(
     DataDisk Disk,
     HostService Service,
     string[] Addresses,
-    string Help
+    string Help,
+    bool IsForwarded = true
 )
 {
     public static readonly Rule UnsupportedFlag = Rule.Refusal("Restart the member without --{flag} first.");
@@ -130,6 +131,8 @@ internal sealed partial record ImportFacts(
             return [];
         if (Addresses.Except(hosts).FirstOrDefault(host => !host.StartsWith("169.254.", StringComparison.Ordinal)) is { } other)
             return [MoreAddresses.Of(option, other, port, scheme)];
+        if (!IsForwarded)
+            return [];
         var note = Finding.Note($"Port {port} is open at every address of the node, also at those that it gets later.");
         return [note, .. name == MemberOptions.ClientUrls ? HostRules.CheckWidened(port, hosts) : []];
     }

@@ -45,7 +45,7 @@ internal static partial class AccessImport
             draft.AddIf(rule.HasError, InvalidHbaLine, rule.Line);
             draft.AddIf(rule.Method == "pam", PamLogin, rule.Line);
             draft.AddIf(rule.Method == "ident" || LocalServer().IsMatch(rule.Options ?? ""), LocalLoginServer, rule.Line);
-            draft.AddIf(rule.Address == "::1" && !hasTwin, Ipv6LoopbackRule, rule.Line);
+            draft.AddIf(facts.IsForwarded && rule.Address == "::1" && !hasTwin, Ipv6LoopbackRule, rule.Line);
         }
         foreach ((string name, string text) in new[] { ("hba_file", facts.Rules), ("ident_file", facts.Maps) })
         {
@@ -54,10 +54,7 @@ internal static partial class AccessImport
         }
         draft.AddIf(facts.Rules == "", UnreadableHbaFile, server["hba_file"]);
 
-        draft.Note("Clients of ::1 appear as 127.0.0.1.");
         if (facts.Served is [string served, ..])
-        {
-            draft.Note("The host's own clients appear as 169.254.77.1 if they connect to one of its network addresses.");
             draft.AddIf(
                 facts.Unserved.Contains(facts.NodeAddress),
                 NodeAddressNotServed,
@@ -65,6 +62,15 @@ internal static partial class AccessImport
                 facts.NodeAddress,
                 served
             );
+        return facts.IsForwarded ? PlanForwarding(facts, draft) : facts.Rules;
+    }
+
+    private static string PlanForwarding(ImportFacts facts, ImportDraft draft)
+    {
+        draft.Note("Clients of ::1 appear as 127.0.0.1.");
+        if (facts.Served is not [])
+        {
+            draft.Note("The host's own clients appear as 169.254.77.1 if they connect to one of its network addresses.");
             draft.AddIf(facts.Unserved is not [], PortOpensWider, string.Join(' ', facts.Unserved));
         }
         int[] own = OwnLines(facts);
@@ -77,7 +83,7 @@ internal static partial class AccessImport
     public static int[] OwnLines(ImportFacts facts) =>
         [
             .. from rule in facts.Server.Rules
-            where !rule.IsIncluded && facts.Served.Any(own => IsOnlyFor(rule, own))
+            where facts.IsForwarded && !rule.IsIncluded && facts.Served.Any(own => IsOnlyFor(rule, own))
             select rule.Line,
         ];
 

@@ -15,6 +15,9 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
 
     public string? NodeAddress { get; init; }
 
+    /// <inheritdoc cref="HostRules.ForwardsClients"/>
+    public bool IsForwarded { get; init; } = true;
+
     /// <summary>The host's IPv4 addresses, except loopback, at which the port is open.</summary>
     public string[] Served { get; init; } = [];
     public string[] Unserved { get; init; } = [];
@@ -71,6 +74,7 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             Standbys = int.TryParse(hook["IMPORT_REPLICAS"], out int standbys) ? standbys : 0,
             Primary = hook["IMPORT_PRIMARY"] ?? "",
             NodeAddress = hook["VM_ADDRESS"],
+            IsForwarded = HostRules.ForwardsClients(hook),
             Served = [.. addresses[true]],
             Unserved = [.. addresses[false]],
             ConfigurationError = HostService.ConfigurationError(

@@ -14,6 +14,9 @@ internal sealed record Binding(Listener[] Listeners, string[] HostAddresses)
         "Restrict the port in the host's firewall, and then run CONFIG SET bind '* -::*'."
     );
 
+    /// <inheritdoc cref="HostRules.ForwardsClients"/>
+    public bool IsForwarded { get; init; } = true;
+
     /// <summary>Whether it names addresses other than loopback. <see cref="Check"/> requires all of them then.</summary>
     public bool IsWide => Named.Length > 0;
 

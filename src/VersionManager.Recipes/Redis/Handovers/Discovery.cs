@@ -29,7 +29,7 @@ internal static partial class Discovery
         HostProcess process = search.Process!;
         if (process.Account != Account.Current)
             throw new HookException($"{ImportPlanner.SiblingDiffers.Of(search.Port)}");
-        var binding = Binding.Observe(process.Id);
+        var binding = Binding.Observe(process.Id) with { IsForwarded = HostRules.ForwardsClients(hook) };
         binding.Check().Require();
         // Debian's redis-server is a link to another program, which behaves according to its name.
         string program = Path.Join(Path.GetDirectoryName(process.Program), process.Name);

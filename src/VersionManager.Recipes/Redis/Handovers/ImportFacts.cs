@@ -128,7 +128,9 @@ internal sealed partial record ImportFacts(
             .. CheckFolder(Service.Data),
             .. Unsaved.Check(),
             .. CheckAccess(),
-            .. Binding.IsWide ? HostRules.CheckWidened(Server.Port, Binding.Listeners.Select(each => each.Address)) : [],
+            .. Binding.IsWide && Binding.IsForwarded
+                ? HostRules.CheckWidened(Server.Port, Binding.Listeners.Select(each => each.Address))
+                : [],
             .. Describe(),
         ];
 
@@ -167,7 +169,11 @@ internal sealed partial record ImportFacts(
         if (Binding.IsWide)
             yield return Finding.Note(
                 $"'bind {Server["bind"]}' names every address of the host, and becomes 'bind *', "
-                    + "which also opens those added later."
+                    + (
+                        Binding.IsForwarded
+                            ? "which also opens those added later."
+                            : "but the host keeps listening only at those."
+                    )
             );
         if (!Widened.Split(' ').Any(word => word.TrimStart('-') is Binding.Loopback or "0.0.0.0" or "*" or "localhost"))
             yield return NoIPv4.Of(Widened);

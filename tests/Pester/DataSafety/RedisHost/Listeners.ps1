@@ -1,0 +1,105 @@
+# Who reaches an imported server, whose clients the host accepts. These are steps of RedisHost.Tests.ps1.
+
+Context 'without a password, behind an input rule' {
+    BeforeAll {
+        $socket = '/run/redis-walled/server.sock'
+        $config = 'bind * ::*', 'protected-mode no', "unixsocket $socket", 'unixsocketperm 770', 'appendonly yes'
+        $walled = Start-HostServer walled 6429 $config
+        $overSocket = @{ Port = 6429; Login = "-s $socket" }
+        $null = Invoke-Host $Machine "nft 'add table inet wall
+            add chain inet wall input { type filter hook input priority 0; }
+            add rule inet wall input iifname != lo tcp dport 6429-6430 reject with tcp reset'"
+
+        function Test-Reachable([int] $Port = 6429) { (timeout 60 redis-cli -h $Machine.Address -p $Port PING 2>&1) -eq 'PONG' }
+
+        function Assert-Unchanged {
+            Test-Reachable | Should -BeFalse
+            $ask = '127.0.0.1', '::1', $Machine.Address | ForEach-Object { "timeout 60 redis-cli -h $_ -p 6429 CLIENT INFO" }
+            (Invoke-Host $Machine ($ask -join ';')) -match ' addr=' -replace '.* addr=(\S+):\d+ .*', '$1' |
+                Should -Be 127.0.0.1, '[::1]', $Machine.Address
+            Invoke-Host $Machine "runuser -u www-data -- redis-cli -s $socket PING 2>&1 || :" |
+                Should -BeLike '*Permission denied'
+        }
+
+        function Get-Agent([version] $Version) { (Get-VmGuest walled $Version -Node $Node).Pid }
+    }
+
+    It 'keeps its firewall and the addresses of its clients, and its socket refuses nobody' {
+        Assert-Unchanged
+
+        Invoke-UnderLocalWriter $overSocket {
+            Import-Server $walled | Should -Not -BeLike '*firewall*'
+            Assert-Unchanged
+            Restart-AppVersion walled -ObserveSec 0 @On 6>$null
+            Publish-Successor $walled
+            Switch-Server walled 2.0
+        }
+
+        Assert-Unchanged
+        Invoke-Host $Machine "grep walled/server /proc/mounts || :; ls -A $(Split-Path $socket)" | Should -Be server.sock
+    }
+
+    It 'serves while the daemon is dead, and the next daemon keeps the listeners' {
+        $listeners = "ss -Hltne sport = :6429 | grep -o 'ino:[0-9]*' | sort"
+        $before = Invoke-Host $Machine $listeners
+
+        Invoke-UnderLocalWriter $walled {
+            Invoke-Host $Machine 'systemctl kill --kill-whom main -s KILL vmproxy; systemctl stop vmproxy'
+            try { Assert-Unchanged } finally { Invoke-Host $Machine 'systemctl start vmproxy' }
+            Wait-Until { Get-AppTraffic walled -Node $Node -ErrorAction Ignore } -Because 'the daemon is back'
+        }
+
+        Invoke-Host $Machine $listeners | Should -Be $before
+    }
+
+    It 'makes clients wait while its guest is replaced after the death of the agent' {
+        $ask = "timeout 120 redis-cli -s $socket PING & timeout 120 redis-cli -p 6429 PING; wait"
+
+        Invoke-Host $Machine "kill -KILL $(Get-Agent 2.0); $ask" | Should -Be PONG, PONG
+    }
+
+    It 'follows a change of its addresses at run time' {
+        $null = Send-Local $overSocket 'CONFIG SET bind 127.0.0.1'
+
+        Wait-Until { (Invoke-Host $Machine 'ss -Hltn sport = :6429') -match '127.0.0.1:6429' } -Because 'the host follows'
+
+        Invoke-Host $Machine 'ss -Hltn sport = :6429' | Should -Not -Match '0.0.0.0:6429'
+        Send-Local $walled PING | Should -Be PONG
+    }
+
+    Context 'and without a recipe, so that its clients are forwarded' {
+        BeforeAll {
+            $plain = Start-HostServer plain 6430 'bind *', 'protected-mode no'
+            $start = '/usr/bin/redis-server', '/etc/redis/redis-plain.conf', '--daemonize', 'no'
+            $folder = New-Item -ItemType Directory "$TestDrive/plain"
+            $null = New-AppRelease $folder plain 1.0 $start -User redis -Port tcp/6430 -State $plain.Data -LoopbackClients
+            $import = @{ Path = $folder; Unit = $plain.Unit }
+        }
+
+        It 'is not imported without a confirmation' {
+            { Import-AppVersion @import @On } | Should -Throw "*tcp/6430 with*reject with tcp reset' in input*-AcceptFirewall*"
+
+            Test-Reachable 6430 | Should -BeFalse
+        }
+
+        It "stays closed with the manual's forward rule" {
+            $page = Get-Content (Get-RepositoryFile docs/reference/networking.md) -Raw
+            $rules = [regex]::Match($page, '(?ms)^table inet clients.*?^}').Value -replace 6379, 6430
+            $null = Invoke-Host $Machine "echo '$rules' | nft -f -"
+
+            $null = Import-AppVersion @import -AcceptFirewallBypass @On 6>$null
+
+            Test-Reachable 6430 | Should -BeFalse
+            Send-Local $plain PING | Should -Be PONG
+        }
+
+        It 'is the only one that Test-VmNode names once that rule is gone' {
+            $null = Invoke-Host $Machine 'nft delete table inet clients'
+
+            Test-Reachable 6430 | Should -BeTrue
+            Wait-Until { (Test-VmNode -Node $Node).Detail -like "*'plain' bypass*tcp/6430*" } -TimeoutSeconds 90 `
+                -Because 'the daemon reads the firewall'
+            (Test-VmNode -Node $Node).Detail | Should -Not -BeLike "*'walled'*"
+        }
+    }
+}

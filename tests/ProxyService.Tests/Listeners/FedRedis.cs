@@ -1,0 +1,84 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using System.Text.Json;
+using VersionManager.Guests.Agent;
+using VersionManager.Guests.Protocol;
+using VersionManager.Kernel.Sockets;
+using VersionManager.ProxyService.Listeners;
+
+namespace VersionManager.ProxyService.Tests.Listeners;
+
+/// <summary>Debian's Redis, which gets the clients of another listener from the agent's code. Both are on loopback.</summary>
+internal sealed class FedRedis : IDisposable
+{
+    private readonly HostListener _listener = HostListener.Open(new(new IPEndPoint(IPAddress.Loopback, 0)))!;
+    private readonly (SharedSocket Agents, SharedSocket Daemons) _channel = SocketMessages.CreatePair();
+    private readonly Process _server;
+
+    public FedRedis()
+    {
+        Own = new IPEndPoint(IPAddress.Parse("127.0.79.1"), Address.Port);
+        var start = new ProcessStartInfo("redis-server", ["--bind", $"{Own.Address}", "--port", $"{Own.Port}", "--save", ""])
+        {
+            RedirectStandardOutput = true,
+        };
+        // The runtime starts its own threads with the first child, and those must not inherit the filter.
+        Process.Start("true").Dispose();
+        (AcceptInterceptor Calls, Process Server) started = default;
+        var starter = new Thread(() => started = (AcceptInterceptor.Install(), Process.Start(start)!));
+        starter.Start();
+        starter.Join();
+        _server = started.Server;
+        new Thread(new ClientFeeder(started.Calls, _channel.Agents).Run) { IsBackground = true }.Start();
+        while (!_server.StandardOutput.ReadLine()!.Contains("Ready to accept", StringComparison.Ordinal))
+        {
+            // It prints its configuration first.
+        }
+
+        Order(accepts: true);
+    }
+
+    public IPEndPoint Address => (IPEndPoint)_listener.Socket.LocalName!;
+
+    /// <summary>The server's own listener.</summary>
+    public IPEndPoint Own { get; }
+
+    public uint Queued => _listener.Socket.Tcp.Unacknowledged;
+
+    public GuestConnections Connections => new(() => [_server.Id], socket => Address.Equals(socket.LocalName));
+
+    /// <summary>The response; empty if the connection has ended.</summary>
+    public static string Ask(Socket client, string command)
+    {
+        byte[] buffer = new byte[4096];
+        client.Send(Encoding.ASCII.GetBytes(command + "\r\n"), SocketFlags.None, out _);
+        int length = client.Receive(buffer, SocketFlags.None, out SocketError error);
+        Assert.NotEqual(SocketError.TimedOut, error);
+        return Encoding.ASCII.GetString(buffer, 0, length).TrimEnd();
+    }
+
+    public Socket Connect(IPEndPoint? to = null)
+    {
+        var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { ReceiveTimeout = 60_000 };
+        client.Connect(to ?? Address);
+        return client;
+    }
+
+    public void Order(bool accepts)
+    {
+        byte[] order = JsonSerializer.SerializeToUtf8Bytes(new(1, accepts, [$"{Own}"]), AgentJson.Default.ListenerOrder);
+        Assert.True(SocketMessages.TrySend(_channel.Daemons, order, [_listener.Socket]) && _channel.Daemons.IsReadable(60_000));
+        Assert.Equal(order, SocketMessages.Receive(_channel.Daemons, sockets: null));
+    }
+
+    public void Dispose()
+    {
+        _server.Kill();
+        _server.WaitForExit();
+        _server.Dispose();
+        _listener.Close();
+        _channel.Daemons.Dispose();
+    }
+}
