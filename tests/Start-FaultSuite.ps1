@@ -61,7 +61,8 @@ param(
     # Imports, restarts and exports in place of cutovers, for redis, postgresql, etcd or mariadb.
     [switch] $Handovers,
 
-    # Replicated servers in place of independent ones: any topology of Start-Demo.ps1 except standbys.
+    # Replicated servers in place of independent ones: any topology of Start-Demo.ps1 except standbys. 'single' imports
+    # one of Debian's servers, and adds clients of its Unix socket.
     [string] $Topology,
 
     # Where the build put the module, the daemon and the samples, and where the logs of failed runs go.

@@ -1,5 +1,6 @@
 """What an adapter implements: a StoreClient or an OrderClient."""
 
+import os
 from abc import ABC, abstractmethod
 from dataclasses import dataclass, field
 
@@ -18,6 +19,12 @@ class Endpoint:
     options: dict[str, str] = field(default_factory=dict)
     # The network namespace of the clients; by default this machine's.
     namespace: str | None = None
+    # If the address is the path of a Unix socket: the folder in which this machine sees its host's files.
+    root: str | None = None
+
+    def socket(self) -> str | None:
+        """The socket as this machine reaches it. Its link is absolute, and would lead out of the root."""
+        return None if self.root is None else self.root + os.readlink(self.root + self.address)
 
 
 class Client(ABC):

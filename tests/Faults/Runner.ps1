@@ -19,6 +19,7 @@ $script:topologyScenarios = @{
     'mysql replicas'     = 'Get-MysqlReplicasScenario'
     'mariadb replicas'   = 'Get-MariadbReplicasScenario'
 }
+'redis', 'postgresql', 'etcd', 'mariadb' | ForEach-Object { $script:topologyScenarios["$_ single"] = 'Get-SingleServerScenario' }
 
 # Returns whether every run passed. Start-FaultSuite.ps1 describes the parameters.
 function Invoke-FaultSuite {

@@ -9,7 +9,7 @@ $parts = @(
     'Plan', 'Outages', 'Disks', 'Network', 'Contradictions' -replace '^', 'irislog/'
     'Releases', 'Nodes', 'Run', 'Leftovers', 'Checks', 'Scenario' -replace '^', 'irislog/'
     'Nodes', 'Clients', 'Gates', 'Switches', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'cutover/'
-    'Imported', 'Patroni', 'Redis', 'Etcd', 'Mysql' -replace '^', 'cutover/'
+    'Imported', 'Patroni', 'Redis', 'Etcd', 'Mysql', 'Single' -replace '^', 'cutover/'
     'Handovers', 'Faults', 'Plan', 'Run', 'Scenario' -replace '^', 'handover/'
 )
 foreach ($part in $parts) { . (Join-Path $PSScriptRoot "$part.ps1") }

@@ -50,6 +50,7 @@ class Store(StoreClient):
         self._connection = pymysql.connect(
             host=address,
             port=endpoint.port,
+            unix_socket=endpoint.socket(),
             database="shop",
             user="shop",
             password=endpoint.options["password"],

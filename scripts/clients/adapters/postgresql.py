@@ -1,6 +1,8 @@
 """The PostgreSQL client, on psycopg2. Each request is one transaction of an ordinary role."""
 
 import math
+import os
+import tempfile
 
 import psycopg2
 
@@ -9,8 +11,18 @@ from clients.client import Endpoint, StoreClient
 
 class Store(StoreClient):
     def __init__(self, endpoint: Endpoint, timeout: float) -> None:
+        socket = endpoint.socket()
+        if socket is None:
+            self._connect(endpoint.address, endpoint, timeout)
+            return
+        # libpq takes a folder, and expects this name in it.
+        with tempfile.TemporaryDirectory() as folder:
+            os.symlink(socket, f"{folder}/.s.PGSQL.{endpoint.port}")
+            self._connect(folder, endpoint, timeout)
+
+    def _connect(self, host: str, endpoint: Endpoint, timeout: float) -> None:
         self._connection = psycopg2.connect(
-            host=endpoint.address,
+            host=host,
             port=endpoint.port,
             dbname="shop",
             user="shop",

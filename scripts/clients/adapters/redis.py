@@ -15,6 +15,7 @@ class Store(StoreClient):
             endpoint.address,
             endpoint.port,
             password=endpoint.options.get("password"),
+            unix_socket_path=endpoint.socket(),
             socket_timeout=timeout,
             single_connection_client=True,
         )

@@ -8,9 +8,13 @@ function Get-FaultEndpoint {
     $node = $Demo.Hosts[-1]
     $own = $endpoints | Where-Object address -EQ $node.Address | Select-Object -First 1
     if (-not $own -or $Demo.Driver['Topology']) { return $endpoints }
-    $local = $own.Clone()
-    $local.namespace = "vmt-$($node.Name)"
+    $endpoints + (New-LocalEndpoint -Demo $Demo -Endpoint $own -Node $node)
+}
+
+function New-LocalEndpoint {
+    param([pscustomobject] $Demo, [hashtable] $Endpoint, [pscustomobject] $Node)
+    $local = $Endpoint + @{ namespace = "vmt-$($Node.Name)" }
     # gRPC connects in threads of its own, for which the address must be right in any namespace.
     if ($Demo.Application -ne 'etcd') { $local.address = '127.0.0.1' }
-    $endpoints + $local
+    $local
 }

@@ -8,7 +8,9 @@ function Invoke-CutoverPlan {
     }
     $interval = $Fleet.Scenario['Pause'] ?? $Fleet.Scenario.Faults[$Run.Fault]['IntervalMilliseconds'] ??
         $Fleet.Scenario['IntervalMilliseconds'] ?? 25
-    Start-Workload -Demo $demo -Endpoint (Get-FaultEndpoint $demo) -IntervalMilliseconds $interval `
+    # A fleet with its own endpoints has no driver, and so no sample data.
+    $own = $Fleet.PSObject.Properties['Endpoints']?.Value
+    Start-Workload -Demo $demo -Endpoint ($own ?? (Get-FaultEndpoint $demo)) -IntervalMilliseconds $interval `
         -IdleMilliseconds ($Fleet.Scenario['IdlePause'] ?? 0) -RequestTimeoutSeconds $Fleet.Timeout.TotalSeconds
     Wait-Workload -Demo $demo
 
@@ -28,7 +30,7 @@ function Invoke-CutoverPlan {
     $Run.Writes = ($report.Stages | Measure-Object Writes -Sum).Sum
     Assert-History -Report $report
     Assert-ServingVersion -Run $Run -Report $report
-    $null = Invoke-Driver -Demo $demo -Step AssertData
+    if (-not $own) { $null = Invoke-Driver -Demo $demo -Step AssertData }
 }
 
 # Returns the version that is active once the fleet has recovered.

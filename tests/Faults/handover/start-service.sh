@@ -10,7 +10,8 @@ cd /
 disk=/var/lib/vmproxy/host/$program
 if [ "$program" = redis ]; then
     unit=redis-server data=$disk
-    printf '%s\n' 'bind * -::*' "requirepass $password" 'appendonly yes' 'appendfsync always' >>/etc/redis/redis.conf
+    printf '%s\n' 'bind * -::*' "requirepass $password" 'appendonly yes' 'appendfsync always' \
+        'unixsocket /run/redis/server.sock' >>/etc/redis/redis.conf
     systemctl enable --quiet --now $unit
 elif [ "$program" = mysql ]; then
     unit=mariadb data=$disk
@@ -30,6 +31,7 @@ else
     rm -rf /etc/postgresql/*
     pg_createcluster "$major" main --port 5432 --locale C.UTF-8 -o 'listen_addresses=*' -- --no-sync >/dev/null
     echo 'host shop shop all scram-sha-256' >>"/etc/postgresql/$major/main/pg_hba.conf"
+    sed -i '1i local shop shop scram-sha-256' "/etc/postgresql/$major/main/pg_hba.conf"
     systemctl enable --quiet postgresql
     systemctl start "$unit"
     PGPASSWORD=$password runuser -u postgres -- psql -Xq -v ON_ERROR_STOP=1 </tmp/schema.sql
