@@ -20,6 +20,9 @@ param(
     [ValidateRange(0, 1000)]
     [int] $ThroughputRounds = 30,
 
+    # Gives both hosts a stateful firewall.
+    [switch] $Firewall,
+
     # Where the build put the module and the daemon.
     [string] $Artifacts = (Join-Path $PSScriptRoot '../out'),
 
@@ -34,7 +37,8 @@ Import-Module (Join-Path $PSScriptRoot 'cutover/VersionManager.CutoverBenchmark.
 
 if ($Rounds + $ThroughputRounds -eq 0) { throw 'With -Rounds 0 and -ThroughputRounds 0, there is nothing to measure.' }
 $null = New-Item -ItemType Directory -Path $Results -Force
-$samples = @(Measure-HandoverBenchmark -Rounds $Rounds -ThroughputRounds $ThroughputRounds -Artifacts $Artifacts)
+$samples = @(Measure-HandoverBenchmark -Rounds $Rounds -ThroughputRounds $ThroughputRounds -Artifacts $Artifacts `
+        -Firewall:$Firewall)
 ConvertTo-Json $samples | Set-Content (Join-Path $Results 'handovers.json')
-$command = "./build.sh bench handovers -Rounds $Rounds -ThroughputRounds $ThroughputRounds"
+$command = "./build.sh bench handovers -Rounds $Rounds -ThroughputRounds $ThroughputRounds$($Firewall ? ' -Firewall' : '')"
 Format-HandoverReport -Samples $samples -Command $command | Tee-Object (Join-Path $Results 'handovers.md')

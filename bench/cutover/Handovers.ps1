@@ -10,14 +10,17 @@ $script:ThroughputLoads = [ordered]@{
     'pgbench, read-only'  = 'PGPASSWORD={1} pgbench -h {0} -U postgres --no-vacuum -c 4 -T 1 --select-only pgbench'
     'pgbench, read-write' = 'PGPASSWORD={1} pgbench -h {0} -U postgres --no-vacuum -c 4 -T 1 pgbench'
     'redis-benchmark'     = "redis-benchmark -h {0} -a {1} -t set,get -r 10000 -n $script:RedisRequests -q"
+    'Redis, reconnecting' = 'redis-benchmark -h {0} -a {1} -t get -r 10000 -n 5000 -k 0 -q'
+    'unmanaged Redis'     = "redis-benchmark -h {0} -p 6380 -a {1} -t set,get -r 10000 -n $script:RedisRequests -q"
 }
 
 function Measure-HandoverBenchmark {
-    param([int] $Rounds, [int] $ThroughputRounds, [string] $Artifacts)
+    param([int] $Rounds, [int] $ThroughputRounds, [string] $Artifacts, [switch] $Firewall)
     $nodes = $ThroughputRounds ? 2 : 1
     $demo = New-Demo -Application postgresql -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
         Start-HandoverHost -Demo $demo
+        if ($Firewall) { $null = Invoke-HostScript -Node $demo.Hosts -Path (Join-Path $PSScriptRoot 'stateful-firewall.sh') }
         for ($round = 1; $round -le $Rounds; $round++) {
             foreach ($program in $script:HandoverPrograms) { Measure-HandoverRound -Demo $demo -Program $program -Round $round }
             Write-Done -Demo $demo "Measured the pauses of round $round"
@@ -98,10 +101,9 @@ function Measure-Throughput {
     $servers = @{ imported = $Demo.Hosts[0]; host = $Demo.Hosts[1] }
     foreach ($round in 0..$Rounds) {
         foreach ($load in $script:ThroughputLoads.Keys) {
-            foreach ($client in $round ? 'local', 'remote', 'routed' : 'remote') {
+            foreach ($client in $round ? 'local', 'remote' : 'remote') {
                 $rates = [ordered]@{ host = 0; imported = 0; 'host CPU (us)' = 0; 'imported CPU (us)' = 0 }
                 foreach ($side in $round % 2 ? 'host', 'imported' : 'imported', 'host') {
-                    Set-ClientPath -Node $servers[$side] -Routed:($client -eq 'routed')
                     $run = @{ Demo = $Demo; Node = $servers[$side]; Load = $load; Local = $client -eq 'local' }
                     $rates[$side], $rates["$side CPU (us)"] = Measure-Load @run
                 }
@@ -128,6 +130,6 @@ function Measure-Load {
     $rates = [regex]::Matches("$output", '(?<=tps = )[\d.]+|[\d.]+(?= requests per second)')
     if (-not $rates.Count) { throw "$Load printed no rate: $output" }
     [math]::Round($rates.Count / ($rates | ForEach-Object { 1 / [double]$_.Value } | Measure-Object -Sum).Sum)
-    $requests = "$output" -match 'actually processed: (\d+)' ? [int]$Matches[1] : $rates.Count * $script:RedisRequests
+    $requests = "$output" -match 'actually processed: (\d+)' ? [int]$Matches[1] : $rates.Count * ($command -replace '.* -n | .*')
     [math]::Round($busy / $requests, 1)
 }

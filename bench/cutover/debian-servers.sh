@@ -21,3 +21,5 @@ runuser -u postgres -- psql -Xq -c "ALTER ROLE postgres PASSWORD '$PASSWORD'" -c
 runuser -u postgres -- pgbench --initialize --quiet --scale 4 pgbench
 runuser -u postgres -- psql -Xq -c CHECKPOINT
 redis-benchmark -a "$PASSWORD" -t set -r 10000 -n 100000 -P 100 -q
+# This one is never imported.
+systemd-run --quiet --uid redis redis-server --port 6380 --requirepass "$PASSWORD" --save ''
