@@ -5,7 +5,9 @@ using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Protocol;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Sockets;
+using static Tmds.Linux.LibC;
 
 namespace VersionManager.Guests;
 
@@ -32,10 +34,14 @@ internal sealed record AcceptingGuest(ReleaseKey Key, int Slot, int Agent, strin
     /// <returns>False if the agent runs, but may still follow an earlier order.</returns>
     public bool TryOrder(IReadOnlyList<(SharedSocket Listener, string Target)> listeners, bool accepts)
     {
+        using SharedSocket? channel = ProcessSockets.Copy(Agent, ListenerOrder.Channel);
+        if (channel is null)
+            return LibC.Error == ESRCH || LibC.Error == EBADF || LibC.Error == EINVAL;
         // Another process may have the id of an agent that has exited.
-        using SharedSocket? channel = Processes().Contains(Agent) ? ProcessSockets.Copy(Agent, ListenerOrder.Channel) : null;
-        if (channel is null || !SocketMessages.IsChannel(channel))
+        if (!Processes().Contains(Agent))
             return true;
+        if (!SocketMessages.IsChannel(channel))
+            return false;
         long start = Stopwatch.GetTimestamp();
         var order = new ListenerOrder(start, accepts, [.. listeners.Select(each => each.Target)]);
         byte[] message = JsonSerializer.SerializeToUtf8Bytes(order, AgentJson.Default.ListenerOrder);

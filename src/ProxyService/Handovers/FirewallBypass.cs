@@ -74,7 +74,7 @@ internal sealed class FirewallBypass(
         )
         {
             var key = new ReleaseKey(guest.Application, guest.Version);
-            if (store.Find(key)?.Manifest is { } release && !guests.Accepting.Any(each => each.Key == key))
+            if (store.Find(key)?.Manifest is { } release)
                 warnings.AddRange(await FindWarningsAsync(guest, release, cancellation));
         }
 
@@ -89,12 +89,20 @@ internal sealed class FirewallBypass(
     {
         bool canMove = paths.HostCanAccept(release, guest.Isolation);
         string restart = $"Restart-AppVersion {guest.Application} {guest.Version}";
-        if (canMove && await paths.FindForwardRulesAsync(release, cancellation) is [_, ..] forward)
-            return
-            [
-                $"The clients of '{guest.Application}' bypass the host's input rules, because only a forward rule restricts them: "
-                    + $"{forward[0]}. Add an input rule for that port, and then run {restart}.",
-            ];
+        bool isForwarded = !guests.Accepting.Any(each => each.Key == new ReleaseKey(guest.Application, guest.Version));
+        if (canMove && await paths.FindForwardRulesAsync(release, cancellation) is [var forward, ..])
+            return isForwarded
+                ?
+                [
+                    $"The clients of '{guest.Application}' bypass the host's input rules, because a forward rule restricts them: "
+                        + $"{forward}. Move it to the input hook, and then run {restart}.",
+                ]
+                :
+                [
+                    $"The host accepts the clients of '{guest.Application}', so they bypass {forward}. Move it to the input hook.",
+                ];
+        if (!isForwarded)
+            return [];
         return from rules in await FindAsync(release.Ports.Select(ManagedPort.Parse).ToHashSet(), cancellation)
             where !rules.IsRestrictedAtForward && MayServeNetwork(guest, rules.Port)
             select $"The clients of '{guest.Application}' bypass the input rules that restrict {rules}. "

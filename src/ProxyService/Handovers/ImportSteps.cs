@@ -1,6 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Reconciling;
 using VersionManager.ProxyService.Releases;
@@ -18,6 +19,7 @@ internal sealed class ImportSteps(
     HostService service,
     HostScript script,
     SocketHold sockets,
+    HostListeners listeners,
     HandoverTable table,
     FolderGrants folders,
     SettingStore settings,
@@ -32,7 +34,7 @@ internal sealed class ImportSteps(
 {
     private static readonly TimeSpan ShortestHold = TimeSpan.FromSeconds(30);
 
-    private IReadOnlySet<string> _pooled = new HashSet<string>();
+    private HashSet<string> _pooled = [];
     private string[] _heldSockets = [];
 
     // Spans all attempts of a revert.
@@ -103,6 +105,7 @@ internal sealed class ImportSteps(
         // After a reboot, the gateway is still starting.
         _ = await gateway.StartAsync(record, cancellation);
         await gateway.ReleaseAsync(record, toHost: false, cancellation);
+        listeners.RequireOpen(record.Key.Application);
     }
 
     /// <inheritdoc/>

@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Routes;
 
@@ -22,8 +21,7 @@ internal sealed class LoopbackLease(
         try
         {
             await generations.FlushAsync(cancellation);
-            if (listeners.ProblemOf(application) is { } problem)
-                throw new RefusalException(ProblemCode.HandoverBlocked, problem, "Stop the program that has the port.");
+            listeners.RequireOpen(application);
             return await script();
         }
         finally

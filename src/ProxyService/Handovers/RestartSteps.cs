@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Gates;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
 using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
@@ -18,6 +19,7 @@ internal sealed class RestartSteps(
     WorkingSettings settings,
     RestartDrain drain,
     PoolerPause pooler,
+    HostListeners listeners,
     RestartWatch watch
 ) : IHandoverSteps
 {
@@ -54,6 +56,7 @@ internal sealed class RestartSteps(
     /// <summary>Watches the new guest's health.</summary>
     public async Task FinishAsync(HandoverRecord record, CancellationToken cancellation)
     {
+        listeners.RequireOpen(record.Key.Application);
         await watch.RunAsync(record, _sample, cancellation);
         if (guests.All.Of(record.Key) is { } proven)
             settings.Confirm(proven);

@@ -12,6 +12,9 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
 {
     private static readonly TimeSpan QueueTimeout = TimeSpan.FromMilliseconds(500);
 
+    // The agent may be accepting, and the next order is sent in any case.
+    private static readonly (HostListener[], bool) Unknown = ([], true);
+
     private readonly List<HostListener> _open = [];
     private readonly Dictionary<AcceptingGuest, (HostListener[] Listeners, bool Accepts)> _orders = [];
 
@@ -20,6 +23,9 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
 
     /// <summary>Why some of them are not; null if all are.</summary>
     public string? Problem { get; private set; }
+
+    /// <summary>The TCP ports of the missing ones. Another program may have one, and must not get its clients.</summary>
+    public List<int> MissingPorts { get; } = [];
 
     /// <summary>The guest whose server gets the clients; null for none.</summary>
     public AcceptingGuest? Acceptor => _orders.FirstOrDefault(order => order.Value.Accepts).Key;
@@ -33,8 +39,7 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
         {
             if (!socket.IsListening || !isOwn(socket) || socket.LocalName is not { } name)
                 continue;
-            // It may be accepting, and no later order equals this one.
-            _orders[guest] = ([], Accepts: true);
+            _orders[guest] = Unknown;
             if (IsOpen(name))
                 continue;
             _open.Add(new HostListener(new SharedSocket(DescriptorCalls.Duplicate(socket.Descriptor, 0)), name));
@@ -46,6 +51,7 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
     public void OpenMissing()
     {
         Problem = null;
+        MissingPorts.Clear();
         foreach (WantedListener wanted in Wanted)
         {
             try
@@ -57,7 +63,9 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
             }
             catch (Exception error) when (error is Win32Exception or IOException)
             {
-                Problem = $"The host cannot listen at {wanted.Name}, so no client can connect there ({error.Message}).";
+                Problem = $"The host cannot listen at {wanted.Name}, so its clients wait ({error.Message}).";
+                if (wanted.Name is IPEndPoint address)
+                    MissingPorts.Add(address.Port);
             }
         }
     }
@@ -119,8 +127,15 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
             where target is not null
             select (listener.Socket, target),
         ];
-        if (guest.TryOrder(targets, accepts) || accepts || !accepted)
+        if (guest.TryOrder(targets, accepts) || !(accepts || accepted))
             return;
+        if (accepts)
+        {
+            _orders[guest] = Unknown;
+            Problem = $"The agent of {guest.Key} does not respond, so its clients wait.";
+            return;
+        }
+
         // A frozen agent could accept a client when it thaws, so it keeps only dead listeners.
         _orders[guest] = ([], false);
         Close([.. _open]);

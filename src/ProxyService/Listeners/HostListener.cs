@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Native;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
@@ -22,7 +23,8 @@ internal sealed class HostListener(SharedSocket socket, EndPoint name) : IDispos
     /// <exception cref="Win32Exception">The kernel refuses.</exception>
     public static HostListener? Open(WantedListener wanted)
     {
-        if (SharedSocket.Create(wanted.Name.AddressFamily) is not { } socket)
+        // A guest could connect the socket elsewhere, and firewall rules must not take it for root's.
+        if (FileOwner.CreateAs(wanted.User, wanted.Group, () => SharedSocket.Create(wanted.Name.AddressFamily)) is not { } socket)
             return LibC.Error == EAFNOSUPPORT ? null : throw LibC.Failure(LibC.Error, "socket");
         var listener = new HostListener(socket, wanted.Name);
         try
@@ -40,10 +42,10 @@ internal sealed class HostListener(SharedSocket socket, EndPoint name) : IDispos
 
     public void SetAccess(WantedListener wanted)
     {
-        if (wanted.Access is not { } access)
+        if (wanted.Mode is not { } mode)
             return;
-        ProcessCalls.ChangeOwner($"{name}", access.User, access.Group);
-        File.SetUnixFileMode($"{name}", access.Mode);
+        ProcessCalls.ChangeOwner($"{name}", wanted.User, wanted.Group);
+        File.SetUnixFileMode($"{name}", mode);
     }
 
     /// <summary>Stops every copy from listening, and disconnects the clients in the queue.</summary>

@@ -11,7 +11,7 @@ using VersionManager.ProxyService.Versions;
 namespace VersionManager.ProxyService.Listeners;
 
 /// <summary>Keeps imported servers' listeners on the host as the traffic plans say. The reconciler calls
-/// <see cref="Prepare"/> before it changes the node's rules, and <see cref="Admit"/> afterwards.</summary>
+/// <see cref="Prepare"/> before it changes the node's rules, and <see cref="Admit()"/> afterwards.</summary>
 internal sealed class HostListeners(
     IGuestHost guests,
     PortRegistry ports,
@@ -35,8 +35,8 @@ internal sealed class HostListeners(
     /// <summary>About listeners that could not be opened.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
-    /// <summary>Opens the listeners that the next rules rely on, and returns the scope of each application that has any.</summary>
-    public Dictionary<string, ListenerScope> Prepare(NodeTraffic traffic)
+    /// <summary>Opens the listeners that the next rules rely on, and returns the state of each application that has any.</summary>
+    public Dictionary<string, ListenerState> Prepare(NodeTraffic traffic)
     {
         lock (_lock)
         {
@@ -51,40 +51,41 @@ internal sealed class HostListeners(
             _known = accepting;
             foreach (string application in accepting.Select(guest => guest.Key.Application).Union(_entries.Keys).ToArray())
                 Plan(EntryOf(application), traffic, [.. accepting.Where(guest => guest.Key.Application == application)]);
-            return _entries.ToDictionary(entry => entry.Key, entry => entry.Value.Scope);
+            return _entries.ToDictionary(
+                entry => entry.Key,
+                entry => new ListenerState(entry.Value.Scope, [.. entry.Value.Listeners.MissingPorts])
+            );
         }
     }
 
     /// <summary>Lets the default versions accept, and no others. Closes the listeners that the rules have replaced.</summary>
     public void Admit()
     {
+        bool hasOpenedMissing = false;
         lock (_lock)
         {
             foreach (Entry entry in _entries.Values.ToArray())
             {
-                // A version that is being drained still serves the clients that no other could get.
-                if (!entry.IsDraining)
-                    entry.Listeners.Assign(entry.Holder, entry.Accepts);
-                entry.Listeners.CloseUnwanted();
-                entry.Listeners.OpenMissing();
-                entry.Listeners.Assign(entry.Holder, entry.Accepts);
-                board.SetFailure(entry.Application, nameof(HostListeners), entry.Listeners.Problem);
-                if (
-                    entry.Listeners.Wanted.Count == 0
-                    && !guests.Accepting.Any(guest => guest.Key.Application == entry.Application)
-                )
-                    _entries.Remove(entry.Application);
+                int missing = entry.Listeners.MissingPorts.Count;
+                Admit(entry);
+                hasOpenedMissing |= entry.Listeners.MissingPorts.Count < missing;
             }
 
             Warnings = [.. _entries.Values.Select(entry => entry.Listeners.Problem).OfType<string>()];
         }
+
+        if (hasOpenedMissing)
+            Outdated?.Invoke();
     }
 
-    /// <summary>Why one of an application's listeners could not be opened; null if all are open.</summary>
-    public string? ProblemOf(string application)
+    /// <exception cref="RefusalException">One of the application's listeners could not be opened.</exception>
+    public void RequireOpen(string application)
     {
         lock (_lock)
-            return _entries.GetValueOrDefault(application)?.Listeners.Problem;
+        {
+            if (_entries.GetValueOrDefault(application)?.Listeners.Problem is { } problem)
+                throw new RefusalException(ProblemCode.HandoverBlocked, problem, "Stop any other program that has the port.");
+        }
     }
 
     /// <summary>The path of the listener for a granted socket; null if it has none.</summary>
@@ -193,6 +194,20 @@ internal sealed class HostListeners(
             name is IPEndPoint address
                 ? entry.Scope == ListenerScope.All && managed.Contains(address.Port)
                 : entry.IsImporting || (entry.Scope != ListenerScope.None && managed is not []);
+    }
+
+    private void Admit(Entry entry)
+    {
+        ApplicationListeners listeners = entry.Listeners;
+        // A version that is being drained still serves the clients that no other could get.
+        if (!entry.IsDraining)
+            listeners.Assign(entry.Holder, entry.Accepts);
+        listeners.CloseUnwanted();
+        listeners.OpenMissing();
+        listeners.Assign(entry.Holder, entry.Accepts);
+        board.SetFailure(entry.Application, nameof(HostListeners), listeners.Problem);
+        if (listeners.Wanted.Count == 0 && !guests.Accepting.Any(guest => guest.Key.Application == entry.Application))
+            _entries.Remove(entry.Application);
     }
 
     private int[] PortsOf(string application) =>

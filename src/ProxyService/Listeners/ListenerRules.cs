@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using VersionManager.ProxyService.Traffic;
 
 namespace VersionManager.ProxyService.Listeners;
@@ -16,18 +15,16 @@ internal enum ListenerScope
     All,
 }
 
+/// <summary>What the node's rules must know of an application's listeners.</summary>
+/// <param name="Scope">Which of them are open.</param>
+/// <param name="MissingPorts">The ports whose clients the rules hold, because a listener could not be opened.</param>
+internal sealed record ListenerState(ListenerScope Scope, int[] MissingPorts);
+
 /// <summary>Decides when and where the host listens for an imported server.</summary>
 internal static class ListenerRules
 {
     /// <summary>Unlike a SYN, a queued connection has no timeout of its own.</summary>
     public static readonly TimeSpan LongestHold = TimeSpan.FromSeconds(127);
-
-    private enum Reach
-    {
-        Loopback,
-        SomeAddresses,
-        AllAddresses,
-    }
 
     /// <summary>Which listeners stay open while no version gets clients. A queued client can go only to an agent.</summary>
     /// <param name="handover">The application's handover; null for none.</param>
@@ -48,33 +45,21 @@ internal static class ListenerRules
     /// <param name="imported">Where the imported server listened; null if that is unknown.</param>
     public static IPAddress[] AddressesOf(IPAddress[] inGuest, IPAddress[]? imported)
     {
-        // Forwarded clients could use all of these.
-        if (imported is null)
-            return inGuest is not [] && ReachOf(inGuest) == Reach.Loopback
-                ? [IPAddress.Loopback, IPAddress.IPv6Loopback]
-                : [IPAddress.Any, IPAddress.IPv6Any];
-        if (inGuest is [] || imported is [])
-            return [.. inGuest, .. imported];
+        if (inGuest is [])
+            return imported ?? [IPAddress.Any];
+        if (imported is null or [])
+            return inGuest;
 
-        // A guest has only one of the host's addresses, so recipes replace a list of them with the wildcard.
-        if (ReachOf(inGuest) == Reach.AllAddresses)
-            return ReachOf(imported) == Reach.Loopback ? inGuest : imported;
-        IPAddress[] ip4 = Array.FindAll(inGuest, address => address.AddressFamily == AddressFamily.InterNetwork);
-        if (ReachOf(inGuest) == ReachOf(imported))
-            return [.. imported.Union(ip4)];
-        bool hadIp6 = imported.Contains(IPAddress.IPv6Any) || imported.Contains(IPAddress.IPv6Loopback);
-        return hadIp6 && ip4.Contains(IPAddress.Loopback) ? [.. inGuest.Union([IPAddress.IPv6Loopback])] : inGuest;
+        // Some recipes replace a list of addresses with 127.0.0.1, or with the wildcard.
+        if (inGuest.All(IPAddress.IsLoopback) && imported.All(IPAddress.IsLoopback))
+            return [.. imported.Union(inGuest.Except([IPAddress.IPv6Loopback]))];
+        if (!inGuest.Contains(IPAddress.Any) || imported.All(IPAddress.IsLoopback))
+            return inGuest;
+        return inGuest.Contains(IPAddress.IPv6Any) ? imported : [.. imported.Except([IPAddress.IPv6Any])];
     }
 
     /// <summary>Where the server must listen in its guest, to get a listener's clients. One that listens only on loopback thus
     /// gets no client from the network, even before the host's listeners have followed it.</summary>
     public static IPEndPoint TargetOf(IPEndPoint listener, IPAddress node) =>
         new(IPAddress.IsLoopback(listener.Address) ? IPAddress.Loopback : node, listener.Port);
-
-    private static Reach ReachOf(IPAddress[] addresses)
-    {
-        if (addresses.Contains(IPAddress.Any))
-            return Reach.AllAddresses;
-        return addresses.All(IPAddress.IsLoopback) ? Reach.Loopback : Reach.SomeAddresses;
-    }
 }

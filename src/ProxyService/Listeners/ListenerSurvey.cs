@@ -16,8 +16,10 @@ namespace VersionManager.ProxyService.Listeners;
 
 /// <summary>A listener that the host should have.</summary>
 /// <param name="Name">Its address or path.</param>
-/// <param name="Access">For a Unix socket, the owner and the mode of the server's own.</param>
-internal sealed record WantedListener(EndPoint Name, (uint User, uint Group, UnixFileMode Mode)? Access = null);
+/// <param name="User">Its owner.</param>
+/// <param name="Group">Its group.</param>
+/// <param name="Mode">The mode of a Unix socket.</param>
+internal sealed record WantedListener(EndPoint Name, uint User = 0, uint Group = 0, UnixFileMode? Mode = null);
 
 /// <summary>Finds the host's listeners that correspond to those of a guest's server.</summary>
 internal sealed class ListenerSurvey(IPAddress node, string runFolder, GrantStore grants, IImportedServers imports)
@@ -47,12 +49,14 @@ internal sealed class ListenerSurvey(IPAddress node, string runFolder, GrantStor
     /// <summary>A listener that admits the same users as the socket at a path; null if there is none.</summary>
     public WantedListener? Mirror(GrantedPath grant, string path) =>
         FileStatus.Read(path, followsLink: false) is { IsSocket: true } status
-            ? new(NameOf(grant), (status.User, status.Group, status.Mode))
+            ? new(NameOf(grant), status.User, status.Group, status.Mode)
             : null;
 
     /// <summary>The listeners for a guest. Where its server is restarting, the present ones stay.</summary>
     public List<WantedListener> Observe(AcceptingGuest guest, int[] ports, IReadOnlyList<WantedListener> present)
     {
+        if (FileStatus.Read(FormattableString.Invariant($"/proc/{guest.Agent}"), followsLink: false) is not { } agent)
+            return [.. present];
         List<WantedListener> wanted = [];
         IReadOnlyList<IPEndPoint>? imported = imports.ServerOf(guest.Key.Application)?.Listeners;
         List<IPEndPoint> own = FindListeners(guest, ports);
@@ -69,7 +73,9 @@ internal sealed class ListenerSurvey(IPAddress node, string runFolder, GrantStor
                 && _loopbackUsers.GetValueOrDefault(guest.Key.Application) > 0
             )
                 addresses = [.. addresses.Union([IPAddress.Loopback])];
-            wanted.AddRange(addresses.Select(address => new WantedListener(new IPEndPoint(address, port))));
+            wanted.AddRange(
+                addresses.Select(address => new WantedListener(new IPEndPoint(address, port), agent.User, agent.Group))
+            );
         }
 
         foreach (GrantedPath grant in SocketsOf(guest.Key.Application))

@@ -22,7 +22,7 @@ internal sealed class RouteTableBuilder(
     ShadowTable shadowTable
 )
 {
-    public RouteTable Build(NodeTraffic traffic, IReadOnlyDictionary<string, ListenerScope> listeners)
+    public RouteTable Build(NodeTraffic traffic, IReadOnlyDictionary<string, ListenerState> listeners)
     {
         PortEntry[] managed = [.. ports.All];
         RouteGuest[] routed =
@@ -63,12 +63,7 @@ internal sealed class RouteTableBuilder(
                 .. names.Select(name =>
                     PoolerName.IsPooler(name)
                         ? PoolerRoutes.ApplicationOf(name, poolers)
-                        : ApplicationOf(
-                            name,
-                            traffic.View,
-                            traffic.PlanOf(name),
-                            listeners.TryGetValue(name, out ListenerScope scope) ? scope : null
-                        )
+                        : ApplicationOf(name, traffic.View, traffic.PlanOf(name), listeners.GetValueOrDefault(name))
                 ),
                 .. shadows.Select(shadow => shadow.Application),
             ],
@@ -80,15 +75,19 @@ internal sealed class RouteTableBuilder(
         );
     }
 
-    private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan, ListenerScope? scope) =>
+    private RouteApplication ApplicationOf(string name, VersionView view, TrafficPlan plan, ListenerState? listeners) =>
         new(name, view.Announced(name), plan.Default, VersionMark.Digest(view.Marks(name)))
         {
             Canary = plan.Canary,
             HoldsClients = plan.HoldsClients,
-            HasHostListeners = scope == ListenerScope.All,
+            HasHostListeners = listeners?.Scope == ListenerScope.All,
             // The host's listeners are about to open or close.
-            SharesPorts = plan.SharesPorts || (scope is not null && plan.Default is null),
-            HeldPorts = plan.HeldPorts,
+            SharesPorts = plan.SharesPorts || (listeners is not null && plan.Default is null),
+            HeldPorts =
+            [
+                .. plan.HeldPorts,
+                .. (listeners?.MissingPorts ?? []).Select(port => new ManagedPort(TransportProtocol.Tcp, port)),
+            ],
             FencesPeers = plan.FencesPeers,
             LoopbackClients = releases.All.Any(release =>
                 release.Key.Application == name && release.Value.Manifest.LoopbackClients

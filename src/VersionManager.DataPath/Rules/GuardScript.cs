@@ -1,3 +1,4 @@
+using VersionManager.Contracts;
 using VersionManager.Kernel.Networking;
 
 namespace VersionManager.DataPath.Rules;
@@ -40,6 +41,8 @@ internal static class GuardScript
               }
               chain arrive {
                 type filter hook input priority filter
+                # The socket lookups below would slow every service of the host.
+                iifname != "{{options.GuestLinkPrefix}}*" meta l4proto . th dport != @served accept
                 # Guests reach no loopback address but by the rules of their links, which may be gone.
                 iifname "{{options.GuestLinkPrefix}}*" ip daddr 127.0.0.0/8 meta mark != {{PacketMarks.ToHost}} ct direction original drop
                 # Answers to the host's own programs: the kernel may choose any port for what they open.
@@ -56,6 +59,7 @@ internal static class GuardScript
               {{(hasMainTable ? Untranslated(options, $"ip saddr {{ {NodeRuleScript.GuestAddresses(options)} }}") : "")}}
               chain leave {
                 type filter hook postrouting priority srcnat + 1
+                ip saddr != {{PrivateAddress.RangeOf(options.NodeAddress)}} accept
                 oifname != "{{options.GuestLinkPrefix}}*" ip saddr { {{NodeRuleScript.GuestAddresses(
                 options
             )}} } {{UnversionedPackets.Drop}}

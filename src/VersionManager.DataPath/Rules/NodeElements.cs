@@ -38,8 +38,8 @@ internal sealed record NodeElements(
     /// <summary>The ports at which the host accepts clients for a guest.</summary>
     public IReadOnlySet<RulePort> Accepted { get; init; } = FrozenSet<RulePort>.Empty;
 
-    /// <summary>The guests of poolers.</summary>
-    public IReadOnlySet<RuleAddress> Poolers { get; init; } = FrozenSet<RuleAddress>.Empty;
+    /// <summary>The guests whose connections to those ports are forwarded all the same.</summary>
+    public IReadOnlySet<RuleAddress> Forwarded { get; init; } = FrozenSet<RuleAddress>.Empty;
 
     /// <summary>The rules of <see cref="CanaryScript.Chain"/>.</summary>
     public string Canaries { get; init; } = "";
@@ -63,7 +63,7 @@ internal sealed record NodeElements(
         [
             new RuleSet<HeldPort>("held", Held),
             new RuleSet<RulePort>("accepted", Accepted),
-            new RuleSet<RuleAddress>("poolers", Poolers),
+            new RuleSet<RuleAddress>("forwarded", Forwarded),
             new RuleSet<DefaultGuest>("defaults", Defaults),
             new RuleSet<GuestPredecessor>("predecessors", Predecessors),
             new RuleSet<RuleAddress>("fenced", Fenced),

@@ -78,9 +78,10 @@ internal static class NodeRuleScript
                 type inet_proto . inet_service
                 {{Initial(elements.Accepted)}}
               }
-              set poolers {
+              # Poolers, to which the host's input rules must not apply, and shadows, which must not count as local clients.
+              set forwarded {
                 type ipv4_addr
-                {{Initial(elements.Poolers)}}
+                {{Initial(elements.Forwarded)}}
               }
               # Who gets what arrives without a version header.
               map defaults {
@@ -174,6 +175,8 @@ internal static class NodeRuleScript
               # A server that speaks first, or again after long silence. Replies to headerless peers are tracked and pass.
               chain divert_late {
                 type filter hook prerouting priority mangle
+                # The host's own traffic leaves each chain at its first rule, if it can.
+                iifname != "{{options.GuestLinkPrefix}}*" ct status confirmed accept
                 meta mark {{PacketMarks.ToHost}} accept
                 {{OffloadRuleScript.Late(options)}}
                 iifname "{{options.GuestLinkPrefix}}*" meta l4proto udp ct state new ip daddr @nodes ip saddr . meta l4proto . th sport @managed goto take_tracked
@@ -200,10 +203,10 @@ internal static class NodeRuleScript
                 meta l4proto { tcp, udp } dnat ip addr . port to meta l4proto . th dport map @defaults
               }
               chain to_other_application {
-                # A pooler belongs to its server, so the host's input rules do not apply to it.
-                meta l4proto . th dport @accepted ip saddr != @poolers return
+                meta l4proto . th dport @accepted ip saddr != @forwarded return
                 jump {{CanaryScript.Chain}}
                 meta l4proto { tcp, udp } dnat ip addr . port to meta l4proto . th dport map @defaults
+                meta l4proto . th dport @accepted drop
               }
               chain headerless {
                 type nat hook prerouting priority dstnat

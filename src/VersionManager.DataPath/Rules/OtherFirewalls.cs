@@ -47,12 +47,19 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
         ];
     }
 
-    /// <summary>The rules at the forward hook that restrict ports which no input rule restricts.</summary>
+    /// <summary>The rules at the forward hook that restrict ports in a way that the input hook does not.</summary>
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<string[]> FindForwardOnlyAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
     {
         List<(string Name, string? Listing)> tables = await ListAsync([], cancellation);
-        return [.. ports.Where(port => !RulesAt("input", port).Any()).SelectMany(port => RulesAt("forward", port))];
+        return
+        [
+            .. from port in ports
+            let input = RulesAt("input", port).ToArray()
+            from rule in RulesAt("forward", port).Except(input)
+            where input is [] || rule.Contains("dport", StringComparison.Ordinal)
+            select rule,
+        ];
 
         IEnumerable<string> RulesAt(string hook, ManagedPort port) =>
             from table in tables

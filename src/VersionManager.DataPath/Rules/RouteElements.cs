@@ -43,8 +43,9 @@ internal static class RouteElements
                 .Select(guest => new RuleAddress(guest.PrivateAddress))
                 .ToHashSet(),
             Accepted = table.AcceptedPorts.Select(port => new RulePort(port)).ToHashSet(),
-            Poolers = table
+            Forwarded = table
                 .Guests.Where(guest => PoolerName.IsPooler(guest.Application))
+                .Concat(table.Shadows)
                 .Select(guest => new RuleAddress(guest.PrivateAddress))
                 .ToHashSet(),
             Holding = table.HoldingPorts.Select(port => new RulePort(port)).ToHashSet(),

@@ -236,9 +236,7 @@ internal sealed class GuestTable
     private static GuestRecords Records(IReadOnlyList<Guest> guests, int lastSlot) =>
         new()
         {
-            Format = guests.Any(guest => guest.Spec.Shadow is not null)
-                ? GuestRecords.CurrentFormat
-                : GuestRecords.FormatWithoutShadows,
+            Format = GuestRecords.FormatFor([.. guests.Select(guest => guest.Spec)]),
             LastSlot = lastSlot,
             Guests = [.. guests.Select(guest => guest.Record)],
         };

@@ -34,6 +34,21 @@ internal static unsafe partial class FileOwner
         return true;
     }
 
+    /// <summary>Runs a function whose new files and sockets belong to a user. Other threads are not affected.</summary>
+    public static T CreateAs<T>(uint user, uint group, Func<T> create)
+    {
+        (uint ownGroup, uint ownUser) = (SetFileGroup(group), SetFileUser(user));
+        try
+        {
+            return create();
+        }
+        finally
+        {
+            _ = SetFileUser(ownUser);
+            _ = SetFileGroup(ownGroup);
+        }
+    }
+
     private static Status Read(SafeFileHandle file, string path)
     {
         Status status;
@@ -44,6 +59,12 @@ internal static unsafe partial class FileOwner
 
     [LibraryImport("libc", EntryPoint = "open", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial SafeFileHandle OpenNative(string path, int flags);
+
+    [LibraryImport("libc", EntryPoint = "setfsuid")]
+    private static partial uint SetFileUser(uint user);
+
+    [LibraryImport("libc", EntryPoint = "setfsgid")]
+    private static partial uint SetFileGroup(uint group);
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int StatusNative(SafeFileHandle file, string path, int flags, uint mask, Status* status);

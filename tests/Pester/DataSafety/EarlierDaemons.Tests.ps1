@@ -53,6 +53,8 @@ Describe 'A Redis that b53150a4 has imported, behind an input rule' -Tag DataSaf
             Restart-AppVersion old 1.0 -ObserveSec 0 @On 6>$null
             Test-Reachable | Should -BeFalse
         }
+
+        { $Node | Install-VmNode -DaemonPath "$earlier/vmproxy" -ErrorAction Stop } | Should -Throw '*guests.json*'
     }
 
     It 'stays forwarded while only a forward rule restricts it' {
@@ -63,7 +65,7 @@ Describe 'A Redis that b53150a4 has imported, behind an input rule' -Tag DataSaf
         $null = Restart-AppVersion old 1.0 -ObserveSec 0 @On 6>$null
 
         Test-Reachable | Should -BeFalse
-        Wait-Until { (Test-VmNode -Node $Node).Detail -like '*only a forward rule*' } -TimeoutSeconds 90 `
+        Wait-Until { (Test-VmNode -Node $Node).Detail -like '*a forward rule restricts*' } -TimeoutSeconds 90 `
             -Because 'the daemon reads the firewall'
     }
 }

@@ -22,7 +22,13 @@ public sealed class DrainPolicyTests
 
     [Fact]
     public void Next_BlockedReader_OutlastsAProducer() =>
-        Assert.Equal(124, TimeOf(DrainStep.EndInput, now => [Tcp(1, 5000, 6000), .. now < 100 ? [Tcp(2, now, now + 9)] : Array.Empty<HostConnection>()]));
+        Assert.Equal(
+            124,
+            TimeOf(
+                DrainStep.EndInput,
+                now => [Tcp(1, 5000, 6000), .. now < 100 ? [Tcp(2, now, now + 9)] : Array.Empty<HostConnection>()]
+            )
+        );
 
     [Fact]
     public void Next_YoungConnection_IsLeftAloneUntilTheLastCall() =>
@@ -55,7 +61,11 @@ public sealed class DrainPolicyTests
     {
         var policy = new DrainPolicy(multiplexes);
         for (int now = 0; now < 1000; now++)
-            if (policy.Next(open(now), paused: 0, now, grace: 1000).Exists(next => next.Connection.Inode == 1 && next.Step == step))
+            if (
+                policy
+                    .Next(open(now), paused: 0, now, grace: 1000)
+                    .Exists(next => next.Connection.Inode == 1 && next.Step == step)
+            )
                 return now;
         return null;
     }

@@ -12,15 +12,16 @@ public sealed class ListenerRulesTests
     [InlineData("127.0.0.1", "127.0.0.1 ::1", "127.0.0.1")]
     [InlineData("0.0.0.0", "0.0.0.0 ::", "0.0.0.0")]
     [InlineData("10.0.0.1", "0.0.0.0 ::", "10.0.0.1")]
-    [InlineData("10.0.0.1 10.9.0.1", "10.0.0.1 127.0.0.1", "10.0.0.1 10.9.0.1 127.0.0.1")]
+    [InlineData("10.0.0.1 10.9.0.1", "10.0.0.1 127.0.0.1", "10.0.0.1 127.0.0.1")]
     [InlineData("10.0.0.1", "", "10.0.0.1")]
-    [InlineData("0.0.0.0 ::", "127.0.0.1", "127.0.0.1 ::1")]
+    [InlineData("0.0.0.0 ::", "127.0.0.1", "127.0.0.1")]
+    [InlineData("0.0.0.0 ::", "0.0.0.0", "0.0.0.0")]
     [InlineData("0.0.0.0 ::", "10.0.0.1", "10.0.0.1")]
     [InlineData("127.0.0.1", "0.0.0.0", "0.0.0.0")]
     [InlineData("", "127.0.0.1", "127.0.0.1")]
     [InlineData("", "", "")]
-    [InlineData(null, "127.0.0.1", "127.0.0.1 ::1")]
-    [InlineData(null, "10.0.0.1", "0.0.0.0 ::")]
+    [InlineData(null, "127.0.0.1", "127.0.0.1")]
+    [InlineData(null, "", "0.0.0.0")]
     public void AddressesOf_ImportedAndActiveServer_OpenNoMoreThanAsked(string? imported, string inGuest, string expected) =>
         Assert.Equal(Parse(expected), ListenerRules.AddressesOf(Parse(inGuest), imported is null ? null : Parse(imported)));
 
@@ -52,5 +53,6 @@ public sealed class ListenerRulesTests
     public void StopsBySignal_Unit_IsTrueOnlyIfNoClientStopsTheServer(string shown, bool expected) =>
         Assert.Equal(expected, UnitStatus.Parse(shown).StopsBySignal(server: 7));
 
-    private static IPAddress[] Parse(string list) => [.. list.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse)];
+    private static IPAddress[] Parse(string list) =>
+        [.. list.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(IPAddress.Parse)];
 }

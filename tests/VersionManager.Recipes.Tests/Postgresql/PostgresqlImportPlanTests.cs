@@ -185,6 +185,16 @@ public sealed class PostgresqlImportPlanTests
             ]
         );
 
+    [Fact]
+    public void RulesForOwnAddresses_HostAcceptsClients_StayAsTheyAre() =>
+        Assert.Equal(
+            "host a b samehost md5\n",
+            (Networked with { Rules = "host a b samehost md5", IsForwarded = false })
+                .WithRule(new(1, "host", "samehost", null, "md5"))
+                .Planned()
+                .Files!["pg_hba.conf"]
+        );
+
     [Theory]
     [InlineData("include_dir more # @a", "include_dir /etc/more # @a")]
     [InlineData("include_map a b", "include_map a b")]

@@ -39,6 +39,13 @@ public sealed class PostgresqlImportRulesTests
         ("LocalLoginServer", Debian.WithRule(new(1, "host", "all", null, "ident"))),
         ("LocalLoginServer", Debian.WithRule(new(1, "host", "all", null, "ldap", "{ldapserver=localhost}"))),
         ("Ipv6LoopbackRule", Debian.WithRule(new(1, "host {all} {all}", "::1", "ffff::", "trust"))),
+        ("", (Debian with { IsForwarded = false }).WithRule(new(1, "host {all} {all}", "::1", "ffff::", "trust"))),
+        (
+            "SameHostRule",
+            (Debian with { IsForwarded = false, Served = ["192.0.2.1", "192.0.2.2"], Unserved = [] }).WithRule(
+                new(1, "host", "samehost", null, "md5")
+            )
+        ),
         ("UnreadableHbaFile", Debian with { Rules = "" }),
         ("HiddenInclude", Debian with { Rules = $"local all a,@{Data}/users peer" }),
         (

@@ -110,10 +110,16 @@ internal static class OciConfigBuilder
                     "/sys/firmware",
                 ],
                 ["/proc/asound", "/proc/bus", "/proc/fs", "/proc/irq", "/proc/sys", "/proc/sysrq-trigger"],
-                guest.Link.GuestSettings
+                guest.Link.GuestSettings.Concat(guest.Spec.UsesHostListeners ? BindAnyAddress() : []).ToDictionary()
             )
         );
     }
+
+    // The server binds the host's other addresses too, which shows the daemon where to listen. The kernel may lack IPv6.
+    private static IEnumerable<KeyValuePair<string, string>> BindAnyAddress() =>
+        from family in (string[])["ipv4", "ipv6"]
+        where Directory.Exists($"/proc/sys/net/{family}")
+        select KeyValuePair.Create($"net.{family}.ip_nonlocal_bind", "1");
 
     /// <summary>The agent's own environment: it lives as long as the guest and does little, so it is kept small.</summary>
     public static IReadOnlyList<string> AgentEnvironment { get; } =

@@ -32,6 +32,11 @@ internal static partial class AccessImport
     );
     public static readonly Rule Ipv6LoopbackRule = Rule.Warning(MayStop + "clients of ::1 appear as 127.0.0.1.");
 
+    public static readonly Rule SameHostRule = Rule.Warning(
+        MayStop + "in a guest, '{keyword}' knows only loopback and the node's address.",
+        "Name the addresses instead."
+    );
+
     private const string MayStop = "Line {number} of pg_hba.conf may stop working: ";
 
     /// <summary>Returns the release's pg_hba.conf.</summary>
@@ -43,6 +48,12 @@ internal static partial class AccessImport
         {
             bool hasTwin = loopback.Any(other => (other.Clients, other.Method) == (rule.Clients, rule.Method));
             draft.AddIf(rule.HasError, InvalidHbaLine, rule.Line);
+            draft.AddIf(
+                !facts.IsForwarded && facts.Served.Length > 1 && rule.Address is "samehost" or "samenet",
+                SameHostRule,
+                rule.Line,
+                rule.Address
+            );
             draft.AddIf(rule.Method == "pam", PamLogin, rule.Line);
             draft.AddIf(rule.Method == "ident" || LocalServer().IsMatch(rule.Options ?? ""), LocalLoginServer, rule.Line);
             draft.AddIf(facts.IsForwarded && rule.Address == "::1" && !hasTwin, Ipv6LoopbackRule, rule.Line);

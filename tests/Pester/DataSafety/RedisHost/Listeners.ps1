@@ -14,6 +14,7 @@ Context 'without a password, behind an input rule' {
 
         function Assert-Unchanged {
             Test-Reachable | Should -BeFalse
+            Invoke-Host $Machine 'ss -Hltne sport = :6429 | grep -c "uid:$(id -u redis) "' | Should -Be 2
             $ask = '127.0.0.1', '::1', $Machine.Address | ForEach-Object { "timeout 60 redis-cli -h $_ -p 6429 CLIENT INFO" }
             (Invoke-Host $Machine ($ask -join ';')) -match ' addr=' -replace '.* addr=(\S+):\d+ .*', '$1' |
                 Should -Be 127.0.0.1, '[::1]', $Machine.Address
@@ -65,6 +66,17 @@ Context 'without a password, behind an input rule' {
 
         Invoke-Host $Machine 'ss -Hltn sport = :6429' | Should -Not -Match '0.0.0.0:6429'
         Send-Local $walled PING | Should -Be PONG
+    }
+
+    It 'gives no client to another program that has taken one of its addresses' {
+        $null = Invoke-Host $Machine 'systemd-run --unit other -p Type=notify --uid nobody redis-server --bind 127.0.0.2 \
+            --port 6429 --save "" --supervised systemd'
+        $null = Send-Local $overSocket 'CONFIG SET bind "127.0.0.1 127.0.0.2"', 'SET owner walled'
+        Wait-Until { (Test-VmNode -Node $Node).Detail -like '*cannot listen at 127.0.0.2:6429*' } -Because 'it warns'
+
+        Invoke-Host $Machine 'timeout 120 redis-cli -h 127.0.0.2 -p 6429 GET owner &
+            timeout 60 sh -c "until ss -Htn state syn-sent dport = :6429 | grep -q .; do sleep 0.05; done"
+            systemctl stop other; wait' | Should -Be walled
     }
 
     Context 'and without a recipe, so that its clients are forwarded' {
