@@ -108,8 +108,9 @@ internal static partial class HostFiles
     {
         string next = $"{at.Entry}.new";
         Explain(path, () => File.Delete(next));
-        using (SafeFileHandle file = Explain(path, () => File.OpenHandle(next, FileMode.CreateNew, FileAccess.Write)))
+        using (FileStream stream = Explain(path, () => RawText.CreatePrivate(next, FileMode.CreateNew)))
         {
+            SafeFileHandle file = stream.SafeFileHandle;
             setAttributes(file);
             RandomAccess.Write(file, RawText.Encoding.GetBytes(raw), 0);
             RandomAccess.FlushToDisk(file);

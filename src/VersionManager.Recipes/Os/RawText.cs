@@ -17,5 +17,21 @@ internal static class RawText
 
     public static string ReadFile(string path) => Encoding.GetString(File.ReadAllBytes(path));
 
-    public static void WriteFile(string path, string raw) => File.WriteAllBytes(path, Encoding.GetBytes(raw));
+    public static void WriteFile(string path, string raw)
+    {
+        using FileStream file = CreatePrivate(path, FileMode.Create);
+        file.Write(Encoding.GetBytes(raw));
+    }
+
+    /// <summary>Only the owner can read a new file. The umask does not ensure that in a folder with a default ACL.</summary>
+    public static FileStream CreatePrivate(string path, FileMode mode) =>
+        new(
+            path,
+            new FileStreamOptions
+            {
+                Mode = mode,
+                Access = FileAccess.Write,
+                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
+            }
+        );
 }

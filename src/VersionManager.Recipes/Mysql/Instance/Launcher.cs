@@ -124,7 +124,7 @@ internal sealed class Launcher(Options options)
         _forced = [.. _forced, .. logs.Kept.Select(log => $"--{log.Name}={log.Path}")];
         string port = stated.GetValueOrDefault("port", "3306");
         StartRules.CheckPort(port, options.Hook.Require("VM_PORTS")).Require();
-        Directory.CreateDirectory(_state["tmp"]);
+        Directory.CreateDirectory(_state["tmp"]).UnixFileMode = (UnixFileMode)0b111_000_000;
         Files.Sync(_state.Data);
         StateFolder.Save(_state.Stated, stated);
         if (logs.Kept.Any() || File.Exists(_state.Logs))
