@@ -1,4 +1,5 @@
 using MySqlConnector;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
 
@@ -33,6 +34,7 @@ internal static class Fence
         var role = Role.Load(state);
         Channel.ToOtherVersion(server).ApplyReceived();
         Channel.ToOtherVersion(server).Remove();
+        ReopenQueryLogs(server);
         role.Apply(server, Role.Switches[..^1]);
         // Those sessions would stay read-only. This would also kill events, so the scheduler comes afterwards.
         if (server.IsMariaDb)
@@ -42,6 +44,19 @@ internal static class Fence
             Channel.ToPrimary(server).Start();
         File.Delete(state.Fence);
         Files.Sync(state[""]);
+    }
+
+    // logrotate tells only the active version, so this server may still have a renamed or deleted file open.
+    private static void ReopenQueryLogs(Session server)
+    {
+        try
+        {
+            server.Execute("FLUSH LOCAL SLOW LOGS, GENERAL LOGS");
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
+        {
+            // The server reports a file that it cannot open, and serves without it.
+        }
     }
 
     private static string Switch(Session server) => server.IsMariaDb ? "read_only" : "super_read_only";
