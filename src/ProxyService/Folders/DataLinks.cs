@@ -79,7 +79,9 @@ internal sealed class DataLinks(
     /// <summary>Adds to the plan of a switch what becomes of the imported server's paths.</summary>
     public CheckReport AddTo(CheckReport report, ReleaseKey target)
     {
-        if (Find(target.Application) is not { } data || target == data.Key)
+        if (Find(target.Application) is not { } data)
+            return report with { Warnings = [.. report.Warnings, .. WarnOfUnlinked(target)] };
+        if (target == data.Key)
             return report;
         List<string> notes = [.. report.Note is null ? [] : new[] { report.Note }],
             warnings = [.. report.Warnings];
@@ -132,6 +134,18 @@ internal sealed class DataLinks(
 
     private ImportedData? Find(string application) =>
         imports.Imported.FirstOrDefault(data => data.Key.Application == application);
+
+    // PostgreSQL's folders, and those without a recipe, stay at their paths.
+    private IEnumerable<string> WarnOfUnlinked(ReleaseKey target)
+    {
+        if (versions.View.TrafficOf(target.Application).Active is not { } active || active == target.Version)
+            yield break;
+        var source = new ReleaseKey(target.Application, active);
+        string[] paths = [.. from state in folder.StorageOf(source).Folders where state.IsOperators select state.Path];
+        if (paths is not [])
+            yield return $"The stale files of {source} stay in {string.Join(", ", paths)}. "
+                + "Backup jobs that copy or snapshot them must get the data from the server instead.";
+    }
 
     private Dictionary<string, int> LinksOf(ImportedData data, ReleaseKey key) =>
         data.LinksOf(
@@ -212,6 +226,9 @@ internal sealed class DataLinks(
         );
         if (model is not null && FileStatus.Read(model.PathOf("."), followsLink: false) is { } status)
             FileOwner.TryGive(own.PathOf("."), status.User, status.Group);
+        // With a list, the group's bits are its mask. Without it, they would admit the folder's group.
+        if (model is not null && !AccessLists.TryCopy(model, own))
+            allowed = (UnixFileMode)0b111_000_000;
         File.SetUnixFileMode(own.PathOf("."), File.GetUnixFileMode((model ?? own).PathOf(".")) & allowed);
     }
 
