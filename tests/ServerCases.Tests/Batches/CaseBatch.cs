@@ -122,6 +122,8 @@ public abstract class CaseBatch : IAsyncLifetime
         await RunAllAsync("setup");
         Output check = await application.CheckAsync(Newer.Version);
         ExpectFindings(cases, check with { Text = check.ExitCode == 0 ? "" : check.LastLine });
+        await RunAllAsync("remedy");
+        await ExpectRemediedAsync(application, [.. cases.Where(each => each.Script("remedy") is not null)]);
         await RunAllAsync("undo");
         await DropAsync(application.Active, cases);
 
@@ -131,6 +133,20 @@ public abstract class CaseBatch : IAsyncLifetime
                 (await RunStepAsync(application.Active, each, step)).Require($"{step} of {each.Name}");
         }
     }
+
+    private async Task ExpectRemediedAsync(Application application, ServerCase[] cases)
+    {
+        if (cases.Length == 0)
+            return;
+        Output check = await application.CheckAsync(Newer.Version);
+        Assert.True(check.ExitCode == 0 || (check with { Text = check.LastLine }).Findings.Any(), check.Text);
+        foreach (ServerCase each in cases)
+            _problems[each.Name]
+                .AddRange(from finding in each.Findings where Reports(check, finding) select $"The remedy has left {finding}.");
+    }
+
+    private static bool Reports(Output check, (string Id, string Text) finding) =>
+        check.Findings.Any(found => found.Id == finding.Id && found.Message.Contains(finding.Text, StringComparison.Ordinal));
 
     private async Task<Output> RunStepAsync(Guest guest, ServerCase owner, string step) =>
         owner.Script(step) is string path ? await RunScriptAsync(guest, owner, path) : new Output(0, "");
@@ -142,10 +158,7 @@ public abstract class CaseBatch : IAsyncLifetime
             _problems[each.Name]
                 .AddRange(
                     from expected in each.Findings
-                    where
-                        !check.Findings.Any(found =>
-                            found.Id == expected.Id && found.Message.Contains(expected.Text, StringComparison.Ordinal)
-                        )
+                    where !Reports(check, expected)
                     select $"The check did not report {expected.Id} with '{expected.Text}', but: {check.Text}"
                 );
         }

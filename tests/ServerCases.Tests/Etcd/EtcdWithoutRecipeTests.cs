@@ -24,7 +24,7 @@ public sealed class EtcdWithoutRecipeTests : IAsyncLifetime
 
     // The first refusal hides the others, so these cannot be cases of a batch.
     [Fact]
-    public async Task Check_OfTheSource_NamesEachObstacleInTurn()
+    public async Task Check_OfTheSource_NamesEachObstacleUntilItsRemedy()
     {
         const string Alarm = """{"action":"ACTIVATE","alarm":"NOSPACE","memberID":1}""";
         await _application.StartAsync(Etcdctl.Release("2.0"));
@@ -35,6 +35,10 @@ public sealed class EtcdWithoutRecipeTests : IAsyncLifetime
         Assert.Matches("alarm NOSPACE.*ActiveAlarm", await _application.RefusalAsync("2.0"));
         await source.EtcdctlAsync("member", "add", "new", "--learner", "--peer-urls=http://127.0.0.1:2390");
         Assert.Matches(@"\[Learner\]", await _application.RefusalAsync("2.0"));
+
+        await source.RunAsync(["sh", "-c", "etcdctl member remove $(etcdctl member list | grep :2390 | cut -d , -f 1)"]);
+        await source.EtcdctlAsync("alarm", "disarm");
+        Assert.Matches("PeerPortOpened", await _application.RefusalAsync("2.0"));
     }
 
     [Fact]

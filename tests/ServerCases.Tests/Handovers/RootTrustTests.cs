@@ -8,6 +8,7 @@ public sealed class RootTrustTests : IAsyncLifetime
 {
     private const string Own = "/var/lib/own";
     private const string AsRedis = "setpriv --reuid redis --regid redis --init-groups";
+    private const string WaitForSnapshot = "until redis-cli INFO | grep rdb_bgsave_in_progress:0; do :; done";
 
     private readonly Application _application = new();
     private Guest _host = null!;
@@ -110,6 +111,30 @@ public sealed class RootTrustTests : IAsyncLifetime
 
         string[] expected = await RunAsync($"{AsRedis} grep -E '^(Uid|Groups|CapPrm)' /proc/self/status");
         Assert.Equal(expected, await RunAsync($"cat {Own}/rights"));
+    }
+
+    [Fact]
+    public async Task Import_OfAServerThatWouldNotSave_IsRefusedUntilItsRemedy()
+    {
+        await StartAsync($"{Own}/redis.conf", "shutdown-on-sigterm nosave");
+
+        await FollowRemedyAsync("CONFIG SET shutdown-on-sigterm default", "StopDoesNotSave");
+    }
+
+    [Fact]
+    public async Task Import_AfterAFailedSnapshot_IsRefusedUntilItsRemedy()
+    {
+        await StartAsync($"{Own}/redis.conf");
+        await RunAsync($"chmod -w {Own}/data; redis-cli BGSAVE; {WaitForSnapshot}; chmod u+w {Own}/data");
+
+        await FollowRemedyAsync("BGSAVE", "SnapshotFailed");
+    }
+
+    private async Task FollowRemedyAsync(string command, string id)
+    {
+        Assert.Contains($"{command}. [{id}]", (await PhaseAsync("discover")).Text);
+        await RunAsync($"redis-cli {command}; {WaitForSnapshot}");
+        (await PhaseAsync("discover")).Require("discover");
     }
 
     private Task<string[]> RunAsync(string script) => _host.RunAsync(["bash", "-ec", script]);

@@ -1,0 +1,1 @@
+ALTER TABLE due DROP CONSTRAINT later, ADD CONSTRAINT later CHECK (at >= now()) NOT VALID;
