@@ -87,6 +87,8 @@ command htpasswd = apache2-utils'
 safety_needs='command git = git
 command openssl = openssl
 command pgbackrest = pgbackrest
+command logrotate = logrotate
+command setfacl = acl
 file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
 file /usr/share/postgresql/*/extension/pg_cron.control = postgresql-15-cron
 file /usr/share/postgresql/*/extension/pgq.control = postgresql-15-pgq3

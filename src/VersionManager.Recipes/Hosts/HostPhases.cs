@@ -81,9 +81,17 @@ internal static class HostPhases
         if (!Account.IsCurrent(planned.Origin.Account) || !Account.IsCurrent(plan.User))
             throw new HookException($"The plan names another account than {Account.Current.User}, which runs the server.");
         Array.ForEach(planned.Origin.Data, folder => HostPath.AddGuestFolder(folder, isOpened: false));
+        string application = hook.Require("VM_APPLICATION");
+        foreach (
+            UnitFolder folder in plan.Units()
+                .SelectMany(unit => UnitFolder.Observe(unit, search.Process?.Program ?? ""))
+                .Distinct()
+        )
+            plan = folder.AddTo(plan, application);
         Step[] steps = [.. planned.Prepare()];
         string[] created = [.. steps.OfType<CreateFolder>().Select(step => step.Folder)];
         return plan.With([
+            .. HostRules.CheckLogs(application, search.Process?.ErrorFile()),
             .. (plan.Folders ?? []).Where(grant => !created.Contains(grant.HostPath)).SelectMany(HostRules.CheckGrant),
             .. steps.SelectMany(step => step.Check()),
             .. Describe(steps),

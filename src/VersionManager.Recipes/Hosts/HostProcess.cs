@@ -77,6 +77,12 @@ internal sealed partial record HostProcess(
     /// <summary>The paths of its open files.</summary>
     public string[] OpenFiles() => Identity.AsRoot(() => OpenFiles(Id));
 
+    /// <summary>The regular file that gets its standard error, or null.</summary>
+    public string? ErrorFile() =>
+        Identity.AsRoot(() =>
+            FileStatus.Of($"/proc/{Id}/fd/2") is { IsFile: true } ? new FileInfo($"/proc/{Id}/fd/2").LinkTarget : null
+        );
+
     /// <summary>Observes another service with its own rights. Any user can start a process, but only root a unit.</summary>
     /// <exception cref="HookException">It has another account, and is root's or not a unit's main process.</exception>
     public T Visit<T>(Func<T> observe) =>

@@ -7,6 +7,8 @@ namespace VersionManager.Recipes.Hosts;
 /// <summary>The decisions about paths that all imports and exports share.</summary>
 internal static class HostRules
 {
+    public const string ShareFolder = "run this before the import: Set-AppFolder {application} Shared FOLDER -Node NODE";
+
     public static readonly Rule SpecialPath = Rule.Refusal("'{path}' must be an absolute path without special characters.");
 
     public static readonly Rule Occupied = Rule.Refusal("{path} exists already.", "Move it away.");
@@ -23,6 +25,23 @@ internal static class HostRules
 
     /// <summary>Whether the node forwards clients to the guest. Otherwise the host accepts them where the server did.</summary>
     public static bool ForwardsClients(Hook hook) => hook["VM_HOST_LISTENERS"] is null;
+
+    public static readonly Rule FilesNeedSharedFolder = Rule.Warning(
+        "Jobs that use {statements} need a shared folder.",
+        "Elsewhere the server cannot write and may read outdated files, and what it writes to /tmp never reaches the host. "
+            + $"Give such jobs a folder outside /tmp, and {ShareFolder}"
+    );
+
+    public static readonly Rule LogFileStops = Rule.Warning(
+        "The server stops writing to {file}.",
+        "Whatever watches that file must read: Get-VmLog {application} -Node NODE"
+    );
+
+    /// <summary>For the destinations of a server's main log, which in a guest is its standard output.</summary>
+    public static IEnumerable<Finding> CheckLogs(string application, params IEnumerable<string?> destinations) =>
+        from file in destinations
+        where file is not (null or "" or "default" or "stdout" or "stderr" or "systemd/journal") && !file.IsBelow("/dev")
+        select LogFileStops.Of(file, application);
 
     /// <summary>For a server whose addresses an import replaces with the wildcard.</summary>
     public static IEnumerable<Finding> CheckWidened(int port, IEnumerable<string> addresses) =>

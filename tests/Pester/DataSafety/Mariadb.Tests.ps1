@@ -16,6 +16,8 @@ Describe "Debian's mariadb.service" -Tag DataSafety {
         # A testbed reaches no other host, so apt goes through SSH.
         $tunnel = Start-Process ssh -PassThru '-qN', '-R', 1080, '-i', $machine.KeyFile,
             '-o', "UserKnownHostsFile=$($machine.KnownHostsPath)", "root@$($machine.Address)"
+        . "$PSScriptRoot/MariadbJobs.ps1"
+        Initialize-HostJob
         # The testbed lacks the package's aliases, and a container image keeps packages from starting their services.
         $null = Invoke-Host $machine @'
 rm -f /etc/apt/sources.list.d/*
@@ -94,13 +96,23 @@ chown -R mysql /var/lib/own
 printf '[Service]\nExecStart=\nExecStart=/var/lib/own/bin/mariadbd\n' >/etc/systemd/system/mariadb.service.d/own.conf
 systemctl daemon-reload; systemctl restart mariadb
 '@
-        try { Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on 6>$null }
+        try {
+            Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on -WarningVariable said 6>$null
+            $script:planned = [string[]]$said
+        }
         finally {
-            $null = Invoke-Host $machine 'rm -r /etc/systemd/system/mariadb.service.d; systemctl daemon-reload
+            $null = Invoke-Host $machine 'rm /etc/systemd/system/mariadb.service.d/own.conf; systemctl daemon-reload
                 systemctl restart mariadb; mariadb -e "SET GLOBAL max_connections = 222"'
         }
 
         Invoke-Host $machine 'sort -u /var/lib/own/users' | Should -Be mysql
+    }
+
+    It 'has a plan that names the files and folders that it loses' {
+        $planned -match 'UnitPathNotShared' -replace '.* access to (\S+)\. .*', '$1' |
+            Should -Be /var/spool, /var/lib/guarded, /var/lib/guarded/in
+        "$planned" | Should -BeLike '*stops writing to /var/log/mysql/error.log.*'
+        $null = Invoke-Remedy $planned FilesNeedSharedFolder
     }
 
     It 'is imported by its alias, and its clients log in at the socket as before' {
@@ -116,6 +128,22 @@ systemctl daemon-reload; systemctl restart mariadb
         Invoke-Sql $web 'INSERT app.t VALUES (1); CREATE FUNCTION app.f () RETURNS int RETURN 1', $settings |
             Should -Be 'utf8mb4_general_ci 222 1'
         Assert-Access $access
+    }
+
+    It "exchanges files in its unit's folder and in the remedy's" {
+        Assert-FileExchange /var/lib/exports
+        Assert-FileExchange /var/lib/reports
+    }
+
+    It 'keeps its slow log through logrotate, and has its error log where the plan said' {
+        Invoke-LogRotation
+
+        Assert-SlowLog
+        "$((Invoke-Remedy $planned LogFileStops).Text)" | Should -BeLike '*ready for connections*'
+    }
+
+    It "keeps the recipe's login private, despite the data folder's default ACL" {
+        Invoke-Host $machine 'cd /var/lib/mysql/.vmproxy; stat -c %a login tmp' | Should -Be 600, 700
     }
 
     It "is not exported while its guest has linked the recipe's login to another application's" {
@@ -185,12 +213,14 @@ systemctl daemon-reload; systemctl restart mariadb
         { Export-AppVersion db @on } | Should -Throw '*version 11.8*HostVersionDiffers*'
     }
 
-    It 'goes back by replication' {
+    It 'goes back by replication, also after logrotate' {
         Skip-Offline
+        Invoke-LogRotation
         Wait-Until { (Get-AppTraffic db -Node $node).RollbackReady } -TimeoutSeconds 180 -Because '10.11 follows'
         $messages = Invoke-Stage back { Switch-AppVersion db 1.0 -MaxPause 0:03:00 @on 6>&1 }
 
         "$messages" | Should -BeLike '*catches up by replication*'
+        Assert-SlowLog
         Get-Server | Should -Be $before
         Assert-Access $access
     }
@@ -238,6 +268,12 @@ systemctl daemon-reload; systemctl restart mariadb
 
         Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
         Invoke-Sql $web 'DROP TABLE app.latest; SELECT * FROM app.t' | Should -Be 1, 2
+    }
+
+    It "gives a later version the imported folder's ACL, and its unit's folder" {
+        Invoke-Host $machine 'getfacl -cp /var/lib/mysql/' | Should -Be (Invoke-Host $machine 'getfacl -cp /var/lib/mysql.1.0')
+        Invoke-Host $machine 'getfacl -cp /var/lib/mysql/' | Should -Contain default:user:backup:r-x
+        Assert-FileExchange /var/lib/exports
     }
 
     It 'gets a later version back, with its data and settings, and keeps the old data aside' {

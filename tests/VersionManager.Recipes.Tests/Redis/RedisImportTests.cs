@@ -24,6 +24,14 @@ public sealed class RedisImportTests
         At("*")
     );
 
+    [Theory]
+    [InlineData(null, "")]
+    [InlineData("redis:x:9:", "")]
+    [InlineData("redis:x:9:redis", "")]
+    [InlineData("redis:x:9:redis,backup", "GroupLosesFiles")]
+    public void Import_WithOthersInTheServersGroup_Warns(string? entry, string ids) =>
+        Assert.Equal(ids, Recipes.Redis.Handovers.Import.CheckGroup("redis", entry).Ids());
+
     [Fact]
     public void Candidate_MustBeARunningServer() =>
         Expect<Candidate>(
@@ -98,6 +106,7 @@ public sealed class RedisImportTests
             ("", Found.With(Found.Service with { Data = "/data" })),
             ("ReadOnlyDir", Found with { IsWritable = false }),
             ("SnapshotFailed", Found.Saying("rdb_last_bgsave_status:err")),
+            ("LogFileStops", Found.With("logfile", "/var/log/redis/redis-server.log")),
             ("NoIPv4", Found.With("bind", "::1")),
             ("PortOpensAtLoopback", Found with { Binding = new([new("10.0.0.1", 6379, 7)], ["10.0.0.1"]) }),
             ("NeedlessPassword", Found with { Password = "a" }),

@@ -62,6 +62,7 @@ internal sealed partial record ImportFacts(
             .. DecideOptions(Member.Options),
             .. Member.Config is null ? [] : DecideFile(options),
             .. Disk.Check(application),
+            .. HostRules.CheckLogs(application, Member.Options.Find("ETCD_LOG_OUTPUTS")?.Split(',') ?? []),
             Finding.Note("The member keeps its id and its name. The log moves to Get-VmLog."),
             Finding.Note($"Make the next release with New-AppRelease -Recipe etcd -User {user} -Port tcp/{client}, tcp/{peer}."),
         ];

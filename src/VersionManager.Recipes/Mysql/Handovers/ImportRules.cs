@@ -102,8 +102,15 @@ internal static class ImportRules
             .. Probes.Where(probe => probe.Rule != GtidsOff).SelectMany(probe => probe.Check(facts.Found)),
             .. facts.SocketFolder.Check("777"),
             .. facts.Disk.Check(application),
+            .. CheckFileExchange(facts, application),
             .. HostOptions.Check(facts.Options),
         ];
+
+    // The plan shares any other folder that secure_file_priv names.
+    private static Finding[] CheckFileExchange(ImportFacts facts, string application) =>
+        facts.Globals.GetValueOrDefault("secure_file_priv")?.TrimEnd('/') is "" or "/tmp"
+            ? [HostRules.FilesNeedSharedFolder.Of("INTO OUTFILE, LOAD DATA INFILE or mysqldump --tab", application)]
+            : [];
 
     private static IEnumerable<Finding> CheckServer(ImportFacts facts)
     {

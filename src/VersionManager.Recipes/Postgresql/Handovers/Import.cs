@@ -26,7 +26,7 @@ internal sealed class Import(Hook hook) : IImport
         var server = ServerFacts.Observe(hook, process);
         ImportPlan.CheckVersion(server).Require();
         (HostPlan plan, List<Finding> findings) = ImportPlan.Decide(ImportFacts.Observe(hook, process, server));
-        return plan.With(findings);
+        return plan.With([.. findings, HostRules.FilesNeedSharedFolder.Of("COPY with a file of the server", _application)]);
     }
 
     public IEnumerable<Step> Prepare()

@@ -15,6 +15,17 @@ internal sealed class Import(Hook hook) : IImport
         "Import it again."
     );
 
+    public static readonly Rule GroupLosesFiles = Rule.Warning(
+        "New data files are closed to the server's group, which has {members}.",
+        "Their backup jobs must run as {user} or root."
+    );
+
+    /// <summary>Debian's unit lets the group read snapshots. The entry is that group's line of /etc/group.</summary>
+    public static IEnumerable<Finding> CheckGroup(string user, string? entry) =>
+        entry?.Split(':')[^1].Split(',').Except(["", user]).ToArray() is [_, ..] members
+            ? [GroupLosesFiles.Of(members, user)]
+            : [];
+
     public static IEnumerable<Finding> CheckUnchanged(Origin origin, ServerFacts server) =>
         server.Fingerprint == origin.Hash ? [] : [ChangedSincePlan.Of()];
 
@@ -26,8 +37,10 @@ internal sealed class Import(Hook hook) : IImport
     {
         ImportFacts[] servers = Discovery.ObserveAll(hook, search);
         (HostPlan plan, List<Finding> findings) = new ImportPlanner(hook, servers).Decide();
+        Account account = servers[0].Service.Account;
         return plan.With([
             .. findings,
+            .. CheckGroup(account.User, Host.Command("getent", "group", "--", account.Group).TryText()),
             .. servers.SelectMany(each => each.Unsaved.Steps(false)).SelectMany(step => step.Check()),
         ]);
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
@@ -125,6 +126,7 @@ internal sealed partial record ImportFacts(
             .. Sentinels is null ? [] : HostSentinel.Check(Sentinels, Service, Server),
             .. SocketFolder?.Check(Server["unixsocketperm"]) ?? [],
             .. Disk.Check(application),
+            .. HostRules.CheckLogs(application, RawText.Decode(Server["logfile"])),
             .. CheckFolder(Service.Data),
             .. Unsaved.Check(),
             .. CheckAccess(),

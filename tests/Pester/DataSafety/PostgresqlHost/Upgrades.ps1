@@ -37,6 +37,14 @@ BeforeAll {
         $record.Differences + $record.Repaired | Should -BeNullOrEmpty
     }
 
+    # Only the cluster's unit names this folder.
+    function Assert-FileExchange {
+        $file = "/var/lib/exports/$(New-Guid)"
+        Invoke-Sql $shop "COPY (SELECT 1) TO '$file'"
+        Invoke-Host $machine "sed -i s/1/2/ $file"
+        Invoke-Sql $shop "CREATE TEMP TABLE loaded (n int); COPY loaded FROM '$file'; TABLE loaded" | Should -Be 2
+    }
+
     # The server has the cluster's settings, access rules, tablespaces and archive.
     function Assert-Serving([string] $Programs) {
         Invoke-Sql $shop 'SHOW server_version' | Should -BeLike "$((& "$Programs/postgres" -V).Split()[2])*"
@@ -74,8 +82,10 @@ It 'is refused with <Reason>' -ForEach @(
 }
 
 It 'is imported in place, out of the reach of Debian''s tools' {
-    Invoke-UnderClients { $null = Import-Server db @{ Port = 5432 } }
+    $warnings = Invoke-UnderClients { Import-Server db @{ Port = 5432 } }
 
+    $warnings | Should -BeLike "*FilesNeedSharedFolder*stops writing to /var/log/postgresql/postgresql-$major-main.log.*"
+    Assert-FileExchange
     Assert-Serving $older
     Invoke-Sql $shop 'SHOW wal_level' | Should -Be logical
     Get-ChildItem "$TestDrive/db" -File | Select-String hunter2 | Should -BeNullOrEmpty
@@ -174,6 +184,13 @@ Context 'with a release of the newer server' {
         Invoke-Sql $shop 'SHOW ssl_passphrase_command' | Should -Be 'echo hunter2'
         Get-Content "$($machine.Folder)/tmp/session" | Should -Contain ended
         foreach ($port in $poolers) { Test-Pooler $port | Should -Be (Invoke-Sql $shop 'SHOW server_version_num') }
+    }
+
+    It 'exchanges files with the host after the switch' { Assert-FileExchange }
+
+    It 'has its stale files only where the plan has warned of them' {
+        $story.Plan | Should -BeLike "*stale files of db 1.0 stay in $data*"
+        Invoke-Host $machine "test ! -e $(Invoke-Sql $shop 'SHOW data_directory')"
     }
 
     It 'is dumped with either remedy that the plan has named for the host''s pg_dump' {

@@ -21,6 +21,10 @@ archive_mode = on
 archive_command = 'test ! -f /var/lib/postgresql/wal/%f && cp %p /var/lib/postgresql/wal/%f'
 app.motto = 'it''s \\ "größer"'
 CONF
+install -d -o postgres /var/lib/exports
+printf '[Service]\nReadWritePaths=/var/lib/exports\n' |
+    install -D -m 644 /dev/stdin "/etc/systemd/system/postgresql@$major-main.service.d/files.conf"
+systemctl daemon-reload
 systemctl start "postgresql@$major-main"
 
 # The tablespaces are beside the data, in a folder of another file system, and at a mount point.
