@@ -35,7 +35,7 @@ internal sealed class HostListeners(
     /// <summary>About listeners that could not be opened.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
-    /// <summary>Opens the listeners that the next rules rely on, and returns the state of each application that has any.</summary>
+    /// <summary>Opens the listeners that the next rules rely on, and returns their state by application.</summary>
     public Dictionary<string, ListenerState> Prepare(NodeTraffic traffic)
     {
         lock (_lock)

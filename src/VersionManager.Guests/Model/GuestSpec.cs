@@ -23,7 +23,7 @@ public sealed record GuestSpec(
     /// <summary>What makes the guest a shadow; null for a real version.</summary>
     public ShadowSpec? Shadow { get; init; }
 
-    /// <summary>Whether its agent gives the server the clients of listeners on the host. Otherwise clients are forwarded.</summary>
+    /// <summary>Whether the host accepts its clients. Otherwise they are forwarded.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }
 

@@ -55,7 +55,7 @@ internal sealed record AgentSpec
     /// <summary>The operator's state folders, which the agent locks before it starts the application; null for none.</summary>
     public IReadOnlyList<string>? Locks { get; init; }
 
-    /// <inheritdoc cref="GuestSpec.UsesHostListeners"/>
+    /// <summary>Whether the host accepts the clients.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }
 }

@@ -30,8 +30,8 @@ internal sealed class FedRedis : IDisposable
         var starter = new Thread(() => started = (AcceptInterceptor.Install(), Process.Start(start)!));
         starter.Start();
         starter.Join();
-        _server = started.Server;
-        new Thread(new ClientFeeder(started.Calls, _channel.Agents).Run) { IsBackground = true }.Start();
+        _server = started.Server!;
+        new Thread(new ClientFeeder(started.Calls!, _channel.Agents).Run) { IsBackground = true }.Start();
         while (!_server.StandardOutput.ReadLine()!.Contains("Ready to accept", StringComparison.Ordinal))
         {
             // It prints its configuration first.

@@ -175,7 +175,7 @@ public sealed class MigrationGatewayTests : IDisposable
         foreach (string version in running)
         {
             Release release = _store.Require(new ReleaseKey("router", Version.Parse(version)));
-            await _guests.BootAsync(release, null, Isolation.Namespace, Cancellation);
+            await _guests.BootAsync(release, null, Isolation.Namespace, usesHostListeners: false, Cancellation);
             await _guests.StartAsync(release.Key, Cancellation);
             Assert.True(_versions.TrySetRunning(release.Key));
         }
