@@ -45,5 +45,8 @@ function Get-SingleEndpoint {
 function New-SinglePlan {
     param([pscustomobject] $Fleet, [int] $Seed, [string[]] $Fault)
     $null = Set-ClientPath -Node $Fleet.Demo.Hosts[0] -Routed:($Seed % 2 -eq 1)
-    New-ImportedPlan -Fleet $Fleet -Seed $Seed -Fault $Fault
+    $run = New-ImportedPlan -Fleet $Fleet -Seed $Seed -Fault $Fault
+    # A node without peers stores no vote, so the two phases have one write.
+    if ($run.Phase -eq 'commit') { $run.Phase = 'prepare' }
+    $run
 }
