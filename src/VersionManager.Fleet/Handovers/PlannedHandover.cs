@@ -72,5 +72,7 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
         if (Request.Kind == HandoverKind.Import && Plan.Unit is not null)
             yield return $"A drop-in keeps {service} from starting until Export-AppVersion.";
         yield return "New TCP connections wait during the restart. Open ones are closed.";
+        if (Request.Kind == HandoverKind.Export)
+            yield return "Clients of a Unix socket get errors meanwhile.";
     }
 }
