@@ -41,6 +41,7 @@ public static class Parsers
             ["dump"] = RecipeParsers.ReadDump,
             ["firewall-table"] = ReadFirewallTable,
             ["host-listeners"] = RecipeParsers.ReadListeners,
+            ["unit-paths"] = RecipeParsers.ReadUnitPaths,
             ["postgresql-libraries"] = RecipeParsers.ReadLibraries,
             ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-wal"] = RecipeParsers.ReadWal,

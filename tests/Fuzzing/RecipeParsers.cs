@@ -51,6 +51,13 @@ internal static class RecipeParsers
             throw new InvalidOperationException("A path is not absolute.");
     }
 
+    public static void ReadUnitPaths(byte[] input)
+    {
+        string text = Encoding.UTF8.GetString(input);
+        if (UnitFolder.Parse(text).Any(path => !text.Contains(path, StringComparison.Ordinal)))
+            throw new InvalidOperationException("A path is not in the list.");
+    }
+
     public static void ReadLibraries(byte[] input)
     {
         string text = Encoding.Latin1.GetString(input);
