@@ -1,11 +1,30 @@
 namespace VersionManager.ServerCases.Postgresql;
 
-/// <summary>Bugs of PostgreSQL 14.5, damaged indexes, and the counters that clients store.</summary>
+/// <summary>Bugs of PostgreSQL 14.5, damaged indexes, the counters that clients store, and remedies for 18.</summary>
 public sealed class PostgresqlKnownBugTests(KnownBugStory story) : IClassFixture<KnownBugStory>
 {
     [Fact]
     public void Check_IdleSlotWithForbiddenPlugin_NamesBothProblems() =>
-        story.AssertFailed("slot", "feed has no consumer", "cannot be created", "output_plugin_libraries");
+        story.AssertFailed("first check", "feed has no consumer", "cannot be created", "output_plugin_libraries");
+
+    [Theory]
+    [InlineData("TargetLacksSetting")]
+    [InlineData("SettingNotCopied")]
+    [InlineData("LowerLimit")]
+    [InlineData("RefreshWithoutSearchPath")]
+    public void Check_AfterThePrintedRemedy_OmitsTheFinding(string id) => Assert.DoesNotContain(id, story["remedied"].Text);
+
+    [Fact]
+    public void Switch_AfterTheRemedyForALowerLimit_KeepsTheLimit() => story.AssertLines("limit", "123");
+
+    [Fact]
+    public void Refresh_AfterTheRemedyForTheSearchPath_Succeeds() => story.AssertLines("refreshed", "1");
+
+    [Fact]
+    public void AlterRole_GrantedWithAdminOptionBeforeTheSwitch_Succeeds() => story.AssertLines("granted role");
+
+    [Fact]
+    public void AlterRole_NotGrantedBeforeTheSwitch_Fails() => story.AssertFailed("other role", "permission denied");
 
     [Fact]
     public void Switch_ReindexLeavesTemporaryIndex_GoesOn() => story.AssertLines("temporary index", "nightly_ccnew");
@@ -81,8 +100,11 @@ public sealed class KnownBugStory : PostgresqlStory
                 .WithLines("postgresql.conf", "output_plugin_libraries = pgoutput")
         );
         await Active.SqlAsync($"{Psql.Include("faults.sql")}SELECT pg_create_logical_replication_slot('feed', 'test_decoding')");
-        Record("slot", await Application.CheckAsync("2.0"));
+        await Active.SqlAsync(Psql.Include("needs-remedies.sql"));
+        await Application.RestartAsync("1.0");
+        Record("first check", await Application.CheckAsync("2.0"));
         await Active.SqlAsync("SELECT pg_drop_replication_slot('feed')");
+        await FollowRemediesAsync();
 
         await UpgradePhysicallyAsync();
         await Active.SqlAsync("UPDATE events SET body = 'updated' WHERE n = 1; DELETE FROM events WHERE n BETWEEN 2 AND 11");
@@ -101,11 +123,32 @@ public sealed class KnownBugStory : PostgresqlStory
         await CopyLogicallyAsync();
     }
 
+    private async Task FollowRemediesAsync()
+    {
+        foreach (string id in (string[])["TargetLacksSetting", "SettingNotCopied", "RefreshWithoutSearchPath"])
+            await Active.SqlAsync(PrintedCommand("first check", id));
+        string option = PrintedCommand("first check", "CreateRoleNarrows", "Grant those ", " before");
+        await Active.SqlAsync($"GRANT tenant TO provisioner {option}");
+        await Newer.SqlAsync(PrintedCommand("first check", "LowerLimit", after: " there"));
+        await Application.RestartAsync("2.0");
+    }
+
+    // The transactions are rolled back, so that they do not affect reverse replication.
+    private async Task RecordEffectsOfRemediesAsync()
+    {
+        await RecordSqlAsync("limit", "SHOW max_connections");
+        await RecordSqlAsync("refreshed", "BEGIN; REFRESH MATERIALIZED VIEW counted; TABLE counted; ROLLBACK");
+        await RecordSqlAsync("granted role", "BEGIN; SET ROLE provisioner; ALTER ROLE tenant LOGIN; ROLLBACK");
+        await RecordSqlAsync("other role", "BEGIN; SET ROLE provisioner; ALTER ROLE other_tenant LOGIN; ROLLBACK");
+    }
+
     private async Task UpgradePhysicallyAsync()
     {
         const string FailedReindex = "SET test.fails = on;\n\\set ON_ERROR_STOP off\nREINDEX INDEX CONCURRENTLY nightly;";
         const string Search = "SET enable_seqscan = off; SELECT count(*) FROM damaged WHERE id = 5";
         Cutover cutover = await SwitchAsync("2.0", CopyMethod.Physical, Stamp + FailedReindex);
+        Record("remedied", cutover["check"]);
+        await RecordEffectsOfRemediesAsync();
         Record("temporary index", await Older.SqlAsync("SELECT to_regclass('nightly_ccnew')"));
         await RecordAscendingAsync("physical upgrade");
         Record(

@@ -123,7 +123,7 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Check_WithAnOverlongSecretInTheSource_NamesTheRole()
+    public async Task Check_WithAnOverlongSecretInTheSource_NamesTheRoleUntilItsRemedy()
     {
         string salt = new('A', 200);
         string key = Convert.ToBase64String(new byte[32]);
@@ -133,6 +133,10 @@ public sealed class PostgresqlPoolerTests : IAsyncLifetime
         Output check = (await _application.CheckAsync("2.0")).Require("check");
 
         Assert.Contains("intern", Assert.Single(check.Findings, finding => finding.Id == "PoolerRejectsSecrets").Message);
+
+        // Without a controlling terminal, psql reads the password from its input.
+        await Server.RunAsync(["setsid", "--wait", "psql", "-Xh", "/tmp/postgresql", "-c", "\\password intern"], "new\nnew\n");
+        Assert.DoesNotContain("PoolerRejectsSecrets", (await _application.CheckAsync("2.0")).Require("check").Text);
     }
 
     // The server's guest may write the other files again while the daemon deletes them.

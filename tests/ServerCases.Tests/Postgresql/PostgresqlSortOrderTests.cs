@@ -12,8 +12,13 @@ public sealed class PostgresqlSortOrderTests(SortOrderStory story) : IClassFixtu
     [InlineData("repaired server", "a", "1500")]
     [InlineData("quick rollback", "z", "1500")]
     [InlineData("logical copy", "a", "1500")]
+    [InlineData("reindexed as advised", "z", "1500")]
+    [InlineData("restarted as advised", "a", "1500")]
     public void Indexes_OrderChanges_FindEveryRowAndItsUpdates(string server, string firstLetter, string updates) =>
         story.AssertLines(server, "500 500 500", $"{firstLetter}|{updates}");
+
+    [Fact]
+    public void Remedy_StaleCollationVersion_RecordsTheActualVersion() => story.AssertLines("version is current", "t");
 
     [Fact]
     public void PhysicalCopy_OtherOrder_RebuildsIndexesBeforeReplicating() => story.AssertLines("repaired");
@@ -76,6 +81,14 @@ public sealed class SortOrderStory : PostgresqlStory
             Application.Settings["POSTGRES_COPY_METHOD"] = "logical";
             await SwitchAsync("2.0", CopyMethod.Logical);
             await RecordSqlAsync("logical copy", Search);
+
+            await Application.FollowUntilAsync();
+            ExchangeOrdersInPlace();
+            await ReindexAsAdvisedAsync();
+            await WaitForLogAsync(Older, "IndexesNotRebuilt");
+            await Application.RestartAsync("1.0");
+            await Older.WaitForRowAsync("SELECT 1");
+            Record("restarted as advised", await Older.TrySqlAsync(Search));
         }
         finally
         {
@@ -96,27 +109,49 @@ public sealed class SortOrderStory : PostgresqlStory
     private async Task CrashActiveAsync()
     {
         await Active.SqlAsync("INSERT INTO pairs VALUES ('a'), ('b'); INSERT INTO shelves VALUES ('a')");
-        await WaitForLogAsync("HostLibrariesReplaced");
+        await WaitForLogAsync(Active, "HostLibrariesReplaced");
         await Active.StartAsync();
-        await WaitForLogAsync("RepairNeedsOperator");
+        await WaitForLogAsync(Active, "RepairNeedsOperator");
         Record("log", Active.Log);
         Record("activate", await Active.RunHookAsync("activate"));
         foreach (string route in (string[])["127.0.0.1", "/tmp/postgresql"])
             Record(route, await Active.TrySqlAtAsync(route, "SELECT"));
 
-        Output corrected = await Active.TrySqlAtAsync(
-            "/tmp/postgresql/repair",
-            "DELETE FROM pairs WHERE id = 2; DELETE FROM late_shelf"
-        );
-        corrected.Require("psql");
+        string command = PrintedCommand("activate", "RepairNeedsOperator", "-Command ", ", DATABASE'");
+        await Active.RunAsync([.. command.Split(", "), "postgres"], "DELETE FROM pairs WHERE id = 2; DELETE FROM late_shelf");
         await Active.WaitUntilHealthyAsync();
         await Application.SetRoleAsync(Active, isActive: true);
         await RecordSqlAsync("repaired server", $"{Update}; {Search}");
         await RecordSqlAsync("template0", "SELECT datallowconn FROM pg_database WHERE datname = 'template0'");
     }
 
-    private Task WaitForLogAsync(string text) =>
-        Wait.UntilSlowAsync(() => Task.FromResult(Active.Log.Contains(text, StringComparison.Ordinal)), () => Active.Log);
+    private async Task ReindexAsAdvisedAsync()
+    {
+        // PostgreSQL records the version of the C library, which a test cannot replace.
+        await Active.SqlAsync("UPDATE pg_database SET datcollversion = '2.0' WHERE datname = 'postgres'");
+        Record("stale", await Application.CheckAsync("1.0"));
+        await Active.SqlAsync(PrintedCommand("stale", "StaleCollationVersion", "run '", "' in psql"));
+        await RecordSqlAsync("reindexed as advised", Search);
+        await RecordSqlAsync(
+            "version is current",
+            "SELECT datcollversion = pg_database_collation_actual_version(oid) FROM pg_database WHERE datname = 'postgres'"
+        );
+    }
+
+    // Running servers see this change. They have mapped the files, so truncating those could crash them.
+    private void ExchangeOrdersInPlace()
+    {
+        string[] paths = [$"{_locales}/1.0/test/LC_COLLATE", $"{_locales}/2.0/test/LC_COLLATE"];
+        byte[][] exchanged = [File.ReadAllBytes(paths[1]), File.ReadAllBytes(paths[0])];
+        foreach ((string path, byte[] order) in paths.Zip(exchanged))
+        {
+            using FileStream file = File.OpenWrite(path);
+            file.Write(order);
+        }
+    }
+
+    private static Task WaitForLogAsync(Guest guest, string text) =>
+        Wait.UntilSlowAsync(() => Task.FromResult(guest.Log.Contains(text, StringComparison.Ordinal)), () => guest.Log);
 
     // Replaces the versions' locales, as a package upgrade does.
     private void SetOrders(string older, string newer)

@@ -1,4 +1,5 @@
 using System.Runtime.ExceptionServices;
+using System.Text.RegularExpressions;
 
 namespace VersionManager.ServerCases.Postgresql;
 
@@ -83,6 +84,14 @@ public abstract class PostgresqlStory : IAsyncLifetime
             configure(Psql.Release("1.0", Programs.Older)),
             configure(Psql.Release("2.0", Programs.NewerOrDebian))
         );
+    }
+
+    /// <summary>The command that a recorded finding has printed between two texts.</summary>
+    protected string PrintedCommand(string name, string id, string before = "run ", string after = ")")
+    {
+        AssertFinding(name, id, before, after);
+        string message = this[name].Findings.First(found => found.Id == id).Message;
+        return Regex.Match(message, $".*{Regex.Escape(before)}(.+){Regex.Escape(after)}").Groups[1].Value;
     }
 
     protected void Record(string name, Output output) => _records.Add(name, output);

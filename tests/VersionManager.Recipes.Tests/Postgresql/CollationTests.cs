@@ -116,8 +116,8 @@ public sealed class CollationTests
         Assert.Contains("2 rows of a in database b", CollationDecision.RowsInWrongPartition.Of(2, "a", "b").Message);
         Assert.Contains("version 1.0 still", CollationDecision.HostLibrariesReplaced.Of("1.0").Message);
         Assert.Contains(
-            "Invoke-VmGuest db 1.0 -Interactive -Command psql, -h, /tmp, -p, 5433, -U, admin,",
-            CollationDecision.RepairNeedsOperator.Of("glibc", "db", "1.0", "/tmp", 5433, "admin").Message
+            "Invoke-VmGuest db 1.0 -Node NODE -Interactive -Command /bin/psql, -h, /tmp, -p, 5433, -U, admin,",
+            CollationDecision.RepairNeedsOperator.Of("glibc", "db", "1.0", "/bin", "/tmp", 5433, "admin").Message
         );
     }
 

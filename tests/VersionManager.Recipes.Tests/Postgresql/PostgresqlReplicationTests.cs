@@ -21,7 +21,7 @@ public sealed class PostgresqlReplicationTests
         Expect(up, StandbyDecision.Roles(Up(), facts));
         Expect(back, StandbyDecision.Roles(Back(), facts));
         Says(
-            "patroni.yml switchover",
+            "patroni.yml, switch over",
             StandbyDecision.Roles(Back(), facts with { Source = ServerRole.Primary, HasPatroni = true })
         );
     }

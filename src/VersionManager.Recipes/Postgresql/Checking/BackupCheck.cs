@@ -39,7 +39,7 @@ internal static partial class BackupCheck
     );
     public static readonly Rule ForeignStanza = Rule.Refusal(
         "pgBackRest's stanza belongs to another server",
-        "(correct archive_command, or run stanza-upgrade)"
+        "(name this server's own stanza in archive_command; if this server has replaced the other, upgrade the stanza)"
     );
     public static readonly Rule PgBackRestFails = Rule.Refusal(
         "pgBackRest fails with PostgreSQL {major} in the newer guest",

@@ -49,7 +49,7 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
     );
     public static readonly Rule RefreshWithoutSearchPath = Rule.Warning(
         "PostgreSQL {major} refreshes {views} without a search path, which fails if {function} has an unqualified name",
-        "(run ALTER FUNCTION ... SET search_path)"
+        "(run ALTER FUNCTION {function} SET search_path FROM CURRENT)"
     );
     public static readonly Rule NeedsSearchPath = Rule.Refusal(
         "{object} cannot be computed without a search path, because {error}",

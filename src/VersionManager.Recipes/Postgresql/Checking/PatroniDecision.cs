@@ -11,7 +11,10 @@ internal sealed class PatroniDecision(SwitchRequest request, PatroniFacts facts)
     public static readonly Rule NotRunByPatroni = Rule.Refusal(
         "POSTGRES_PATRONI is set, but Patroni does not run version {version}"
     );
-    public static readonly Rule PatroniPausedAtSwitch = Rule.Refusal("Patroni is paused", "(run patronictl resume)");
+    public static readonly Rule PatroniPausedAtSwitch = Rule.Refusal(
+        "Patroni is paused",
+        "(resume it in the active version's scope)"
+    );
     public static readonly Rule PatroniDropsRecipeSlots = Rule.Refusal(
         "Patroni would drop the recipe's slots",
         "(add {plugin: pgoutput} and {name: {slot}} to ignore_slots)"

@@ -61,10 +61,13 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
         "role {name} has no SCRAM password and would be locked out",
         "(set one, or give the target a pg_hba.conf)"
     );
-    public static readonly Rule TargetLacksSetting = Rule.Refusal("the target has no setting {name}", "(run ALTER SYSTEM RESET)");
+    public static readonly Rule TargetLacksSetting = Rule.Refusal(
+        "the target has no setting {name}",
+        "(run ALTER SYSTEM RESET {name})"
+    );
     public static readonly Rule SettingNotCopied = Rule.Refusal(
         "setting {name} is not copied",
-        "(put it in the target's postgresql.conf, or run ALTER SYSTEM RESET)"
+        "(put it in the target's postgresql.conf, or run ALTER SYSTEM RESET {name})"
     );
     public static readonly Rule FenceOverridden = Rule.Refusal(
         "ALTER SYSTEM, ROLE or DATABASE has turned off {settings}, so the stale version would take writes",

@@ -50,9 +50,9 @@ internal static class StandbyDecision
     /// <summary>Empty if this node switches as a standby.</summary>
     public static Finding[] Roles(SwitchRequest request, RoleFacts facts)
     {
-        string Action(string command, string otherwise) =>
+        string Action(string withPatroni, string otherwise) =>
             facts.HasPatroni
-                ? $"run patronictl -c {Patroni.ConfigurationFile} {command} with Invoke-VmGuest in version {request.To}"
+                ? $"in the guest of version {request.To}, where patronictl needs {Patroni.ConfigurationFile}, {withPatroni}"
                 : otherwise;
         return facts switch
         {
@@ -61,12 +61,12 @@ internal static class StandbyDecision
                 TargetIsStandby.Of(request.To),
                 Finding.Note($"Promotes version {request.To}, checks it, and replaces its data"),
             ],
-            { Source: ServerRole.Primary } => [RolesDiffer.Of("target", "source", Action("switchover", "fail over"))],
+            { Source: ServerRole.Primary } => [RolesDiffer.Of("target", "source", Action("switch over", "fail over"))],
             { Members: < 2 } => [SourceIsLoneStandby.Of()],
             { Source: ServerRole.Disconnected } => [SourceNotStreaming.Of(request.From)],
             _ when request.IsForward => DataNotReplaceable.When(facts.Obstacle is not null, facts.Obstacle),
-            { Target: ServerRole.Primary } => [RolesDiffer.Of("source", "target", Action("switchover", "fail over"))],
-            { Target: ServerRole.Disconnected } => [TargetNotStreaming.Of(request.To, Action("reinit", "rebuild it"))],
+            { Target: ServerRole.Primary } => [RolesDiffer.Of("source", "target", Action("switch over", "fail over"))],
+            { Target: ServerRole.Disconnected } => [TargetNotStreaming.Of(request.To, Action("reinitialize it", "rebuild it"))],
             _ => [],
         };
     }

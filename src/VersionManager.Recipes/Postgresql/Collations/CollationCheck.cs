@@ -34,7 +34,7 @@ internal static class CollationCheck
         using Session session = server.Open();
         return session.Query(
             """
-            SELECT textsend(datname) FROM pg_database
+            SELECT textsend(quote_ident(datname)) FROM pg_database
             WHERE datallowconn AND datcollversion <> pg_database_collation_actual_version(oid)
             """,
             row => Session.Name(row, 0)

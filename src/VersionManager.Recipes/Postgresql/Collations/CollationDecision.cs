@@ -34,8 +34,9 @@ internal static class CollationDecision
     );
     public static readonly Rule RepairNeedsOperator = Rule.Refusal(
         "The server takes no clients until its indexes suit the changed {libraries}.",
-        "Connect with 'Invoke-VmGuest {application} {version} -Interactive -Command psql, -h, {folder}, -p, {port}, -U, {user}, "
-            + "DATABASE'. The repair continues when you have made a change and disconnected, or at the next start."
+        "Connect with 'Invoke-VmGuest {application} {version} -Node NODE -Interactive "
+            + "-Command {bin}/psql, -h, {folder}, -p, {port}, -U, {user}, DATABASE'. "
+            + "The repair continues when you have made a change and disconnected, or at the next start."
     );
     public static readonly Rule StandbySortsDifferently = Rule.Warning(
         "Version {version} is a standby, and cannot rebuild its indexes for the changed {libraries}.",
@@ -55,7 +56,8 @@ internal static class CollationDecision
     );
     public static readonly Rule StaleCollationVersion = Rule.Warning(
         "In version {version}, another library has sorted the indexes of database {names}, so queries can miss rows.",
-        "A copy gets new ones. In that version, run REINDEX DATABASE and ALTER DATABASE REFRESH COLLATION VERSION."
+        "A copy gets new ones. In that version, connect to {first} and run 'REINDEX DATABASE {first}; "
+            + "ALTER DATABASE {first} REFRESH COLLATION VERSION' in psql. Repeat that for each database."
     );
     public static readonly Rule FollowerSortsDifferently = Rule.Refusal(
         "version {version} has followed with indexes that another library has sorted",
@@ -108,7 +110,7 @@ internal static class CollationDecision
     public static Finding[] Stale(string version, List<string> databases, bool isKept) =>
         isKept
             ? FollowerSortsDifferently.When(databases is not [], version)
-            : StaleCollationVersion.When(databases is not [], version, databases);
+            : StaleCollationVersion.When(databases is not [], version, databases, databases.FirstOrDefault());
 
     /// <summary>The host's service starts without the recipe, so nothing would repair its indexes.</summary>
     public static Finding[] Export(string version, LibraryRecord? guest, LibraryRecord host, bool hasOwnLibraries, bool isStandby)

@@ -114,7 +114,7 @@ internal static class KnownBugs
             BugRole.Upgrade,
             Trait.NullableChild,
             BugAction.Refuse,
-            "no copy can restore a column that lacks the NOT NULL of its parent table (run ALTER TABLE ... SET NOT NULL)"
+            "no copy can restore a column that lacks the NOT NULL of its parent table (add that constraint to the column)"
         ),
     ];
 

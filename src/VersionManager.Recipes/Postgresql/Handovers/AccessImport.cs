@@ -18,7 +18,7 @@ internal static partial class AccessImport
     );
     public static readonly Rule NodeAddressNotServed = Rule.Refusal(
         "listen_addresses is '{value}', but a guest has only loopback and the node's address, {address}.",
-        "Run Install-VmNode -Address {served} first."
+        "Add that address to listen_addresses and restart the server, or install the node again with {served} as its -Address."
     );
     public static readonly Rule PortOpensWider = Rule.Warning(
         "The port also opens at {addresses}, because a guest serves every address of its node.",

@@ -20,7 +20,7 @@ internal static class ExportPlan
     );
     public static readonly Rule NoStartAtBoot = Rule.Warning(
         "Nothing starts the server at boot.",
-        "Run 'pg_ctl start -D {folder}' as {user}."
+        "Add a service that starts it with the configuration in {folder}, as the user {user}."
     );
     public static readonly Rule VariablesLostAtExport = Rule.Warning(
         "The server loses these variables, unless you give them to its new service: {names}."

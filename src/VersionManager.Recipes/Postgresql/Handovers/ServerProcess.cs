@@ -34,7 +34,7 @@ internal sealed record ServerProcess(
     );
     public static readonly Rule NoOwnUnit = Rule.Refusal(
         "The server was not started by a systemd unit of its own.",
-        "Stop it, and start it with systemctl."
+        "Stop it, and start it through a unit that runs only this server."
     );
     public static readonly Rule PatroniOutsideUnit = Rule.Refusal(
         "Patroni manages this server, but is not its unit's main process.",

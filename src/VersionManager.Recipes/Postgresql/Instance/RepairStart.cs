@@ -167,6 +167,7 @@ internal sealed class RepairStart(Options options)
             CollationDecision.Describe(_record.Changed),
             _hook["VM_APPLICATION"],
             Version,
+            options.Bin,
             RepairStatus.Folder,
             options.Port,
             options.Superuser

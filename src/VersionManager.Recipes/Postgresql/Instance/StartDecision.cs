@@ -9,7 +9,7 @@ internal static partial class StartDecision
 {
     public static readonly Rule UnreadableReleaseFile = Rule.Refusal(
         "The release's user cannot read its {file}.",
-        "Run 'chmod 644' on that file, and make the release again."
+        "Make that file readable by all users, and make the release again."
     );
     public static readonly Rule NoSuperuserPassword = Rule.Refusal(
         "The superuser needs a password.",

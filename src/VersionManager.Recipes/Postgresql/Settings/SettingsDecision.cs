@@ -9,7 +9,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
 {
     public static readonly Rule LowerLimit = Rule.Refusal(
         "ALTER SYSTEM has set {setting} to {value}, but version {version} has {less} until it restarts",
-        "(run the same command there and Restart-AppVersion, or name it in POSTGRES_ACCEPT_CHANGES)"
+        "(run ALTER SYSTEM SET {setting} = {value} there and restart that version, or name it in POSTGRES_ACCEPT_CHANGES)"
     );
     public static readonly Rule LowerLimitTolerated = Rule.Warning(LowerLimit.Text, LowerLimit.Remedy);
     public static readonly Rule HostSocketCloses = Rule.Refusal(
