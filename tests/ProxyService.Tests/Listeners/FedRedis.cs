@@ -16,6 +16,7 @@ internal sealed class FedRedis : IDisposable
     private readonly HostListener _listener = HostListener.Open(new(new IPEndPoint(IPAddress.Loopback, 0)))!;
     private readonly (SharedSocket Agents, SharedSocket Daemons) _channel = SocketMessages.CreatePair();
     private readonly Process _server;
+    private readonly Thread _feeder;
 
     public FedRedis()
     {
@@ -31,7 +32,8 @@ internal sealed class FedRedis : IDisposable
         starter.Start();
         starter.Join();
         _server = started.Server!;
-        new Thread(new ClientFeeder(started.Calls!, _channel.Agents).Run) { IsBackground = true }.Start();
+        _feeder = new Thread(new ClientFeeder(started.Calls!, _channel.Agents).Run) { IsBackground = true };
+        _feeder.Start();
         while (!_server.StandardOutput.ReadLine()!.Contains("Ready to accept", StringComparison.Ordinal))
         {
             // It prints its configuration first.
@@ -78,6 +80,8 @@ internal sealed class FedRedis : IDisposable
         _server.Kill();
         _server.WaitForExit();
         _server.Dispose();
+        // A real agent has both ends of the channel, so the feeder does not expect it to close.
+        Assert.True(_feeder.Join(TimeSpan.FromMinutes(1)));
         _listener.Close();
         _channel.Daemons.Dispose();
     }
