@@ -10,7 +10,7 @@ internal sealed partial class HostPath(SafeFileHandle folder, string name) : IDi
 {
     public static readonly Rule UntrustedLink = Rule.Refusal(
         "{path} is a symbolic link that a guest or another user could have made.",
-        "Replace it with its target, or if you have made it, give it to root with chown -h."
+        "Replace it with its target, or if you have made it, run chown -h root on it."
     );
 
     private const int PathOnly = 0x200000;

@@ -48,6 +48,21 @@ public sealed class EtcdEarlierRecipeTests : IAsyncLifetime
         Assert.Empty(await newer.FindAcceptedWritesAsync());
     }
 
+    [Fact]
+    public async Task Activate_WhileTheNewerVersionIsDown_TakesWritesAfterTheRemedy()
+    {
+        Guest newer = await _application.StartAsync(Etcdctl.Release("2.0").WithVariable("ETCD_CORS", Origin));
+        Guest older = _application.Active;
+        Cutover cutover = await _application.SwitchAsync("2.0");
+        await newer.KillAsync();
+        await _application.SetRoleAsync(older, isActive: true);
+        Assert.Empty(await older.FindAcceptedWritesAsync(includesRoles: false));
+
+        await older.RunAsync(cutover["check"].CommandIn("AlarmStays", "run '(.+)'").Split(' '));
+
+        await older.PutAsync("reopened", "yes");
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _application.DisposeAsync();

@@ -118,7 +118,7 @@ public sealed class RootTrustTests : IAsyncLifetime
     {
         await StartAsync($"{Own}/redis.conf", "shutdown-on-sigterm nosave");
 
-        await FollowRemedyAsync("CONFIG SET shutdown-on-sigterm default", "StopDoesNotSave");
+        await FollowRemedyAsync("StopDoesNotSave");
     }
 
     [Fact]
@@ -127,12 +127,69 @@ public sealed class RootTrustTests : IAsyncLifetime
         await StartAsync($"{Own}/redis.conf");
         await RunAsync($"chmod -w {Own}/data; redis-cli BGSAVE; {WaitForSnapshot}; chmod u+w {Own}/data");
 
-        await FollowRemedyAsync("BGSAVE", "SnapshotFailed");
+        await FollowRemedyAsync("SnapshotFailed");
     }
 
-    private async Task FollowRemedyAsync(string command, string id)
+    [Fact]
+    public async Task Import_OfAServerOnSomeAddresses_IsRefusedUntilItsRemedy()
     {
-        Assert.Contains($"{command}. [{id}]", (await PhaseAsync("discover")).Text);
+        await StartAsync($"{Own}/redis.conf", "bind 127.0.0.1 127.0.0.2");
+
+        await FollowRemedyAsync("SomeAddresses");
+    }
+
+    [Fact]
+    public async Task Import_WithAClusterNodeDown_IsRefusedUntilItsRemedy()
+    {
+        await RunAsync(
+            $"""
+            {AsRedis} tee {Own}/data/nodes.conf <<END
+            {new string('a', 40)} 127.0.0.1:6379@16379 myself,master - 0 0 1 connected 0-16383
+            {new string('b', 40)} :0@0 master,fail,noaddr - 0 0 0 disconnected
+            END
+            """
+        );
+        await StartAsync($"{Own}/redis.conf", "cluster-enabled yes");
+
+        await RunAsync($"redis-cli {(await PhaseAsync("discover")).CommandIn("ImportWithNodeDown", "run (.+) on all")}");
+
+        (await PhaseAsync("discover")).Require("discover");
+    }
+
+    [Fact]
+    public async Task Import_WithTheAccountsLinkToRootsConfiguration_IsRefusedUntilItsRemedy()
+    {
+        await RunAsync($"{AsRedis} ln -s /var/lib/roots/redis.conf {Own}/redis.conf");
+        await StartAsync($"{Own}/redis.conf");
+
+        await RunAsync($"{(await PhaseAsync("discover")).CommandIn("UntrustedLink", "run (.+) on it")} {Own}/redis.conf");
+
+        (await PhaseAsync("discover")).Require("discover");
+    }
+
+    [Fact]
+    public async Task Export_OfAServerWithoutPersistence_IsRefusedUntilItsRemedyMakesTheStopSave()
+    {
+        await StartAsync($"{Own}/redis.conf", "save \"\"");
+        await RunAsync("cd /var/lib/roots; mkdir tree; echo {} >release.json; redis-cli SET key kept");
+        var variables = new JsonObject
+        {
+            ["VM_PATH"] = "/var/lib/roots/tree",
+            ["VM_HOST_STATE"] = $"{Own}/data",
+            ["VM_USER"] = "redis",
+        };
+        var export = new JsonObject { ["variables"] = variables };
+
+        await RunAsync($"redis-cli {(await PhaseAsync("plan-export", export)).CommandIn("ExportLosesKeys")}");
+
+        (await PhaseAsync("plan-export", export)).Require("plan-export");
+        await RunAsync(@"kill $(redis-cli INFO | grep -oP '^process_id:\K\d+'); while redis-cli PING; do :; done");
+        await RunAsync($"grep -q kept {Own}/data/dump.rdb");
+    }
+
+    private async Task FollowRemedyAsync(string id)
+    {
+        string command = (await PhaseAsync("discover")).CommandIn(id);
         await RunAsync($"redis-cli {command}; {WaitForSnapshot}");
         (await PhaseAsync("discover")).Require("discover");
     }

@@ -31,6 +31,7 @@ public sealed partial class MariadbReplicasStory() : MysqlStory(nodes: 3)
         );
         await Old.SqlAsync("SET GLOBAL rpl_semi_sync_master_enabled = ON");
         await StartVersionAsync("2.0");
+        await FollowRemediesAsync();
         await SwitchAsync("forward", "2.0");
         await Application.BeginCutover("1.0").RunAsync("follow");
         await SwitchAsync("back", "1.0");
@@ -75,6 +76,17 @@ public sealed partial class MariadbReplicasStory() : MysqlStory(nodes: 3)
             Application.Settings["MYSQL_NODE_CONFIG"] = $"server_id = {index + 1}\n{Roles[index]}";
             await Application.StartAsync(guest);
         }
+    }
+
+    // The next switch is refused unless both remedies have worked.
+    private async Task FollowRemediesAsync()
+    {
+        await Old.SqlAsync("CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, MASTER_USER = 'gone'; START SLAVE");
+        await CatchUpAsync(Members[2], Old);
+        await Members[2].SqlAsync("CREATE DATABASE errant; DROP DATABASE errant");
+        Output[] checks = await Application.BeginCutover("2.0").TryRunAsync("check");
+        await Old.SqlAsync(checks[0].CommandIn("NotReplicating"));
+        await Members[2].SqlAsync(checks[2].CommandIn("ErrantTransaction", "run (.+) on it"));
     }
 
     private async Task SwitchAsync(string name, string to)

@@ -20,11 +20,14 @@ public sealed class MysqlDifferentialStory() : DifferentialStory("mysql")
         await StartWithDataAsync(MysqlClient.Oracle("1.0"));
         // A persisted variable needs the restart.
         await Old.CrashAsync();
-        await Application.StartAsync(MysqlClient.Oracle("2.0", "net_read_timeout = 44", "long_query_time = 3"));
+        await Application.StartAsync(
+            MysqlClient.Oracle("2.0", "net_read_timeout = 44", "long_query_time = 3", "net_retry_count = 5")
+        );
         await CheckLimitsAsync();
         await CopyBesideUnloggedSessionAsync();
         await SwitchAsync("logical upgrade", "2.0", Changes);
         Record("released option", await New.SqlAsync("SELECT @@net_read_timeout"));
+        Record("formerly persisted option", await New.SqlAsync("SELECT @@net_retry_count"));
         await CrashStaleVersionAsync();
         await BlockStaleVersionAsync();
         await RollBackBesideTransactionAsync();
@@ -40,11 +43,16 @@ public sealed class MysqlDifferentialStory() : DifferentialStory("mysql")
         await Old.SqlAsync(
             """
             USE app; SET GLOBAL binlog_transaction_dependency_tracking = WRITESET, GLOBAL net_read_timeout = 33;
+            SET PERSIST net_retry_count = 6; CREATE TABLE widened (id int KEY); ALTER TABLE widened ADD n int;
             CREATE TABLE gone (n int); CREATE VIEW v AS TABLE gone; DROP TABLE gone; CREATE TABLE mysql.own (n int);
             CREATE TABLE t (a set('?', 'b') INVISIBLE, mood enum('no', x'F09F918D')); CREATE TABLE j SELECT JSON_ARRAY(NOW()) j
             """
         );
-        Record("warnings", (await Application.CheckAsync("2.0")).Require("check").Text);
+        Output check = (await Application.CheckAsync("2.0")).Require("check");
+        Record("warnings", check.Text);
+        await Old.SqlAsync(check.CommandIn("PersistedOverride", "run (.+ net_retry_count) before"));
+        string rebuild = check.CommandIn("InstantColumnCrash", @"Run (.+), which.*app\.widened");
+        await Old.SqlAsync(rebuild.Replace("name", "app.widened", StringComparison.Ordinal));
         await Old.SqlAsync(
             """
             USE app; CREATE PROCEDURE removed_statement() SHOW SLAVE STATUS;

@@ -44,6 +44,14 @@ public sealed class MysqlDifferentialTests(MysqlDifferentialStory story) : IClas
     public void Switch_ReleaseChangesAnOption_ItOverridesSetGlobal() => Assert.Equal("44", story["released option"]);
 
     [Fact]
+    public void Switch_AfterTheRemedyOfAPersistedOption_UsesTheReleasesValue() =>
+        Assert.Equal("5", story["formerly persisted option"]);
+
+    [Fact]
+    public void Check_AfterTheRemedyOfAnInstantColumn_OmitsItsTable() =>
+        Assert.DoesNotMatch(@"app\.widened", story.Get<ComparedSwitch>("logical upgrade").Cutover["check"].Text);
+
+    [Fact]
     public void Start_StaleVersionCrashed_TakesNoWrites() => Assert.Matches("super-read-only", story["write after crash"]);
 
     [Fact]

@@ -27,6 +27,40 @@ public sealed class RedisCheckTests
     }
 
     [Fact]
+    public async Task Check_OfACluster_NamesEachObstacleUntilItsRemedy()
+    {
+        Release release = ReleaseOf(Debian, "cluster-enabled yes") with { Ports = ["tcp/6379", "tcp/16379"] };
+        await using var application = new Application(nodes: 2);
+        await application.StartAsync(release, release with { Version = "2.0" });
+        (Guest first, Guest second) = (application.Active, application.GuestsOf("1.0")[1]);
+        string id = (await second.SendAsync("CLUSTER MYID"))[0];
+        await first.SendAsync("CLUSTER ADDSLOTSRANGE 0 16383", $"CLUSTER MEET {second.Node.Address} 6379");
+        await WaitForAsync(second, "CLUSTER NODES", "0-16383");
+        await first.WaitForResponseAsync($"CLUSTER SETSLOT 0 MIGRATING {id}", "OK");
+
+        string fix = (await CheckFirstAsync()).CommandIn("Resharding");
+        await first.RunAsync(fix.Split(' '), variables: new Dictionary<string, string> { ["REDISCLI_AUTH"] = Password });
+        await second.KillAsync();
+        await first.SendAsync("CONFIG SET cluster-node-timeout 100");
+        await WaitForAsync(first, "CLUSTER NODES", "fail");
+        await first.SendAsync((await CheckFirstAsync()).CommandIn("NodeDown", "run (.+) on all"));
+
+        await WaitForAsync(first, "CLUSTER INFO", "cluster_state:ok");
+        (await CheckFirstAsync()).Require("check");
+
+        async Task<Output> CheckFirstAsync()
+        {
+            await using RunningCommand check = application.BeginCutover("2.0").Start("check");
+            return await check.FinishAsync();
+        }
+
+        static Task WaitForAsync(Guest guest, string command, string text) =>
+            Wait.UntilSlowAsync(async () =>
+                (await guest.SendAsync(command)).Any(line => line.Contains(text, StringComparison.Ordinal))
+            );
+    }
+
+    [Fact]
     public async Task Check_TargetHidesConfig_Refuses()
     {
         await using var pair = new RedisPair(ReleaseOf(Debian), ReleaseOf(Debian, "rename-command CONFIG \"\""));

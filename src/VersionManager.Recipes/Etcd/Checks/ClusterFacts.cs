@@ -39,7 +39,7 @@ internal sealed record NodeFacts(string[] Members, string Hosts, string[] Nodes,
     );
     public static readonly Rule MemberWithoutNode = Rule.Refusal(
         "The etcd member {member} is not a node of this cutover.",
-        "Remove it with 'etcdctl member remove'."
+        "Include its node, or remove the member from the cluster."
     );
     public static readonly Rule NoMajority = Rule.Refusal(
         "Too many members are excluded: {nodes} is not a majority of {members}."

@@ -8,7 +8,7 @@ internal static class KnownBugs
     public static readonly Rule BugInTarget = Rule.Warning("etcd {target} {bug} ({link}).", "The fix is in {versions}.");
     public static readonly Rule BugInSource = Rule.Warning(
         "etcd {source} {bug} ({link}).",
-        "The switch stops if members differ: see 'etcdctl endpoint hashkv --cluster'."
+        "The switch stops if the members have different data."
     );
 
     // Where etcd names no first version, all supported ones are assumed to have the bug.

@@ -36,7 +36,7 @@ internal sealed partial record ImportFacts(
     );
     public static readonly Rule CertificateRenewal = Rule.Warning(
         "A guest may not see renewed certificates.",
-        "Share their folder with Set-AppFolder, or use Restart-AppVersion."
+        "Keep them in a shared folder of the application, or restart the version after each renewal."
     );
     public static readonly Rule MetricsUrlsDropped = Rule.Warning(
         "--listen-metrics-urls is dropped.",

@@ -14,11 +14,11 @@ internal sealed record Quorum(Peer[] Peers, string Scheme, int Port, string Addr
     public static readonly Rule MixedPeerTls = Rule.Refusal("All peers must use TLS, or none, but one has {url}.");
     public static readonly Rule UnhealthyMember = Rule.Refusal(
         "The member {url} is not healthy, so stopping this one could cost the quorum.",
-        "Repair it, or remove it with 'etcdctl member remove'."
+        "Repair it, or remove it from the cluster."
     );
     public static readonly Rule OtherNodeAddress = Rule.Refusal(
         "No member has this node's address, {address}.",
-        "Give the node etcd's with Install-VmNode -Address."
+        "Install the node with the address in this member's peer URL."
     );
     public static readonly Rule TwoMembers = Rule.Warning("A cluster of two members has no quorum while one of them restarts.");
 

@@ -22,6 +22,9 @@ internal sealed record ChannelFacts(
 /// <param name="Primary">Null on a primary.</param>
 internal sealed record RoleFacts(string[] Members, List<string> Readers, ChannelFacts? Primary)
 {
+    // The server refuses the reset while the channel still tries to connect.
+    public const string RepairOrRemoveChannel = "Repair replication, or on a primary run STOP REPLICA; RESET REPLICA ALL.";
+
     private const string Insecure = """
         SELECT user_name FROM mysql.slave_master_info JOIN mysql.user ON user = user_name AND plugin = 'caching_sha2_password'
         WHERE channel_name = '' AND NOT enabled_ssl AND NOT get_public_key AND public_key_path = ''
@@ -33,7 +36,7 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
     public static readonly Rule CascadingReplica = Rule.Refusal("Replicas of a replica are not supported: {hosts}.");
     public static readonly Rule NotReplicating = Rule.Refusal(
         "The server does not replicate from {host}: {problem}",
-        "If it is the primary, run RESET REPLICA ALL."
+        RepairOrRemoveChannel
     );
     public static readonly Rule ForeignPrimary = Rule.Refusal(
         "The server replicates from {host}, which is not among the nodes.",
@@ -48,7 +51,7 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
 
     public static readonly Rule ErrantTransaction = Rule.Refusal(
         "The replica has logged transactions that are not from its primary: {gtids}.",
-        "If it needs none of them, run RESET MASTER on it."
+        "Undo their changes, and then run RESET MASTER on it."
     );
 
     public static RoleFacts Observe(Session source, string[] members)

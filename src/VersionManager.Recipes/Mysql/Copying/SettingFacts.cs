@@ -10,7 +10,7 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         "Version {target} has no variable {name}, which is set in {source}."
     );
     public static readonly Rule PersistedOverride = Rule.Warning(
-        "The release's {name} has no effect until you run RESET PERSIST {name}."
+        "The release's {name} has no effect unless you run RESET PERSIST {name} before the switch."
     );
     public static readonly Rule RoleOptionDiffers = Rule.Warning(
         "The option files differ in {name}.",

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Rules;
@@ -13,7 +14,7 @@ internal static class ImportPlan
 
     public static readonly Rule ReplicaDisconnected = Rule.Refusal(
         "The replica is not connected to its primary.",
-        "Start it, or on a primary run RESET REPLICA ALL."
+        RoleFacts.RepairOrRemoveChannel
     );
     public static readonly Rule SkipReplicaStart = Rule.Refusal(
         "With skip_replica_start or skip_slave_start, the import would stop replication.",

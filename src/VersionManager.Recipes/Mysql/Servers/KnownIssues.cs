@@ -27,6 +27,9 @@ internal static class KnownIssues
             AND IFNULL(INSTR(partition_expression, CONCAT('`', column_name, '`')), index_name = 'PRIMARY')
         """;
 
+    // OPTIMIZE TABLE rebuilds in place, which can lose rows in these versions.
+    private const string Rebuild = "Run ALTER TABLE name FORCE, ALGORITHM=COPY, which blocks writes, for each of: {tables}.";
+
     public static readonly Rule PartitionByPrefix = Rule.Refusal(
         "MySQL {version} cannot partition by a key with a column prefix.",
         "Leave such columns out of PARTITION BY KEY in: {tables}. See https://dev.mysql.com/worklog/task/?id=13588"
@@ -42,7 +45,7 @@ internal static class KnownIssues
     );
     public static readonly Rule InstantColumnCrash = Rule.Warning(
         "MySQL {version} can crash on writes after instant changes of columns, also while it follows.",
-        "OPTIMIZE TABLE prevents that for: {tables}. See " + $"{Percona}/8.0.40-31.html"
+        $"{Rebuild} See {Percona}/8.0.40-31.html"
     );
     public static readonly Rule TableWithoutKey = Rule.Warning(
         "MySQL {version} can stop replicating a table without a key, and the pause compares it as a whole.",
@@ -50,7 +53,7 @@ internal static class KnownIssues
     );
     public static readonly Rule InstantColumnCorruption = Rule.Warning(
         "MySQL {version} can corrupt tables that got a column instantly before 8.0.29.",
-        "Run OPTIMIZE TABLE on: {tables}. See " + $"{Percona}/8.0.32-24.html"
+        $"{Rebuild} See {Percona}/8.0.32-24.html"
     );
 
     /// <summary>The issues that the recipe takes care of.</summary>

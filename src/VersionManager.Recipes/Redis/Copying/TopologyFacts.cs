@@ -54,11 +54,11 @@ internal sealed record TopologyFacts(
     );
     public static readonly Rule NodeDown = Rule.Refusal(
         "The Cluster node {node} is {flags}.",
-        "Start it, or run CLUSTER FORGET {id} on all nodes."
+        "Start it. If it has no slots or replicas, you can instead run CLUSTER FORGET {id} on all other nodes within a minute."
     );
     public static readonly Rule Resharding = Rule.Refusal(
         "The Cluster node {node} is being resharded.",
-        "Wait for that, or run redis-cli --cluster fix."
+        "Wait for that, or run redis-cli --cluster fix {node}."
     );
     public static readonly Rule UnmanagedBusPort = Rule.Refusal("The Cluster node {node} has the bus port {port}.", AddPort);
     public static readonly Rule ClusterDown = Rule.Refusal("The cluster of {source} is down.");

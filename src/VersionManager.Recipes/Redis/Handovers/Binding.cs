@@ -11,7 +11,7 @@ internal sealed record Binding(Listener[] Listeners, string[] HostAddresses)
     public static readonly Rule NoTcpPort = Rule.Refusal("The server has no TCP port, which the recipe needs.");
     public static readonly Rule SomeAddresses = Rule.Refusal(
         "The server listens on {address}:{port}, but a guest serves either 127.0.0.1 or every address of its node.",
-        "Restrict the port in the host's firewall, and then run CONFIG SET bind '* -::*'."
+        "Restrict the port in the host's firewall, and then run CONFIG SET bind '* -::*'. For Sentinel, edit its file."
     );
 
     /// <inheritdoc cref="HostRules.ForwardsClients"/>

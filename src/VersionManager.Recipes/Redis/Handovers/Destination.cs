@@ -33,7 +33,7 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
     public static readonly Rule SentinelConfigGone = Rule.Refusal("{config} is gone.", "Install Sentinel's package again.");
     public static readonly Rule PackageUnitTakesPort = Rule.Refusal(
         "The package's own {unit} is enabled, and could take the port with an empty server at the next boot.",
-        "Disable it with systemctl."
+        "Disable that unit."
     );
     public static readonly Rule NoStartAtBoot = Rule.Warning(
         "The host has no systemd, so nothing starts the server after a reboot."

@@ -25,8 +25,8 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         "This one has {value}, and another has {other}."
     );
     public static readonly Rule ImportWithNodeDown = Rule.Refusal(
-        "A node of the cluster is down.",
-        "Start it, or run CLUSTER FORGET."
+        "The Cluster node {node} is down.",
+        TopologyFacts.NodeDown.Remedy
     );
     public static readonly Rule ImportOfStaleReplica = Rule.Refusal("The replica is not in sync with its primary.");
     public static readonly Rule PartialImport = Rule.Refusal(
@@ -184,8 +184,8 @@ internal sealed partial class ImportPlanner(Hook hook, ImportFacts[] servers)
         (string role, string system, long others) = (facts.Server.Role, info["master_replid"], info.Number("connected_slaves"));
         if (facts.Server.IsCluster)
         {
-            if (!facts.Nodes.TrueForAll(node => node.IsHealthy))
-                _findings.Add(ImportWithNodeDown.Of());
+            if (facts.Nodes.Find(node => !node.IsHealthy) is { } down)
+                _findings.Add(ImportWithNodeDown.Of($"{down.Host}:{down.Port}", down.Id));
             (role, others) = ("peer", facts.Nodes.DistinctBy(node => node.Host).Count() - 1);
             system = ServerFacts.Checksum(facts.Nodes.Select(node => node.Id).Order(StringComparer.Ordinal));
         }

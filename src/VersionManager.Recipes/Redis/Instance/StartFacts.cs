@@ -36,7 +36,7 @@ internal sealed record AddedData(
     );
     public static readonly Rule AofWithScripts = Rule.Refusal(
         "{file} has scripts.",
-        "Run BGREWRITEAOF on the server that wrote it, and copy it again."
+        "Have the server that wrote it rewrite its append-only file, and copy that before another script runs."
     );
 
     public Finding? FindConflict() =>
