@@ -71,8 +71,8 @@ internal static class HostRules
     }
 }
 
-/// <summary>The mount points of a server's data and of the node's data folder.</summary>
-internal sealed record DataDisk(string Mount, string NodeMount)
+/// <summary>The mount points of a server's data and of the node's data folder, and the application's Disk if any.</summary>
+internal sealed record DataDisk(string Mount, string NodeMount, string? Granted = null)
 {
     public static readonly Rule OtherDisk = Rule.Warning(
         "The data is on {mount}, but later versions keep theirs in the node's data folder.",
@@ -80,9 +80,11 @@ internal sealed record DataDisk(string Mount, string NodeMount)
             + "Otherwise its export may be refused."
     );
 
-    public static DataDisk Observe(string data) => new(Host.MountOf(data), Host.MountOf(Host.NodeData));
+    public static DataDisk Observe(string data) =>
+        new(Host.MountOf(data), Host.MountOf(Host.NodeData), Environment.GetEnvironmentVariable("VM_DISK"));
 
-    public IEnumerable<Finding> Check(string application) => Mount == NodeMount ? [] : [OtherDisk.Of(Mount, application)];
+    public IEnumerable<Finding> Check(string application) =>
+        Mount == NodeMount || Granted is not null ? [] : [OtherDisk.Of(Mount, application)];
 }
 
 /// <summary>The folder of a server's Unix socket, and whether every user can enter it.</summary>

@@ -20,6 +20,9 @@ public sealed class HostRulesTests
     public void DataDisk_WarnsOfAnotherMount(string mount, string ids) =>
         Assert.Equal(ids, new DataDisk(mount, "/").Check("db").Ids());
 
+    [Fact]
+    public void DataDisk_ApplicationHasADisk_DoesNotWarn() => Assert.Empty(new DataDisk("/srv", "/", "/srv/later").Check("db"));
+
     [Theory]
     [InlineData("postgresql-17 mariadb-backup", "")]
     [InlineData("postgresql-17 postgresql-17-postgis-3", "HostLacksServerPackages")]
