@@ -213,14 +213,12 @@ public sealed class Router : IAsyncDisposable
         return _offload is { } offload ? [.. restored, .. offload.RestoreCache()] : restored;
     }
 
-    /// <summary>Finds other firewalls of the host that drop packets of guests or of other nodes, and changes none.</summary>
-    /// <returns>Which rules to add to them, a sentence for each; empty where there is no such firewall.</returns>
+    /// <summary>What keeps the node's own rules from working, a sentence for each cause.</summary>
+    internal IEnumerable<string> FindObstacles() => _rules.Obstacles;
+
     /// <exception cref="ToolException">nft failed.</exception>
-    public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
-        [
-            .. await new OtherFirewalls(_options.Tools, _options.NodeAddress, _ip6 is not null).FindObstaclesAsync(cancellation),
-            .. _rules.Obstacles,
-        ];
+    internal Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) =>
+        OtherFirewalls.ReadAsync(_options.Tools, _ip6 is not null, cancellation);
 
     /// <summary>
     /// Ends all flows. The kernel rules stay, so that guests' packets to managed ports are dropped, never sent plainly, until the

@@ -104,7 +104,11 @@ public static class Parsers
     private static void ReadFirewallTable(byte[] input) =>
         Check(
             DataPath
-                .Rules.PortFilter.Find(Encoding.UTF8.GetString(input), ManagedPort.Parse("tcp/6379"), "input")
+                .Rules.PortFilter.Find(
+                    Encoding.UTF8.GetString(input),
+                    ManagedPort.Parse("tcp/6379"),
+                    input.Length % 2 == 0 ? "input" : "forward"
+                )
                 .TrueForAll(rule => !rule.Text.Contains('\n')),
             "A restriction fits on one line."
         );

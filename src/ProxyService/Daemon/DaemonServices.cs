@@ -92,7 +92,7 @@ internal static class DaemonServices
             .. provider.GetRequiredService<FleetMembership>().Warnings,
             .. provider.GetRequiredService<GatewayConfigurator>().Warnings,
             .. provider.GetRequiredService<HandoverTable>().Warnings,
-            .. provider.GetRequiredService<FirewallBypass>().Warnings,
+            .. provider.GetRequiredService<FirewallWarnings>().All,
             .. provider.GetRequiredService<HostListeners>().Warnings,
             .. provider.GetRequiredService<DataLinks>().Warnings,
         ];

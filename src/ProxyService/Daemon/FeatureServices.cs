@@ -145,7 +145,8 @@ internal static class FeatureServices
             .AddSingleton<RouteTableBuilder>()
             .AddSingleton<RouteGenerations>()
             .AddWith<ListenerSurvey>(parts.Network.Address, parts.RunFolder)
-            .AddWith<ClientPathChoice>(parts.Kernel.HostListeners, parts.Network.Address)
+            .AddWith<ClientPathChoice>(parts.Kernel.HostListeners)
+            .AddWith<FirewallWarnings>(parts.Network)
             .AddSingleton<HostListeners>()
             .AddSingleton<HostClients>()
             .AddSingleton<IRouterUsage>(provider => new NodeUsage(
@@ -257,7 +258,7 @@ internal static class FeatureServices
             .AddSingleton<Poolers.PoolerPause>()
             .AddSingleton<RestartWatch>()
             .AddSingleton<HandoverGateway>()
-            .AddWith<FirewallBypass>(parts.Network.Address, parts.Network.Ip6 is not null)
+            .AddSingleton<FirewallBypass>()
             .AddSingleton<HandoverPlanner>()
             .AddSingleton<HandoverRunner>()
             .AddSingleton<Func<HandoverKind, IHandoverSteps>>(provider =>

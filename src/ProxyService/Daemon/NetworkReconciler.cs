@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using VersionManager.Contracts;
 using VersionManager.Hosting;
-using VersionManager.ProxyService.Handovers;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Routes;
 
@@ -15,7 +14,7 @@ namespace VersionManager.ProxyService.Daemon;
 /// <param name="dataPath">Repairs the node's rules.</param>
 /// <param name="guests">Repairs the guests' links.</param>
 /// <param name="health">Receives the result of each check.</param>
-/// <param name="firewall">Looks for input rules that imported servers bypass.</param>
+/// <param name="firewall">Reads the host's other firewalls.</param>
 /// <param name="clock">Times the checks.</param>
 /// <param name="log">The log.</param>
 internal sealed class NetworkReconciler(
@@ -23,7 +22,7 @@ internal sealed class NetworkReconciler(
     IDataPath dataPath,
     IGuestHost guests,
     NetworkHealth health,
-    FirewallBypass firewall,
+    FirewallWarnings firewall,
     TimeProvider clock,
     ILogger<NetworkReconciler> log
 ) : SupervisedLoop(clock)
@@ -54,10 +53,10 @@ internal sealed class NetworkReconciler(
         if (restored.Count > 0)
             DaemonLog.NetworkRestored(log, string.Join(", ", restored), Stopwatch.GetElapsedTime(start).TotalMilliseconds);
         // Last, since packets wait for what is put back. A firewall that is started adds rules, and is seen at the next look.
-        IReadOnlyList<string> obstacles = await dataPath.FindObstaclesAsync(stoppingToken);
+        await firewall.RefreshAsync(stoppingToken);
+        IReadOnlyList<string> obstacles = [.. firewall.Obstacles, .. dataPath.FindObstacles()];
         if (health.IsBlocked(obstacles))
             DaemonLog.NetworkBlocked(log, string.Join(" ", obstacles));
-        await firewall.RefreshAsync(stoppingToken);
         _looked = true;
         TimeSpan rest = RestsForEachLook * Stopwatch.GetElapsedTime(start);
         await Task.Delay(TimeSpan.FromTicks(Math.Clamp(rest.Ticks, LeastRest.Ticks, LongestRest.Ticks)), Clock, stoppingToken);

@@ -1,4 +1,3 @@
-using System.Net;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -9,7 +8,7 @@ namespace VersionManager.ProxyService.Listeners;
 
 /// <summary>Chooses whether the host accepts a new guest's clients, or forwards them. With a socket of the host, a guest can
 /// reach the host's loopback, so the first is only for servers that ran there.</summary>
-internal sealed class ClientPathChoice(bool isSupported, IPAddress node, IImportedServers imports, ToolRunner tools)
+internal sealed class ClientPathChoice(bool isSupported, IImportedServers imports, ToolRunner tools)
 {
     /// <summary>Whether this kernel can give the host's connections to guests.</summary>
     public bool IsSupported => isSupported;
@@ -26,12 +25,16 @@ internal sealed class ClientPathChoice(bool isSupported, IPAddress node, IImport
 
     /// <exception cref="ToolException">nft failed.</exception>
     public async Task<bool> HostAcceptsAsync(ReleaseManifest release, Isolation isolation, CancellationToken cancellation) =>
-        HostCanAccept(release, isolation) && await FindForwardRulesAsync(release, cancellation) is [];
+        HostCanAccept(release, isolation)
+        && (
+            !WasForwarded(release)
+            || !FindForwardRules(release, await OtherFirewalls.ReadAsync(tools, hasIp6: false, cancellation)).Any()
+        );
 
     /// <summary>The forward rules that an operator has added for a server that was imported with forwarded clients. They would
     /// stop applying, so they keep it on that path.</summary>
-    public async Task<string[]> FindForwardRulesAsync(ReleaseManifest release, CancellationToken cancellation) =>
-        imports.ServerOf(release.Application) is { Listeners: null }
-            ? await new OtherFirewalls(tools, node).FindForwardOnlyAsync(release.Ports.Select(ManagedPort.Parse), cancellation)
-            : [];
+    public IEnumerable<string> FindForwardRules(ReleaseManifest release, OtherFirewalls firewalls) =>
+        WasForwarded(release) ? release.Ports.SelectMany(port => firewalls.Of(ManagedPort.Parse(port)).ForwardOnly) : [];
+
+    private bool WasForwarded(ReleaseManifest release) => imports.ServerOf(release.Application) is { Listeners: null };
 }

@@ -6,6 +6,7 @@ using VersionManager.DataPath;
 using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
+using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Netlink;
 
 namespace VersionManager.ProxyService.Routes;
@@ -28,10 +29,10 @@ internal interface IDataPath : IRouterUsage, IAsyncDisposable
     /// <returns>What was put back, in operators' words.</returns>
     Task<IReadOnlyList<string>> RepairAsync(bool thorough, CancellationToken cancellation);
 
-    /// <summary>Finds other firewalls that drop packets of guests or of other nodes, and whether the kernel soon drops what is
-    /// new.</summary>
-    /// <returns>What to do about it, a sentence for each.</returns>
-    Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation);
+    /// <summary>What to do about packets that the kernel drops or soon will, a sentence for each cause.</summary>
+    IReadOnlyList<string> FindObstacles() => [];
+
+    Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) => Task.FromResult(OtherFirewalls.None);
 
     /// <inheritdoc cref="Router.DisconnectClients"/>
     Task<int> DisconnectClientsAsync(ReleaseKey key, CancellationToken cancellation);
@@ -67,8 +68,9 @@ internal sealed class RouterDataPath(Router router) : IDataPath
     public Task<IReadOnlyList<string>> RepairAsync(bool thorough, CancellationToken cancellation) =>
         router.RepairAsync(thorough, cancellation);
 
-    public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
-        [.. await router.FindObstaclesAsync(cancellation), .. TrackingLimit.FindShortage()];
+    public IReadOnlyList<string> FindObstacles() => [.. router.FindObstacles(), .. TrackingLimit.FindShortage()];
+
+    public Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) => router.ReadFirewallsAsync(cancellation);
 
     public RouterSnapshot Snapshot() => router.Snapshot();
 

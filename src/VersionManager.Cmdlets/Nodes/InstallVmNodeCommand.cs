@@ -201,7 +201,7 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
                 IEnumerable<NodeCheck> endpoints = await CoordinatorCheck.RunAsync(target, cancellation).ConfigureAwait(false);
                 foreach (NodeCheck failed in endpoints.Where(endpoint => !endpoint.Passed))
                     output.WriteWarning($"{target.Name}: coordinator {failed.Detail}");
-                foreach (string warning in target.Warnings)
+                foreach (string warning in NodeRegistry.Shared.WarningsOf(target))
                     output.WriteWarning($"{target.Name}: {warning}");
             }
         );

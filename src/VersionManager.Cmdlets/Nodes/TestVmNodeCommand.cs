@@ -62,8 +62,9 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
                     .. Address(target),
                     .. Trust(target),
                     .. daemon.Passed ? await CoordinatorCheck.RunAsync(target, cancellation).ConfigureAwait(false) : [],
-                    .. target
-                        .Warnings.Concat(poolers)
+                    .. NodeRegistry
+                        .Shared.WarningsOf(target)
+                        .Concat(poolers)
                         .Select(warning => new NodeCheck(target.Name, "Warning", false, false, warning)),
                 ];
                 if (Quiet)

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using VersionManager.Contracts;
@@ -5,87 +6,54 @@ using VersionManager.Kernel.Tools;
 
 namespace VersionManager.DataPath.Rules;
 
-/// <summary>Reads the rules of the host's other firewalls, and changes none: which packets pass is the operator's
+/// <summary>The rules of the host's other firewalls at one moment. The daemon changes none: which packets pass is the operator's
 /// decision.</summary>
-/// <param name="tools">Runs <c>nft</c>.</param>
-/// <param name="node">The node's address.</param>
-/// <param name="hasIp6">Whether guests have IPv6.</param>
-internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasIp6 = false)
+internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
 {
-    /// <summary>Which rules they lack for guests and other nodes, a sentence for each table; empty where they drop nothing that
-    /// the node needs.</summary>
+    private readonly ConcurrentDictionary<ManagedPort, PortRules> _ports = new();
+
+    public static OtherFirewalls None { get; } = new([]);
+
+    private bool ClosesInput { get; } = tables.Any(table => table.ClosesInput);
+
+    /// <summary>Tables of family ip6 count only if guests have IPv6.</summary>
     /// <exception cref="ToolException">nft failed.</exception>
-    public async Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation)
-    {
-        List<(string Name, string? Listing)> tables = await ListAsync(["-n"], cancellation);
-        IPNetwork guests = PrivateAddress.RangeOf(node);
-        return [.. tables.Select(table => new FirewallTable(table.Name, table.Listing ?? "", guests).Advice()).OfType<string>()];
-    }
-
-    /// <summary>The rules at the input hook that restrict ports, and so would not apply to a guest's forwarded clients.</summary>
-    /// <exception cref="ToolException">nft failed.</exception>
-    public async Task<List<BypassedRules>> FindBypassedAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
-    {
-        List<(string Name, string? Listing)> tables = await ListAsync([], cancellation);
-        return
-        [
-            .. from port in ports
-            let rules = tables
-                .SelectMany(table =>
-                    (
-                        table.Listing is null
-                            ? [new("rules that nft cannot list")]
-                            : PortFilter.Find(table.Listing, port, "input")
-                    ).Select(rule => $"{rule.Text} (nft table '{table.Name}')")
-                )
-                .ToArray()
-            where rules.Length > 0
-            let forward = tables
-                .Where(table => !FirewallTable.IsOfIp6(table.Name))
-                .SelectMany(table => PortFilter.Find(table.Listing ?? "", port, "forward"))
-            select new BypassedRules(port, rules, forward.Any(rule => !rule.IsGeneral)),
-        ];
-    }
-
-    /// <summary>The rules at the forward hook that restrict ports in a way that the input hook does not.</summary>
-    /// <exception cref="ToolException">nft failed.</exception>
-    public async Task<string[]> FindForwardOnlyAsync(IEnumerable<ManagedPort> ports, CancellationToken cancellation)
-    {
-        List<(string Name, string? Listing)> tables = await ListAsync([], cancellation);
-        return
-        [
-            .. from port in ports
-            let input = RulesAt("input", port).ToArray()
-            from rule in RulesAt("forward", port).Except(input)
-            where input is [] || rule.Contains("dport", StringComparison.Ordinal)
-            select rule,
-        ];
-
-        IEnumerable<string> RulesAt(string hook, ManagedPort port) =>
-            from table in tables
-            from rule in PortFilter.Find(table.Listing ?? "", port, hook)
-            where !rule.IsGeneral
-            select $"{rule.Text} (nft table '{table.Name}')";
-    }
-
-    // A table has no listing if nft fails, as it does if the table has just been removed.
-    private async Task<List<(string Name, string? Listing)>> ListAsync(string[] options, CancellationToken cancellation)
+    public static async Task<OtherFirewalls> ReadAsync(ToolRunner tools, bool hasIp6, CancellationToken cancellation)
     {
         string chains = await tools.CheckAsync("nft", ["-j", "list", "chains"], cancellation: cancellation);
-        List<(string, string?)> tables = [];
-        foreach (string table in TablesOf(chains))
+        List<FirewallTable> tables = [];
+        foreach (string table in TablesOf(chains, hasIp6))
         {
-            ToolResult listed = await tools.RunAsync(
-                "nft",
-                ["-s", "-t", .. options, "list", "table", .. table.Split(' ')],
-                cancellation: cancellation
-            );
-            tables.Add((table, listed.Succeeded ? listed.Output : null));
+            string[] arguments = ["-s", "-t", "list", "table", .. table.Split(' ')];
+            // nft fails if the table has just been removed.
+            ToolResult listed = await tools.RunAsync("nft", arguments, cancellation: cancellation);
+            tables.Add(new(table, listed.Succeeded ? listed.Output : ""));
         }
-        return tables;
+        return new(tables);
     }
 
-    private IReadOnlyList<string> TablesOf(string chains)
+    /// <summary>Which rules they lack for guests and other nodes, a sentence for each table.</summary>
+    /// <param name="node">The node's IPv4 address, and then its IPv6 address if guests have one.</param>
+    /// <param name="ports">The managed ports.</param>
+    public IEnumerable<string> FindObstacles(IPAddress[] node, IEnumerable<ManagedPort> ports)
+    {
+        bool admitsClients = !ClosesInput && ports.All(port => Of(port).Input.All(rule => rule.IsGeneral));
+        return tables.Select(table => new FirewallAdvice(table, node, admitsClients).Describe()).OfType<string>();
+    }
+
+    public PortRules Of(ManagedPort port) =>
+        _ports.GetOrAdd(
+            port,
+            _ =>
+                new(
+                    port,
+                    [.. tables.SelectMany(table => table.Find(port, "input"))],
+                    [.. tables.Where(table => !table.IsOfIp6).SelectMany(table => table.Find(port, "forward"))],
+                    ClosesInput
+                )
+        );
+
+    private static IReadOnlyList<string> TablesOf(string chains, bool hasIp6)
     {
         using JsonDocument document = JsonDocument.Parse(chains);
         return
@@ -100,16 +68,35 @@ internal sealed class OtherFirewalls(ToolRunner tools, IPAddress node, bool hasI
                 )
                 .Select(item => item.GetProperty("chain"))
                 .Select(chain => $"{chain.GetProperty("family").GetString()} {chain.GetProperty("table").GetString()}")
-                .Where(table => table.Split(' ')[0] is "ip" or "inet" || (hasIp6 && FirewallTable.IsOfIp6(table)))
+                .Where(table => table.Split(' ')[0] is "ip" or "inet" || (hasIp6 && table.Split(' ')[0] is "ip6"))
                 .Where(table => table.Split(' ')[1] is not (NodeRuleScript.Table or GuardScript.Table))
                 .Distinct(StringComparer.Ordinal),
         ];
     }
 }
 
-/// <summary>The input rules that restrict a port, and whether the forward hook restricts it too.</summary>
-internal sealed record BypassedRules(ManagedPort Port, string[] Rules, bool IsRestrictedAtForward)
+/// <summary>What restricts a port's clients.</summary>
+/// <param name="Port">The port.</param>
+/// <param name="Input">The rules for clients that the host accepts.</param>
+/// <param name="Forward">The rules for clients that are forwarded to a guest.</param>
+/// <param name="ClosesInput">Whether the input hook drops what no rule accepts.</param>
+internal sealed record PortRules(ManagedPort Port, Restriction[] Input, Restriction[] Forward, bool ClosesInput)
 {
+    /// <summary>Whether the forward hook has no restriction like those of the input hook.</summary>
+    public bool IsBypassed => Input.Any(rule => !Forward.Any(other => rule.IsGeneral || !other.IsGeneral));
+
+    /// <summary>Names a rule that drops forwarded clients although an operator has opened the port; null for none.</summary>
+    public string? Lockout => ClosesInput && Input.All(rule => rule.IsGeneral) ? Specific(Forward).FirstOrDefault() : null;
+
+    /// <summary>The forward rules that restrict the port in a way that the input hook does not.</summary>
+    public IEnumerable<string> ForwardOnly =>
+        Specific(Forward)
+            .Except(Specific(Input))
+            .Where(rule => !Specific(Input).Any() || rule.Contains("dport", StringComparison.Ordinal));
+
     public override string ToString() =>
-        $"{Port} with {string.Join(", ", Rules.Take(5))}{(Rules.Length > 5 ? $" and {Rules.Length - 5} more" : "")}";
+        $"{Port} with {string.Join(", ", Input.Take(5).Select(rule => rule.Text))}"
+        + (Input.Length > 5 ? $" and {Input.Length - 5} more" : "");
+
+    private static IEnumerable<string> Specific(Restriction[] rules) => from rule in rules where !rule.IsGeneral select rule.Text;
 }

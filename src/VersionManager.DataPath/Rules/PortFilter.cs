@@ -11,7 +11,7 @@ internal sealed record Restriction(string Text, bool IsGeneral = false);
 
 /// <summary>Follows another host's new connection to a port through a table, as <c>nft -s list table</c> prints it.</summary>
 /// <remarks>A condition that this does not know may be true or false, so an unknown rule can only add a restriction.</remarks>
-internal sealed partial class PortFilter(string listing, ManagedPort port)
+internal sealed partial class PortFilter(string listing, ManagedPort port, string hook)
 {
     private const string Value = @"(?<not>!=? )?(?<value>\{[^}]*\}|\S+)";
     private const string Verdict = @"accept|drop|return|reject(?: with [\w -]+)?|(?:jump|goto) [^\s,]+";
@@ -28,7 +28,7 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
 
     /// <summary>What can drop the connection at a hook: input, or forward on its way to a guest.</summary>
     public static List<Restriction> Find(string listing, ManagedPort port, string hook) =>
-        new PortFilter(listing, port).Find(hook);
+        new PortFilter(listing, port, hook).Find();
 
     private static bool? IsAmong(Match match, Func<string, bool?> isEqual)
     {
@@ -53,7 +53,7 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
             ? map.Groups[2].Value.Split(", ").Select(element => $"{map.Groups[1]} {element.Replace(" : ", " ")}")
             : [rule];
 
-    private List<Restriction> Find(string hook)
+    private List<Restriction> Find()
     {
         foreach ((string name, string[] rules) in _chains)
         {
@@ -111,10 +111,16 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
             [_, "l4proto" or "protocol" or "nexthdr"] => IsAmong(match, name => name == Protocol),
             ["tcp", "flags"] => IsAmong(match, flag => flag == "syn"),
             ["ct", "state"] => IsAmong(match, state => state == "new"),
+            ["ct", "status"] => IsAmong(match, status => status == "dnat" ? hook == "forward" : null),
             ["fib", ..] => IsAmong(match, type => type == "local"),
             ["rt", "type"] => false,
             ["iif" or "iifname"] => IsAmong(match, name => name is "lo" or "vg*" ? false : null),
             ["oifname"] => IsAmong(match, name => name == "vg*"),
+            // A forwarded packet has the guest's private address by now.
+            ["ip", "daddr"] when hook == "forward" => IsAmong(
+                match,
+                address => address.Split('.')[0] is "100" or "240" ? null : false
+            ),
             // Rules for these stop forged packets. The last range is Tailscale's.
             [_, "daddr" or "saddr"] => IsAmong(
                 match,
@@ -144,7 +150,7 @@ internal sealed partial class PortFilter(string listing, ManagedPort port)
     private static partial Regex Rule();
 
     [GeneratedRegex(
-        @"(?<![^ ])(?<!\. )(?<key>(tcp|udp|th) [ds]port|icmp(v6)? type|meta l4proto|ip protocol|ip6 nexthdr|ct state"
+        @"(?<![^ ])(?<!\. )(?<key>(tcp|udp|th) [ds]port|icmp(v6)? type|meta l4proto|ip protocol|ip6 nexthdr|ct stat(e|us)"
             + $@"|tcp flags|fib daddr type|rt type|iif|[io]ifname|ip6? [ds]addr) (?![.&]|vmap){Value}"
     )]
     private static partial Regex Condition();

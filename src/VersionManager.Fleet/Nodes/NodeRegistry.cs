@@ -1,3 +1,5 @@
+using VersionManager.Contracts.Control;
+
 namespace VersionManager.Fleet;
 
 /// <summary>The nodes that this process is connected to, by name.</summary>
@@ -92,6 +94,12 @@ internal sealed class NodeRegistry
     /// network of their own.</summary>
     public VmNode? FindTwin(VmNode node) =>
         node.Id is null ? null : Nodes.FirstOrDefault(n => n.Id is not null && n.Id != node.Id && n.IPAddress == node.IPAddress);
+
+    /// <summary>A node's warnings, with all connected nodes in the loops of its firewall advice.</summary>
+    public IEnumerable<string> WarningsOf(VmNode node) =>
+        node
+            .Warnings.Select(warning => NodeLoop.Extend(warning, node.InterfaceAddress, Nodes.Select(each => each.IPAddress)))
+            .Select(warning => NodeLoop.Extend(warning, node.IPv6Address, Nodes.Select(each => each.IPv6Address)));
 
     /// <summary>Waits for the end of an attempt to connect that is under way, whatever its result.</summary>
     public Task WaitForAttemptAsync(string name, CancellationToken cancellation)

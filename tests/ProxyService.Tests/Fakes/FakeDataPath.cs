@@ -6,6 +6,7 @@ using VersionManager.DataPath.Fencing;
 using VersionManager.DataPath.Peers;
 using VersionManager.DataPath.Routes;
 using VersionManager.DataPath.Routing;
+using VersionManager.DataPath.Rules;
 using VersionManager.DataPath.Usage;
 using VersionManager.ProxyService.Routes;
 
@@ -100,7 +101,11 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
     /// <summary>What other firewalls lack.</summary>
     public IReadOnlyList<string> Obstacles { get; set; } = [];
 
-    public Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) => Task.FromResult(Obstacles);
+    public OtherFirewalls Firewalls { get; set; } = OtherFirewalls.None;
+
+    public IReadOnlyList<string> FindObstacles() => Obstacles;
+
+    public Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) => Task.FromResult(Firewalls);
 
     public ValueTask DisposeAsync() => _streams.DisposeAsync();
 

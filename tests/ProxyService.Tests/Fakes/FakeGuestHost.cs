@@ -109,7 +109,7 @@ internal sealed class FakeGuestHost : IGuestHost
                     GuestState.Starting,
                     ++_slot,
                     Address(_slot),
-                    1000 + _slot,
+                    Pid ?? 1000 + _slot,
                     DateTimeOffset.UnixEpoch.AddSeconds(_slot),
                     null,
                     null
@@ -179,6 +179,9 @@ internal sealed class FakeGuestHost : IGuestHost
 
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         Commands.EndAsync(key, name);
+
+    /// <summary>The process whose network new guests seem to have.</summary>
+    public int? Pid { get; set; }
 
     /// <summary>What other programs removed of the guests' links; each is put back once.</summary>
     public Queue<string> RemovedLinks { get; } = [];

@@ -1,3 +1,6 @@
+using System.Net;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Tools;
 using VersionManager.TestNetwork;
@@ -59,8 +62,8 @@ public sealed class FirewallTableTests : IDisposable
 
     [Theory]
     [InlineData(Docker, "iptables -I DOCKER-USER -i vg+ -j ACCEPT; iptables -I DOCKER-USER -o vg+ -j ACCEPT")]
-    [InlineData(Ufw, "-i vg+ -j ACCEPT' /etc/ufw/before.rules; ufw allow 7077; ufw reload")]
-    [InlineData(Firewalld, "--permanent --add-port=7077/tcp --add-port=7077/udp; firewall-cmd --reload")]
+    [InlineData(Ufw, "before.rules; for node in 10.77.0.1; do ufw allow from $node to any port 7077; done; ufw reload")]
+    [InlineData(Firewalld, "source address=$node port port=7077 protocol=udp accept\"; done; firewall-cmd --reload")]
     [InlineData(
         Own,
         "pass: nft insert rule inet own forward iifname \"vg*\" accept; nft insert rule inet own forward oifname \"vg*\" accept"
@@ -100,7 +103,7 @@ public sealed class FirewallTableTests : IDisposable
 
     [Theory]
     [InlineData(Docker, "ip6tables -I DOCKER-USER -i vg+ -j ACCEPT; ip6tables -I DOCKER-USER -o vg+ -j ACCEPT")]
-    [InlineData(Ufw6, "--ctstate NEW -j ufw6-user-input' /etc/ufw/before6.rules; ufw allow 7077; ufw reload")]
+    [InlineData(Ufw6, "before6.rules; for node in fd00::1; do ufw allow from $node to any port 7077; done; ufw reload")]
     public async Task Firewall_ThatDropsGuestsPacketsOverIp6_IsNamedWhereTheyHaveIt(string rules, string advice)
     {
         _host.Nft(rules.Replace("table ip ", "table ip6 ", StringComparison.Ordinal));
@@ -131,8 +134,33 @@ public sealed class FirewallTableTests : IDisposable
         Assert.Empty(await FindAsync());
     }
 
-    private Task<IReadOnlyList<string>> FindAsync(bool hasIp6 = false, string node = "10.77.0.1") =>
-        new OtherFirewalls(new ToolRunner(_host.FilePath), System.Net.IPAddress.Parse(node), hasIp6).FindObstaclesAsync(
-            TestContext.Current.CancellationToken
+    [Theory]
+    [InlineData("policy drop;", true)]
+    [InlineData("tcp dport 6379 drop;", false)]
+    public async Task Advice_BehindInputRules_OpensNothingToOtherHosts(string input, bool isOverlayRestricted)
+    {
+        _host.Nft(Own.Replace("policy accept; tcp dport 23 drop;", input, StringComparison.Ordinal));
+        string advice = NodeLoop.Extend(
+            Assert.Single(await FindAsync(hasIp6: true)),
+            "10.77.0.1",
+            ["10.77.0.2", "; exit 1", null]
+        );
+
+        _host.Run("sh", ["-ec", advice.Split("pass: ")[1]]);
+
+        Assert.Empty(await FindAsync(hasIp6: true));
+        Assert.Contains("in 10.77.0.1 10.77.0.2; do", advice, StringComparison.Ordinal);
+        OtherFirewalls firewalls = await ReadAsync(hasIp6: true);
+        Assert.False(firewalls.Of(ManagedPort.Parse("tcp/6379")).IsBypassed);
+        Assert.Equal(isOverlayRestricted, firewalls.Of(new(TransportProtocol.Tcp, 7077)).Input is not []);
+    }
+
+    private Task<OtherFirewalls> ReadAsync(bool hasIp6) =>
+        OtherFirewalls.ReadAsync(new ToolRunner(_host.FilePath), hasIp6, TestContext.Current.CancellationToken);
+
+    private async Task<IEnumerable<string>> FindAsync(bool hasIp6 = false, string node = "10.77.0.1") =>
+        (await ReadAsync(hasIp6)).FindObstacles(
+            hasIp6 ? [IPAddress.Parse(node), IPAddress.Parse("fd00::1")] : [IPAddress.Parse(node)],
+            [ManagedPort.Parse("tcp/6379")]
         );
 }

@@ -62,6 +62,9 @@ public sealed class PortFilterTests
     [InlineData("oifname \"vg*\" accept|drop", false)]
     [InlineData("iifname \"vg*\" accept|drop", true)]
     [InlineData("ip saddr @banned drop", false)]
+    [InlineData("ct status dnat accept|drop", false)]
+    [InlineData("ip daddr 10.0.0.1 tcp dport 6379 drop", false)]
+    [InlineData("ip daddr 100.65.0.1 tcp dport 6379 drop", true)]
     [InlineData("oifname \"vg*\" tcp dport 6379 ip saddr != 10.0.0.0/24 drop", true)]
     public void Forward_WithTheseRules_RestrictsTheGuestsPortOrNot(string rules, bool isRestricted) =>
         Assert.Equal(isRestricted, Find("forward", rules).Exists(rule => !rule.IsGeneral));

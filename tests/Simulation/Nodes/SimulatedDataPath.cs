@@ -123,9 +123,6 @@ internal sealed class SimulatedDataPath : IDataPath
         Task.FromResult<IReadOnlyList<string>>([]);
 
     /// <inheritdoc/>
-    public Task<IReadOnlyList<string>> FindObstaclesAsync(CancellationToken cancellation) =>
-        Task.FromResult<IReadOnlyList<string>>([]);
-
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

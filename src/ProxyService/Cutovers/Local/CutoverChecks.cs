@@ -27,6 +27,7 @@ internal sealed class CutoverChecks(
     SettingStore settings,
     ClientSurvey clients,
     DataLinks links,
+    FirewallWarnings firewall,
     PassedPlans plans
 )
 {
@@ -69,8 +70,9 @@ internal sealed class CutoverChecks(
                 hold.Failure ?? "Continue it with Resume-AppRollout or Approve-AppRollout."
             );
         await coordinator.RunAsync(application, cutover, cancellation);
+        string[] bypassed = await firewall.FindAsync(new(application, cutover.To), cancellation);
         if (cutover is not { CopiesData: true, From: { } from })
-            return CheckReport.None;
+            return new CheckReport(null, bypassed);
         long needed = folder.StateBytes(new(application, from)) - folder.StateBytes(new(application, cutover.To));
         // Which of several disks gets the data is unknown, so the check takes the one with the most space.
         string disk =
@@ -88,6 +90,7 @@ internal sealed class CutoverChecks(
             );
         var newer = new ReleaseKey(application, cutover.Newer);
         CheckReport report = await follow.LendAddressAsync(newer, cutover.Older!, RunHookAsync, cancellation);
+        report = report with { Warnings = [.. report.Warnings, .. bypassed] };
         if (cutover.MovesClients)
             report = links.AddTo(report, new(application, cutover.To));
         if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)

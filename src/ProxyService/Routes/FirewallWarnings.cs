@@ -1,0 +1,96 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.DataPath.Rules;
+using VersionManager.Kernel.Networking;
+using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Listeners;
+using VersionManager.ProxyService.Ports;
+using VersionManager.ProxyService.Releases;
+
+namespace VersionManager.ProxyService.Routes;
+
+/// <summary>Says where the host's firewall treats a guest's clients differently from those of the host's own programs.</summary>
+internal sealed class FirewallWarnings(
+    NodeNetwork network,
+    IDataPath dataPath,
+    IGuestHost guests,
+    PortRegistry ports,
+    ReleaseStore store,
+    ClientPathChoice paths
+)
+{
+    public const string Remedy = "Restrict it at the forward hook too; see 'Host firewalls' in the manual";
+
+    private volatile OtherFirewalls _firewalls = OtherFirewalls.None;
+
+    /// <summary>For the present guests, under the rules of the last refresh.</summary>
+    public IEnumerable<string> All => guests.All.Concat(guests.Poolers).SelectMany(Of).Distinct();
+
+    /// <summary>The rules that the firewall lacks for guests and other nodes.</summary>
+    public IEnumerable<string> Obstacles =>
+        _firewalls.FindObstacles(
+            network.Ip6 is { } ip6 ? [network.Address, ip6.Address] : [network.Address],
+            ports.All.Select(port => port.Managed)
+        );
+
+    /// <summary>Null unless the port is open at the input hook and closed to forwarded clients.</summary>
+    public static string? DescribeLockout(PortRules rules) =>
+        rules.Lockout is { } rule
+            ? $"The host's firewall opens {rules.Port}, but a guest's clients are forwarded, and {rule} stops them. "
+                + "Open it at the forward hook too."
+            : null;
+
+    /// <exception cref="ToolException">nft failed.</exception>
+    public async Task<OtherFirewalls> RefreshAsync(CancellationToken cancellation) =>
+        _firewalls = await dataPath.ReadFirewallsAsync(cancellation);
+
+    /// <summary>For a version that is about to get clients, and for its application's pooler.</summary>
+    /// <exception cref="ToolException">nft failed.</exception>
+    public async Task<string[]> FindAsync(ReleaseKey target, CancellationToken cancellation)
+    {
+        await RefreshAsync(cancellation);
+        return
+        [
+            .. guests.All.Where(guest => KeyOf(guest) == target).SelectMany(Of),
+            .. guests.Poolers.Where(guest => guest.Application == PoolerName.Of(target.Application)).SelectMany(Of),
+        ];
+    }
+
+    private static ReleaseKey KeyOf(GuestInfo guest) => new(guest.Application, guest.Version);
+
+    // Only a command could read the sockets of a guest with its own kernel.
+    private static bool MayServeNetwork(GuestInfo guest, ManagedPort port) =>
+        guest.Isolation != Isolation.Namespace || ListeningPorts.Find(guest.Pid, [port]).Count > 0;
+
+    private IEnumerable<string> Of(GuestInfo guest)
+    {
+        if (guest.State == GuestState.Failed)
+            return [];
+        string clients = $"clients of '{guest.Application}'",
+            restart = $"Restart-AppVersion {guest.Application} {guest.Version}";
+        ReleaseManifest? release = store.Find(KeyOf(guest))?.Manifest;
+        bool canMove = release is not null && paths.HostCanAccept(release, guest.Isolation);
+        string? forward = canMove ? paths.FindForwardRules(release!, _firewalls).FirstOrDefault() : null;
+        if (guests.Accepting.Any(each => each.Key == KeyOf(guest)))
+            return forward is null
+                ? []
+                : [$"The host accepts the {clients}, so they bypass {forward}. Move it to the input hook."];
+        if (forward is not null)
+            return
+            [
+                $"The {clients} bypass the host's input rules, because a forward rule restricts them: {forward}. "
+                    + $"Move it to the input hook, and then run {restart}.",
+            ];
+        string remedy = canMove ? $"They apply again after {restart}" : Remedy;
+        return from port in ports.All
+            where port.Application == guest.Application
+            let rules = _firewalls.Of(port.Managed)
+            let warning = rules.IsBypassed
+                ? $"The {clients} bypass the input rules that restrict {rules}. {remedy}."
+                : DescribeLockout(rules)
+            where warning is not null && MayServeNetwork(guest, port.Managed)
+            select warning;
+    }
+}

@@ -1,0 +1,59 @@
+using System.Diagnostics;
+using System.Text.Json;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.ProxyService.Tests.Cutovers;
+using VersionManager.ProxyService.Tests.Fakes;
+using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
+
+namespace VersionManager.ProxyService.Tests.Listeners;
+
+/// <summary>A published application, whose clients are forwarded. It listens at tcp/7000, and not at tcp/7001.</summary>
+public sealed class FirewallWarningTests : IDisposable
+{
+    private const string Listen = "$| = 1; $s = IO::Socket::INET->new(LocalPort => 7000, Listen => 1); print qq(\\n); <>";
+
+    private readonly Process _guest = Process.Start(
+        new ProcessStartInfo("unshare", ["--net", "perl", "-MIO::Socket::INET", "-e", Listen])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        }
+    )!;
+
+    public void Dispose()
+    {
+        _guest.Kill();
+        _guest.Dispose();
+    }
+
+    [Theory]
+    [InlineData("tcp dport 7000 drop", "accept", "bypass the input rules that restrict tcp/7000 with 'tcp dport 7000 drop'")]
+    [InlineData("drop", "ct status dnat accept|drop", "bypass the input rules that restrict tcp/7000")]
+    [InlineData("tcp dport 7000 drop", "ip saddr @banned drop", "bypass")]
+    [InlineData("tcp dport 7000 accept|drop", "drop", "opens tcp/7000, but")]
+    [InlineData("tcp dport 7000 drop", "tcp dport 7000 drop", null)]
+    [InlineData("ip saddr @banned drop", "ip saddr @banned drop", null)]
+    [InlineData("tcp dport 7001 drop", "accept", null)]
+    [InlineData("accept", "tcp dport 7000 drop", null)]
+    public async Task PlanAndNode_WithTheseRules_NameTheDifference(string input, string forward, string? expected)
+    {
+        await _guest.StandardOutput.ReadLineAsync(NodeHarness.Cancellation);
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        node.Guests.Pid = _guest.Id;
+        node.DataPath.Firewalls = new([new("inet own", Chain("input", input) + Chain("forward", forward))]);
+        await node.RunBothAsync(release => release with { Ports = ["tcp/7000", "tcp/7001"] });
+
+        (_, byte[] body) = await node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+
+        IReadOnlyList<string> planned = JsonSerializer.Deserialize(body, ContractsJson.Default.SwitchPlan)!.Warnings ?? [];
+        Assert.Equal(planned, (node.Get<Func<NodeInfo>>()().Warnings ?? []).Where(text => text.Contains("tcp/700")));
+        if (expected is null)
+            Assert.Empty(planned);
+        else
+            Assert.Contains(expected, Assert.Single(planned));
+    }
+
+    private static string Chain(string hook, string rules) =>
+        $"\tchain {hook} {{\n\t\ttype filter hook {hook} priority 0; policy accept;\n\t\t{rules.Replace("|", "\n\t\t")}\n\t}}\n";
+}
