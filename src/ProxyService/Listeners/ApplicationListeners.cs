@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
+using VersionManager.Contracts.Control;
 using VersionManager.Guests;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Sockets;
@@ -21,7 +22,7 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
     /// <summary>The listeners that should be open.</summary>
     public IReadOnlyList<WantedListener> Wanted { get; set; } = [];
 
-    /// <summary>Why some of them are not; null if all are.</summary>
+    /// <summary>Why some of them serve nobody; null if all work.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>The TCP ports of the missing ones. Another program may have one, and must not get its clients.</summary>
@@ -54,6 +55,8 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
         MissingPorts.Clear();
         foreach (WantedListener wanted in Wanted)
         {
+            if (wanted.MissingTarget is { } target)
+                Problem = $"The clients at {wanted.Name} are disconnected until the server also listens at {target}.";
             try
             {
                 if (_open.Find(each => each.Name.Equals(wanted.Name)) is { } present)
@@ -68,6 +71,17 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
                     MissingPorts.Add(address.Port);
             }
         }
+    }
+
+    /// <exception cref="RefusalException">There is a <see cref="Problem"/>.</exception>
+    public void RequireOpen()
+    {
+        if (Problem is not null)
+            throw new RefusalException(
+                ProblemCode.HandoverBlocked,
+                Problem,
+                MissingPorts is [] ? null : "Stop any other program that has the port."
+            );
     }
 
     /// <summary>Closes the other listeners, once the <see cref="Acceptor"/> has taken the clients in their queues.</summary>

@@ -83,8 +83,7 @@ internal sealed class HostListeners(
     {
         lock (_lock)
         {
-            if (_entries.GetValueOrDefault(application)?.Listeners.Problem is { } problem)
-                throw new RefusalException(ProblemCode.HandoverBlocked, problem, "Stop any other program that has the port.");
+            _entries.GetValueOrDefault(application)?.Listeners.RequireOpen();
         }
     }
 

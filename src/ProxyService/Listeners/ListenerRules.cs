@@ -62,4 +62,11 @@ internal static class ListenerRules
     /// gets no client from the network, even before the host's listeners have followed it.</summary>
     public static IPEndPoint TargetOf(IPEndPoint listener, IPAddress node) =>
         new(IPAddress.IsLoopback(listener.Address) ? IPAddress.Loopback : node, listener.Port);
+
+    /// <summary>The target of a listener, if a server with these addresses does not listen there; otherwise null.</summary>
+    public static IPEndPoint? FindMissingTarget(IPEndPoint listener, IPAddress node, IPAddress[] inGuest)
+    {
+        IPEndPoint target = TargetOf(listener, node);
+        return inGuest is [] || inGuest.Contains(IPAddress.Any) || inGuest.Contains(target.Address) ? null : target;
+    }
 }

@@ -19,7 +19,11 @@ namespace VersionManager.ProxyService.Listeners;
 /// <param name="User">Its owner.</param>
 /// <param name="Group">Its group.</param>
 /// <param name="Mode">The mode of a Unix socket.</param>
-internal sealed record WantedListener(EndPoint Name, uint User = 0, uint Group = 0, UnixFileMode? Mode = null);
+internal sealed record WantedListener(EndPoint Name, uint User = 0, uint Group = 0, UnixFileMode? Mode = null)
+{
+    /// <summary>Where the server would have to listen in its guest to get these clients; null if it does.</summary>
+    public IPEndPoint? MissingTarget { get; init; }
+}
 
 /// <summary>Finds the host's listeners that correspond to those of a guest's server.</summary>
 internal sealed class ListenerSurvey(IPAddress node, string runFolder, GrantStore grants, IImportedServers imports)
@@ -74,7 +78,12 @@ internal sealed class ListenerSurvey(IPAddress node, string runFolder, GrantStor
             )
                 addresses = [.. addresses.Union([IPAddress.Loopback])];
             wanted.AddRange(
-                addresses.Select(address => new WantedListener(new IPEndPoint(address, port), agent.User, agent.Group))
+                from address in addresses
+                let name = new IPEndPoint(address, port)
+                select new WantedListener(name, agent.User, agent.Group)
+                {
+                    MissingTarget = ListenerRules.FindMissingTarget(name, node, inGuest),
+                }
             );
         }
 

@@ -33,6 +33,29 @@ public sealed class ListenerRulesTests
         Assert.Equal(expected, ListenerRules.TargetOf(IPEndPoint.Parse(listener), IPAddress.Parse("10.0.0.1")).ToString());
 
     [Theory]
+    [InlineData("[fd00::1]:1", "127.0.0.1 fd00::1", "10.0.0.1:1")]
+    [InlineData("[::]:1", "127.0.0.1 ::", "10.0.0.1:1")]
+    [InlineData("[::1]:1", "::1", "127.0.0.1:1")]
+    [InlineData("172.17.0.1:1", "10.0.0.1 172.17.0.1", null)]
+    [InlineData("[::]:1", "0.0.0.0 ::", null)]
+    [InlineData("10.0.0.1:1", "", null)]
+    public void FindMissingTarget_ServersAddresses_NamesTheOneThatItLacks(string listener, string inGuest, string? expected) =>
+        Assert.Equal(
+            expected,
+            ListenerRules.FindMissingTarget(IPEndPoint.Parse(listener), IPAddress.Parse("10.0.0.1"), Parse(inGuest))?.ToString()
+        );
+
+    [Theory]
+    [InlineData("127.0.0.1 ::1", false)]
+    [InlineData("0.0.0.0 ::", false)]
+    [InlineData("127.0.0.1 10.0.0.1", true)]
+    public void ExportWarning_ImportedAddresses_IsOnlyForAList(string imported, bool warns) =>
+        Assert.Equal(
+            warns,
+            new ImportedServer([.. Parse(imported).Select(each => new IPEndPoint(each, 1))], false).ExportWarning is not null
+        );
+
+    [Theory]
     [InlineData(null, false, 0, "All")]
     [InlineData(null, true, 0, "None")]
     [InlineData(null, false, 128, "None")]
