@@ -86,6 +86,9 @@ internal sealed class HostScript(
             ["VM_ADVERTISED_ADDRESS"] = self.Value,
             ["VM_VERSION"] = request.Version?.ToString(),
             ["VM_HOST_LISTENERS"] = paths.IsSupported ? "1" : null,
+            ["VM_DISK"] = grants
+                .All.FirstOrDefault(grant => grant.Kind == FolderKind.Disk && grant.Application == application)
+                ?.HostPath,
             ["VM_UNIT"] = request.Plan?.Unit,
             ["VM_PORT"] = $"{request.Port}",
             ["VM_ORIGIN_UNIT"] = origin?.Plan.Unit,

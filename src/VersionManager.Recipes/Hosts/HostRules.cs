@@ -23,9 +23,6 @@ internal static class HostRules
         "If a firewall keeps the host's own users from the port, extend its rule to that address."
     );
 
-    /// <summary>Whether the node forwards clients to the guest. Otherwise the host accepts them where the server did.</summary>
-    public static bool ForwardsClients(Hook hook) => hook["VM_HOST_LISTENERS"] is null;
-
     public static readonly Rule FilesNeedSharedFolder = Rule.Warning(
         "Jobs that use {statements} need a shared folder.",
         "Elsewhere the server cannot write and may read outdated files, and what it writes to /tmp never reaches the host. "
@@ -36,6 +33,9 @@ internal static class HostRules
         "The server stops writing to {file}.",
         "Whatever watches that file must read: Get-VmLog {application} -Node NODE"
     );
+
+    /// <summary>Whether the node forwards clients to the guest. Otherwise the host accepts them where the server did.</summary>
+    public static bool ForwardsClients(Hook hook) => hook["VM_HOST_LISTENERS"] is null;
 
     /// <summary>For the destinations of a server's main log, which in a guest is its standard output.</summary>
     public static IEnumerable<Finding> CheckLogs(string application, params IEnumerable<string?> destinations) =>
@@ -85,26 +85,4 @@ internal sealed record DataDisk(string Mount, string NodeMount, string? Granted 
 
     public IEnumerable<Finding> Check(string application) =>
         Mount == NodeMount || Granted is not null ? [] : [OtherDisk.Of(Mount, application)];
-}
-
-/// <summary>The folder of a server's Unix socket, and whether every user can enter it.</summary>
-internal sealed record SocketFolder(string Path, bool IsOpen)
-{
-    public static readonly Rule SocketGuardedByFolder = Rule.Refusal(
-        "Only the mode of {folder} keeps other users from the server's socket, and a guest's socket is in another folder.",
-        "Restrict the socket's own mode, or open that folder."
-    );
-
-    public static SocketFolder Observe(string path) =>
-        new(
-            path,
-            Identity.AsRoot(() =>
-                Host.Command("setpriv", "--reuid=65534", "--regid=65534", "--clear-groups", "test", "-x", path).TryText()
-            )
-                is not null
-        );
-
-    /// <param name="socketMode">In octal.</param>
-    public IEnumerable<Finding> Check(string socketMode) =>
-        !IsOpen && socketMode is [.., '2' or '3' or '6' or '7'] ? [SocketGuardedByFolder.Of(Path)] : [];
 }

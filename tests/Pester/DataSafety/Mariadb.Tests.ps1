@@ -27,7 +27,9 @@ echo 'Acquire::Retries "0"; Acquire::http::Proxy::deb.debian.org "socks5h://127.
 ln -s /lib/systemd/system/mariadb.service /etc/systemd/system/mysql.service
 [ ! -e /usr/sbin/policy-rc.d ] || mount --bind /bin/true /usr/sbin/policy-rc.d
 sed -i 's/^bind-address.*/bind-address = 0.0.0.0/' /etc/mysql/mariadb.conf.d/50-server.cnf
-mkdir /var/lib/disk
+mkdir /var/lib/disk /run/userdb
+echo '{"userName": "roaming", "uid": 61234}' >/run/userdb/roaming.user
+sed -i 's/^passwd:.*/passwd: files systemd/' /etc/nsswitch.conf
 systemctl daemon-reload
 systemctl start mariadb
 '@
@@ -95,6 +97,7 @@ done
 chown -R mysql /var/lib/own
 printf '[Service]\nExecStart=\nExecStart=/var/lib/own/bin/mariadbd\n' >/etc/systemd/system/mariadb.service.d/own.conf
 systemctl daemon-reload; systemctl restart mariadb
+mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_socket OR pam, roaming IDENTIFIED VIA unix_socket"
 '@
         try {
             Import-AppVersion db 1.0 -Recipe mysql -Unit mysql -Path "$TestDrive/own" -WhatIf @on -WarningVariable said 6>$null
@@ -102,10 +105,16 @@ systemctl daemon-reload; systemctl restart mariadb
         }
         finally {
             $null = Invoke-Host $machine 'rm /etc/systemd/system/mariadb.service.d/own.conf; systemctl daemon-reload
+                mariadb -e "DROP USER staff, roaming; UNINSTALL PLUGIN pam"
                 systemctl restart mariadb; mariadb -e "SET GLOBAL max_connections = 222"'
         }
 
         Invoke-Host $machine 'sort -u /var/lib/own/users' | Should -Be mysql
+    }
+
+    It "has a plan that names the accounts that depend on the host's login services" {
+        $planned -match 'ExternalLogin' | Should -BeLike '*: staff.*'
+        $planned -match 'PeerUserUnknown' | Should -BeLike '*: roaming.*'
     }
 
     It 'has a plan that names the files and folders that it loses' {

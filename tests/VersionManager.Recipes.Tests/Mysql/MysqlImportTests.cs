@@ -61,6 +61,7 @@ public sealed class MysqlImportTests
         Assert.Equal("SocketInData", Ids(Facts with { Server = Facts.Server with { Socket = "/var/lib/mysql/s" } }));
         Assert.Equal("SpecialPath", Ids(Facts with { Server = Facts.Server with { Data = "/my data" } }));
         Assert.Equal("ExternalLog", Ids(Facts with { Logs = [new("log_bin_basename", "/var/log/bin", false)] }));
+        Assert.Equal("ExternalLogin PeerUserUnknown", Ids(Facts with { ExternalLogins = ["a"], UnlistedUsers = ["b"] }));
         Assert.Equal("OtherPortsClose", Ids(Facts with { Listeners = 2 }));
         Assert.Equal("EnvironmentLost", Ids(Facts with { Environment = ["TZ"] }));
         Assert.Equal("EnvironmentLost", Ids(Facts with { Environment = ["LD_PRELOAD"] }));

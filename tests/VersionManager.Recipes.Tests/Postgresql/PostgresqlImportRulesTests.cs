@@ -42,10 +42,14 @@ public sealed class PostgresqlImportRulesTests
         ("", (Debian with { IsForwarded = false }).WithRule(new(1, "host {all} {all}", "::1", "ffff::", "trust"))),
         (
             "SameHostRule",
-            (Debian with { IsForwarded = false, Served = ["192.0.2.1", "192.0.2.2"], Unserved = [] }).WithRule(
-                new(1, "host", "samehost", null, "md5")
-            )
+            (Debian with { IsForwarded = false, HasOtherAddresses = true }).WithRule(new(1, "host", "samehost", null, "md5"))
         ),
+        (
+            "SameHostRejection",
+            (Debian with { IsForwarded = false, HasOtherAddresses = true }).WithRule(new(1, "host", "samenet", null, "reject"))
+        ),
+        ("KerberosLogin", Debian.Set("krb_server_keyfile", "/etc/krb5.keytab").WithRule(new(1, "host", "all", null, "gss"))),
+        ("PeerUserUnknown", Debian with { UnlistedUsers = ["app"] }),
         ("UnreadableHbaFile", Debian with { Rules = "" }),
         ("HiddenInclude", Debian with { Rules = $"local all a,@{Data}/users peer" }),
         (

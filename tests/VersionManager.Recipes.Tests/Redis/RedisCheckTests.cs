@@ -155,6 +155,8 @@ public sealed class RedisCheckTests
             ("SettingWeakened", Same.With("tls-port", "1", "0")),
             ("SettingWeakened", optional.With("tls-port", "1", "1")),
             ("SettingChanges", optional),
+            ("SettingWeakened", Same.With("unixsocket", "/s", "/s").With("unixsocketperm", "770", "0")),
+            ("", Same.With("unixsocket", "", "").With("unixsocketperm", "770", "0")),
             ("SettingChanges", Same.With("appendfsync", "no", "always")),
             ("SettingCopiedUntilRestart", memory),
             ("SettingCopied", changed with { IsSupervised = true }),

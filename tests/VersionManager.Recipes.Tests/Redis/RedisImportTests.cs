@@ -115,6 +115,20 @@ public sealed class RedisImportTests
             ("SnapshotStays", Found.With("save", "") with { Existing = ["dump.rdb"] }),
             ("KilledWhileSaving", InUnit with { StopTimeout = "1min 30s" }),
             ("SocketGuardedByFolder", Found.With("unixsocketperm", "777") with { SocketFolder = new("/a", false) }),
+            (
+                "SocketGuardedByFolder",
+                Found.With("unixsocketperm", "770") with
+                {
+                    SocketFolder = new("/a", false) { AdmitsGroup = false },
+                }
+            ),
+            (
+                "",
+                Found.With("unixsocketperm", "0") with
+                {
+                    SocketFolder = new("/a", false) { AdmitsGroup = false, Mode = "770" },
+                }
+            ),
             ("", Found.Saying(OfReplica)),
             ("ImportOfStaleReplica", Found.Saying("role:slave")),
             ("ChainedReplicas", Found.Saying($"{OfReplica} connected_slaves:1")),

@@ -66,6 +66,26 @@ public sealed class HostRulesTests
         Assert.Contains("Set-AppFolder db Disk PATH", Assert.Single(new DataDisk("/srv", "/").Check("db")).Message);
 
     [Theory]
+    [InlineData("0770", "SocketLosesUsers")]
+    [InlineData("0777", null)]
+    [InlineData("0700", null)]
+    public void SocketFolder_ThatPassesOnAccess_WarnsIfTheGroupDecides(string mode, string? id) =>
+        Assert.Equal(
+            id,
+            new SocketFolder("/run/web", true) { PassesOnAccess = true }
+                .Check(mode)
+                .SingleOrDefault()
+                ?.Id
+        );
+
+    [Fact]
+    public void PeerUsers_ThatAreListedOrUnknown_AreNotWarnedOf()
+    {
+        Assert.Empty(PeerUsers.FindUnlisted(["root", "0", "--help", "$(exit 1)", ""]));
+        Assert.Equal("PeerUserUnknown", Assert.Single(PeerUsers.Check(["app"])).Id);
+    }
+
+    [Theory]
     [InlineData(false, "0777", "SocketGuardedByFolder")]
     [InlineData(false, "0775", "")]
     [InlineData(true, "777", "")]

@@ -113,11 +113,23 @@ internal sealed class Import(Hook hook) : IImport
                 select HostFiles.RealPath(folder!),
             ],
             isMariaDb ? MariaDbServer.Find(client) : Probe.Observe(ImportRules.Probes, client.Column),
-            SocketFolder.Observe(Path.GetDirectoryName(socket)!),
+            SocketFolder.Observe(Path.GetDirectoryName(socket)!, Path.GetFileName(socket)),
             DataDisk.Observe(server.Data),
             isMariaDb ? new(process.Arguments, RuntimeOptions.Observe(client, isGuest: false)) : null,
             client.CountReplicas()
-        );
+        )
+        {
+            ExternalLogins = [.. UsersOf("pam|gssapi|ldap|kerberos")],
+            UnlistedUsers = PeerUsers.FindUnlisted(UsersOf("socket")),
+        };
+
+        // An account of MariaDB can have several plugins.
+        List<string> UsersOf(string plugins) =>
+            client.Column(
+                isMariaDb
+                    ? $"SELECT DISTINCT user FROM mysql.global_priv WHERE JSON_EXTRACT(priv, '$**.plugin') RLIKE '{plugins}'"
+                    : $"SELECT DISTINCT user FROM mysql.user WHERE plugin RLIKE '{plugins}'"
+            );
     }
 
     private static LogFile ObserveLog(HostServer server, LogFile log) =>

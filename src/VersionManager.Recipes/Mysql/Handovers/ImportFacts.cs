@@ -54,6 +54,12 @@ internal sealed record ImportFacts(
     int Readers = 0
 )
 {
+    /// <summary>The users who log in through PAM, Kerberos or LDAP.</summary>
+    public string[] ExternalLogins { get; init; } = [];
+
+    /// <inheritdoc cref="PeerUsers.FindUnlisted"/>
+    public string[] UnlistedUsers { get; init; } = [];
+
     /// <summary>The folders of logs outside the data directory. They become state folders.</summary>
     public string[] LogFolders =>
         [.. Logs.Where(log => !log.IsInData).Select(log => log.Folder).Distinct().Order(StringComparer.Ordinal)];

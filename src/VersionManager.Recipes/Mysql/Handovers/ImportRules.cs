@@ -50,6 +50,10 @@ internal static class ImportRules
         "The guest does not get the unit's TZ or LD_PRELOAD.",
         "Set them with Set-AppSetting."
     );
+    public static readonly Rule ExternalLogin = Rule.Warning(
+        "A guest lacks the host's passwords, keytab and login daemons, so these users may be denied: {users}.",
+        "Give them a password in the server."
+    );
     public static readonly Rule TaskLimit = Rule.Warning(
         "max_connections is {value}, but a guest's limit of {limit} processes and threads allows about {count} connections.",
         "The limit cannot be raised, and hooks also fail when it is reached. Lower max_connections."
@@ -101,6 +105,8 @@ internal static class ImportRules
             .. CheckServer(facts),
             .. Probes.Where(probe => probe.Rule != GtidsOff).SelectMany(probe => probe.Check(facts.Found)),
             .. facts.SocketFolder.Check("777"),
+            .. ExternalLogin.IfAny(facts.ExternalLogins),
+            .. PeerUsers.Check(facts.UnlistedUsers),
             .. facts.Disk.Check(application),
             .. CheckFileExchange(facts, application),
             .. HostOptions.Check(facts.Options),

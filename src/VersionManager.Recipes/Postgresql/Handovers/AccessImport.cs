@@ -37,6 +37,15 @@ internal static partial class AccessImport
         "Name the addresses instead."
     );
 
+    public static readonly Rule SameHostRejection = Rule.Refusal(
+        "Line {number} of pg_hba.conf would reject fewer clients: in a guest, '{keyword}' knows fewer addresses.",
+        "Name the addresses instead."
+    );
+    public static readonly Rule KerberosLogin = Rule.Warning(
+        MayStop + "a guest lacks /etc/krb5.keytab.",
+        "Keep the server's key in a keytab of its own."
+    );
+
     private const string MayStop = "Line {number} of pg_hba.conf may stop working: ";
 
     /// <summary>Returns the release's pg_hba.conf.</summary>
@@ -49,12 +58,20 @@ internal static partial class AccessImport
             bool hasTwin = loopback.Any(other => (other.Clients, other.Method) == (rule.Clients, rule.Method));
             draft.AddIf(rule.HasError, InvalidHbaLine, rule.Line);
             draft.AddIf(
-                !facts.IsForwarded && facts.Served.Length > 1 && rule.Address is "samehost" or "samenet",
-                SameHostRule,
+                !facts.IsForwarded && facts.HasOtherAddresses && rule.Address is "samehost" or "samenet",
+                rule.Method == "reject" ? SameHostRejection : SameHostRule,
                 rule.Line,
                 rule.Address
             );
             draft.AddIf(rule.Method == "pam", PamLogin, rule.Line);
+            draft.AddIf(
+                rule.Method == "gss"
+                    && server.Parameters.Any(each =>
+                        each is { Name: "krb_server_keyfile", Value: "" or "/etc/krb5.keytab" or "FILE:/etc/krb5.keytab" }
+                    ),
+                KerberosLogin,
+                rule.Line
+            );
             draft.AddIf(rule.Method == "ident" || LocalServer().IsMatch(rule.Options ?? ""), LocalLoginServer, rule.Line);
             draft.AddIf(facts.IsForwarded && rule.Address == "::1" && !hasTwin, Ipv6LoopbackRule, rule.Line);
         }
@@ -64,6 +81,7 @@ internal static partial class AccessImport
                 draft.AddIf(file.IsBelow(facts.Process.Data) || facts.IsHidden(file), HiddenInclude, server[name], file);
         }
         draft.AddIf(facts.Rules == "", UnreadableHbaFile, server["hba_file"]);
+        draft.Findings.AddRange(PeerUsers.Check(facts.UnlistedUsers));
 
         if (facts.Served is [string served, ..])
             draft.AddIf(

@@ -21,6 +21,12 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
     /// <summary>The host's IPv4 addresses, except loopback, at which the port is open.</summary>
     public string[] Served { get; init; } = [];
     public string[] Unserved { get; init; } = [];
+
+    /// <summary>Whether the host has an address besides loopback and the node's, of either family.</summary>
+    public bool HasOtherAddresses { get; init; }
+
+    /// <inheritdoc cref="PeerUsers.FindUnlisted"/>
+    public string[] UnlistedUsers { get; init; } = [];
     public string? ConfigurationError { get; init; }
 
     /// <summary>pg_hba.conf, with absolute paths in its includes.</summary>
@@ -77,6 +83,7 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             IsForwarded = HostRules.ForwardsClients(hook),
             Served = [.. addresses[true]],
             Unserved = [.. addresses[false]],
+            HasOtherAddresses = Listener.HostAddresses(includesIPv6: true).Length > 1,
             ConfigurationError = HostService.ConfigurationError(
                 process.Bin,
                 "-D",
@@ -94,7 +101,11 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             ],
             Sockets =
             [
-                .. server.SocketFolders().Where(Path.IsPathRooted).Select(HostFiles.RealPath).Select(SocketFolder.Observe),
+                .. server
+                    .SocketFolders()
+                    .Where(Path.IsPathRooted)
+                    .Select(HostFiles.RealPath)
+                    .Select(folder => SocketFolder.Observe(folder, $".s.PGSQL.{process.Port}")),
             ],
             Archiver = server["archive_mode"] == "off" ? null : ArchiverFacts.Observe(server.Archiver()),
             HomeFolders = [.. hidden.Where(HostFiles.IsFolder)],
@@ -119,6 +130,7 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
         };
         return facts with
         {
+            UnlistedUsers = PeerUsers.FindUnlisted(facts.PeerNames()),
             HasClusterBackups =
                 facts.Cluster is { } cluster && HostFiles.IsFolder($"/var/backups/postgresql/{cluster.Replace('/', '-')}"),
             RealPaths = facts
@@ -147,6 +159,15 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
     /// <summary>Whether a guest's own folders would hide a file.</summary>
     public bool IsHidden(string file) =>
         file.IsBelow(HostPaths.Home) || ((string[])[Real(HostPaths.Home), "/run", "/tmp"]).Any(Real(file).IsBelow);
+
+    private IEnumerable<string> PeerNames()
+    {
+        IEnumerable<string> mapped =
+            from line in Maps.Split('\n')
+            from user in line.Split('#')[0].Split([' ', '\t', '"'], StringSplitOptions.RemoveEmptyEntries).Skip(1).Take(1)
+            select user;
+        return Server.Rules.Any(rule => rule.Method == "peer") ? mapped.Concat(Server.Logins ?? []) : [];
+    }
 
     private IEnumerable<string> NamedPaths() =>
         [

@@ -24,7 +24,8 @@ internal sealed record ServerFacts(
     WalReceiver? Receiver,
     Parameter[] Parameters,
     FileEntry[] Entries,
-    HbaRule[] Rules
+    HbaRule[] Rules,
+    string[]? Logins = null
 )
 {
     public const string CountStreams = """
@@ -49,6 +50,7 @@ internal sealed record ServerFacts(
                 FROM pg_database d, to_jsonb(d) j, coalesce(j ->> 'datlocale', j ->> 'daticulocale') locale
                 WHERE datname = 'template0'),
             'IsStandby', pg_is_in_recovery(),
+            'Logins', ARRAY(SELECT rolname FROM pg_roles WHERE rolcanlogin),
             'Databases', (SELECT count(*) FROM pg_database WHERE NOT datistemplate),
             'HasSubscriptions', EXISTS (TABLE pg_subscription),
             'HasSendersOrSlots', EXISTS (TABLE pg_stat_replication) OR EXISTS (TABLE pg_replication_slots),

@@ -20,6 +20,8 @@ internal sealed partial record SettingsFacts(
     /// <summary>The source's settings that are compared.</summary>
     public IEnumerable<string> Names => Compared(Before.Values.Keys);
 
+    private bool HasSocket => Before.Values.GetValueOrDefault("unixsocket", "") != "";
+
     public static SettingsFacts Observe(ServerPair servers) =>
         new(
             ServerSettings.Observe(servers.Source),
@@ -68,12 +70,15 @@ internal sealed partial record SettingsFacts(
 
     /// <summary>appendonly comes before save.</summary>
     public IEnumerable<string> Compared(IEnumerable<string> names) =>
-        names.Where(name => !Ignored().IsMatch(name) && !(name == "databases" && IsCluster)).Order(StringComparer.Ordinal);
+        names
+            .Where(name => !Ignored().IsMatch(name) && !(name == "databases" && IsCluster))
+            .Where(name => HasSocket || name is not ("unixsocketperm" or "unixsocketgroup"))
+            .Order(StringComparer.Ordinal);
 
     // Aliases, and what the recipe sets. The password is compared as an ACL rule.
     [GeneratedRegex(
         "slave|ziplist|_|^(lua-time-limit|commandlog-(execution-slower-than|slow-execution-max-len)|dir|bind|port|aclfile"
-            + "|pidfile|logfile|unixsocket.*|daemonize|supervised|requirepass|primary(auth|user)|replicaof|syslog-ident"
+            + "|pidfile|logfile|unixsocket|daemonize|supervised|requirepass|primary(auth|user)|replicaof|syslog-ident"
             + "|cluster-enabled)$"
     )]
     private static partial Regex Ignored();
@@ -82,7 +87,7 @@ internal sealed partial record SettingsFacts(
     [GeneratedRegex(
         "^(always-show-logo|.*-cpulist|append(dir|file)name|cluster-(config-file|port|databases|slot-stats-enabled)"
             + "|databases|dbfilename|disable-thp|enable-.*-command|enable-protected-configs|hash-seed|io-threads.*|.*mptcp"
-            + "|rdbchecksum|rdma-.*|set-proc-title|socket-mark-id|syslog-.*|tcp-backlog|tls-.*|protected-mode)$"
+            + "|rdbchecksum|rdma-.*|set-proc-title|socket-mark-id|syslog-.*|tcp-backlog|tls-.*|protected-mode|unixsocket.+)$"
     )]
     private static partial Regex Fixed();
 }

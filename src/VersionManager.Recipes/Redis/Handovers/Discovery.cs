@@ -43,7 +43,9 @@ internal static partial class Discovery
         string? socket = server["unixsocket"] is [_, ..] raw ? RawText.Decode(raw) : null;
         service = service with { Config = RawText.Decode(server.Info["config_file"]), Socket = socket };
         ImportFacts.CheckPaths(service).Require();
-        SocketFolder? folder = socket is null ? null : SocketFolder.Observe(HostFiles.RealPath(Path.GetDirectoryName(socket)!));
+        SocketFolder? folder = socket is null
+            ? null
+            : SocketFolder.Observe(HostFiles.RealPath(Path.GetDirectoryName(socket)!), Path.GetFileName(socket));
         service = service with { Socket = folder is null ? null : Path.Join(folder.Path, Path.GetFileName(socket)) };
         var config = HostConfig.Read(service.Config);
         // Later phases connect as this file says.

@@ -105,12 +105,17 @@ internal sealed partial record ImportFacts(
             $"bind {Addresses}",
             $"protected-mode {Server["protected-mode"]}",
             .. Directives.Where(line => !Secret().IsMatch(line)),
+            .. ImpliedSocketMode is { } mode ? new[] { $"unixsocketperm {mode}" } : [],
         ];
 
     public string SecretConfig =>
         string.Join('\n', [.. Directives.Where(line => Secret().IsMatch(line)), .. Server.Users.Where(line => !IsImplied(line))]);
 
     private string[] Directives => Server.Directives(Unsaved.Config, Defaults);
+
+    // Without unixsocketperm, the unit's UMask decides, and a guest has another.
+    private string? ImpliedSocketMode =>
+        Server["unixsocketperm"] == "0" && SocketFolder is { AdmitsGroup: true } ? SocketFolder.Mode : null;
 
     private string Widened => Binding.IsWide ? "*" : Server["bind"];
 
@@ -124,7 +129,7 @@ internal sealed partial record ImportFacts(
     public IEnumerable<Finding> Check(string application) =>
         [
             .. Sentinels is null ? [] : HostSentinel.Check(Sentinels, Service, Server),
-            .. SocketFolder?.Check(Server["unixsocketperm"]) ?? [],
+            .. SocketFolder?.Check(ImpliedSocketMode ?? Server["unixsocketperm"]) ?? [],
             .. Disk.Check(application),
             .. HostRules.CheckLogs(application, RawText.Decode(Server["logfile"])),
             .. CheckFolder(Service.Data),

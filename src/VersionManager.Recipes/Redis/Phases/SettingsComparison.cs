@@ -69,6 +69,8 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
             "databases" or "cluster-databases" => Words.Number(next) < Words.Number(old),
             "appendonly" or "rdbchecksum" or "tls-replication" or "tls-cluster" => old == "yes",
             "tls-port" => old != "0",
+            "unixsocketperm" => old is [.., '2' or '3' or '6' or '7', _],
+            "unixsocketgroup" => true,
             "tls-auth-clients" or "tls-protocols" or "tls-ciphers" or "tls-ciphersuites" => settings.Before.Values["tls-port"]
                 != "0"
                 && settings.After.Values["tls-port"] != "0",
