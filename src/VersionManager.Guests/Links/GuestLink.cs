@@ -52,6 +52,9 @@ public sealed record GuestLink(NodeNetwork Network, int Slot, string? NetworkNam
     /// <summary>Whether the guest has <see cref="LoopbackRules"/>.</summary>
     internal bool LoopbackClients { get; init; }
 
+    /// <summary>Whether only root may connect from the host to the guest's private address, which no input rule covers.</summary>
+    internal bool IsOnlyForRoot { get; init; }
+
     /// <summary>What a shadow may reach; null for a real version.</summary>
     internal ShadowFilter? Shadow { get; init; }
 

@@ -70,6 +70,7 @@ internal static class LinkRuleScript
             table netdev {{link.Table}} {
               chain to_guest {
                 type filter hook egress device "{{link.Name}}" priority 0; policy drop;
+                {{(link.IsOnlyForRoot ? "tcp flags & (syn | ack) == syn meta skuid != 0 drop" : "")}}
                 ip daddr {{link.PrivateAddress}} ip protocol tcp ip daddr set {{link.Network.Address}} accept
                 # From the flow cache or the hairpin, which leave the host's address as it is.
                 ip daddr {{link.Network.Address}} meta mark {{PacketMarks.Carried}} accept

@@ -3,7 +3,7 @@
 Context 'without a password, behind an input rule' {
     BeforeAll {
         $socket = '/run/redis-walled/server.sock'
-        $config = 'bind * ::*', 'protected-mode no', "unixsocket $socket", 'unixsocketperm 770', 'appendonly yes'
+        $config = 'bind * ::*', 'protected-mode no', "unixsocket $socket", 'appendonly yes'
         $walled = Start-HostServer walled 6429 $config
         $overSocket = @{ Port = 6429; Login = "-s $socket" }
         $null = Invoke-Host $Machine "nft 'add table inet wall
@@ -20,6 +20,8 @@ Context 'without a password, behind an input rule' {
                 Should -Be 127.0.0.1, '[::1]', $Machine.Address
             Invoke-Host $Machine "runuser -u www-data -- redis-cli -s $socket PING 2>&1 || :" |
                 Should -BeLike '*Permission denied'
+            # Only the unit's UMask has opened the socket to its group.
+            Invoke-Host $Machine "runuser -u www-data -G redis -- redis-cli -s $socket PING" | Should -Be PONG
         }
 
         function Get-Agent([version] $Version) { (Get-VmGuest walled $Version -Node $Node).Pid }
@@ -38,6 +40,14 @@ Context 'without a password, behind an input rule' {
 
         Assert-Unchanged
         Invoke-Host $Machine "grep walled/server /proc/mounts || :; ls -A $(Split-Path $socket)" | Should -Be server.sock
+    }
+
+    It "admits only root at its guests' private addresses" {
+        foreach ($guest in Get-VmGuest walled -Node $Node) {
+            $ping = "redis-cli -h $($guest.PrivateAddress) -p 6429 PING"
+            Invoke-Host $Machine "timeout 60 $ping; runuser -u www-data -- timeout 0.5 $ping || echo closed" |
+                Should -Be PONG, closed
+        }
     }
 
     It 'serves while the daemon is dead, and the next daemon keeps the listeners' {
