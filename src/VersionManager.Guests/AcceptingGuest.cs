@@ -28,7 +28,7 @@ internal sealed record AcceptingGuest(ReleaseKey Key, int Slot, int Agent, strin
             ControlGroup.Of(guest.Folders.Options, guest.Slot)
         );
 
-    public IReadOnlyList<int> Processes() => ControlGroup.Processes(Group);
+    public IReadOnlyList<int> Processes() => ControlGroup.RunningProcesses(Group);
 
     /// <summary>Replaces the listeners that the agent has, and blocks until it confirms that.</summary>
     /// <returns>False if the agent runs, but may still follow an earlier order.</returns>

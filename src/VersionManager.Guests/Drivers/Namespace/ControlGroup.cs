@@ -86,6 +86,10 @@ internal static class ControlGroup
     /// <summary>The processes in a group, in any hierarchy.</summary>
     public static IReadOnlyList<int> Processes(string path) => [.. Folders(path).SelectMany(ProcessesIn).Distinct()];
 
+    /// <summary>Like <see cref="Processes"/>, for a running guest: any one hierarchy has all its processes.</summary>
+    public static IReadOnlyList<int> RunningProcesses(string path) =>
+        Folders(path).Select(ProcessesIn).FirstOrDefault(found => found is not [], []);
+
     /// <summary>The paths of the groups in a group, in any hierarchy.</summary>
     public static IReadOnlyList<string> Below(string path) =>
         [
