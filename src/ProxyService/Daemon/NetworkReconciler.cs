@@ -52,7 +52,7 @@ internal sealed class NetworkReconciler(
         health.IsWhole(restored.Count);
         if (restored.Count > 0)
             DaemonLog.NetworkRestored(log, string.Join(", ", restored), Stopwatch.GetElapsedTime(start).TotalMilliseconds);
-        // Last, since packets wait for what is put back. A firewall that is started adds rules, and is seen at the next look.
+        // Last, since packets wait for what is put back.
         await firewall.RefreshAsync(stoppingToken);
         IReadOnlyList<string> obstacles = [.. firewall.Obstacles, .. dataPath.FindObstacles()];
         if (health.IsBlocked(obstacles))

@@ -30,9 +30,11 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
         string[] rules = [.. table.Chains().Where(chain => chain.DropsByDefault || dropsGuests).SelectMany(Missing)];
         if (rules is [])
             return null;
-        string commands = string.Join("; ", OfFrontEnd() ?? rules);
+        string[]? permanent = OfFrontEnd();
+        string commands = string.Join("; ", permanent ?? rules);
         return $"The host's firewall (nft table '{table.Name}') drops packets of guests or of other nodes. "
             + (commands.Contains("$node", StringComparison.Ordinal) ? "Each loop must list all nodes. " : "")
+            + (permanent is null ? "Add the rules to its configuration too. " : "")
             + $"Let them pass: {commands}";
     }
 
@@ -85,7 +87,8 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
     private List<string> Missing((string Name, string Hook, bool DropsByDefault) chain)
     {
         bool isInput = chain.Hook == "input";
-        string decisive = isInput && table.Has($"chain {UfwBeforeInput} ") ? table.ListingOf(UfwBeforeInput) : table.Listing;
+        string decisive =
+            isInput && table.Has($"chain {UfwBeforeInput} ") ? table.ListingOf(UfwBeforeInput) : table.ListingFor(chain.Hook);
         List<string> rules = [];
         // Over IPv6 guests send the daemon nothing.
         if (!(isInput && table.IsOfIp6) && Lacks("iifname"))

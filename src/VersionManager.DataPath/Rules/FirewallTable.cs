@@ -37,10 +37,14 @@ internal sealed record FirewallTable(string Name, string Listing)
 
     public bool Has(string text) => Listing.Contains(text, StringComparison.Ordinal);
 
+    /// <summary>The listing without the other hook's base chains.</summary>
+    public string ListingFor(string hook) =>
+        Chains().Where(chain => chain.Hook != hook).Aggregate(Listing, (text, chain) => text.Replace(ListingOf(chain.Name), ""));
+
     public string ListingOf(string chain)
     {
         string from = Listing[Listing.IndexOf($"chain {chain} ", StringComparison.Ordinal)..];
-        return from[..from.IndexOf('}', StringComparison.Ordinal)];
+        return from[..from.IndexOf("\n\t}", StringComparison.Ordinal)];
     }
 
     /// <summary>The chains at the hooks that guests' packets pass, and whether each drops what no rule accepts.</summary>

@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace VersionManager.Kernel.Netlink;
 
 /// <summary>Tells the kernel's notices of removals from those of additions, which are far more frequent and harmless. Of
-/// additions, two matter: routes to networks, which guests get too, and routing rules, which may overtake the
-/// daemon's.</summary>
+/// additions, three matter: routes to networks, which guests get too, routing rules, which may overtake the daemon's, and other
+/// firewalls' rules, which its warnings describe.</summary>
 internal static class ChangeMessages
 {
     private const int HeaderLength = 16;
@@ -23,11 +23,12 @@ internal static class ChangeMessages
     private const ushort Nftables = 10 << 8,
         RemovedTable = Nftables | 2,
         RemovedChain = Nftables | 5,
+        NewNftRule = Nftables | 6,
         RemovedNftRule = Nftables | 8,
         RemovedSet = Nftables | 11,
         RemovedElements = Nftables | 14;
 
-    /// <summary>Whether any of the messages reports a removal, an interface taken down, a changed setting, a new routing rule, or
+    /// <summary>Whether any of the messages reports a removal, an interface taken down, a changed setting, a new rule, or
     /// a new route to a network.</summary>
     public static bool AreOfInterest(ReadOnlySpan<byte> messages)
     {
@@ -50,11 +51,15 @@ internal static class ChangeMessages
             RemovedTable or RemovedChain or RemovedNftRule or RemovedSet => true,
             // The daemon itself removes elements all the time; missing ones are found by the periodic check.
             RemovedElements => false,
+            NewNftRule => !IsOfOwnTable(content),
             NewLink => IsTakenDown(content),
             NewRoute => IsToNetwork(content),
             NewSettings => IsOfAllInterfaces(content),
             _ => false,
         };
+
+    // struct nfgenmsg, then the first attribute: the table's name.
+    private static bool IsOfOwnTable(ReadOnlySpan<byte> content) => content.Length > 8 && content[8..].StartsWith("vm"u8);
 
     // struct ifinfomsg: the flags at 8, the mask of changed flags at 12; all bits are set for a new interface.
     private static bool IsTakenDown(ReadOnlySpan<byte> content)

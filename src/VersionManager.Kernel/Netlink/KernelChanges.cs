@@ -8,7 +8,7 @@ namespace VersionManager.Kernel.Netlink;
 
 /// <summary>
 /// Reports, from netlink's multicast groups, that packet rules, links, addresses, routes or routing rules of the network
-/// namespace were removed or its settings changed, or a routing rule or a route to a network was added, by any process. The
+/// namespace were removed or its settings changed, or a rule or a route to a network was added, by any process. The
 /// caller finds out what was changed.
 /// </summary>
 public sealed class KernelChanges : IDisposable

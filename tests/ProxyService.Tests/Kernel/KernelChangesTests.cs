@@ -9,6 +9,7 @@ public sealed class KernelChangesTests
     [InlineData("nft", "flush ruleset")]
     [InlineData("nft", "flush chain ip t c")]
     [InlineData("nft", "delete set ip t s")]
+    [InlineData("nft", "add rule ip t c drop")]
     [InlineData("sysctl", "-qw net.ipv4.ip_forward=0")]
     [InlineData("ip", "rule del priority 9")]
     [InlineData("ip", "rule add priority 5270 lookup 52")]
@@ -55,6 +56,7 @@ public sealed class KernelChangesTests
         using KernelChanges changes = node.Inside(() => new KernelChanges(defect => Assert.Fail(defect.ToString())));
         Task next = changes.NextAsync(Patience());
         node.Nft("table ip t { set s { type ipv4_addr; elements = { 10.0.0.1 }; }; }");
+        node.Nft("table ip vmproxy { chain c { accept; }; }");
         node.Nft("delete element ip t s { 10.0.0.1 }");
         node.Ip("link", "add", "v1", "type", "veth", "peer", "name", "v2");
         node.Ip("link", "set", "v1", "up");

@@ -93,6 +93,13 @@ public sealed class FirewallTableTests : IDisposable
     }
 
     [Fact]
+    public async Task Firewall_ThatNamesGuestsOnlyAtInput_StillNeedsTheForwardRule()
+    {
+        _host.Nft(Own + "\nadd rule inet own input tcp dport { 1, 2 } iifname vg* accept");
+        Assert.Contains("own forward iifname", Assert.Single(await FindAsync()), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Ufw_ThatDropsPacketsForTheDaemonBeforeItsUsersRules_IsAnObstacle()
     {
         _host.Nft(Ufw);
