@@ -89,6 +89,7 @@ command openssl = openssl
 command pgbackrest = pgbackrest
 command logrotate = logrotate
 command setfacl = acl
+file /usr/lib/*/libnss_systemd.so.2 = libnss-systemd
 file /usr/share/postgresql/*/extension/pg_partman.control = postgresql-15-partman
 file /usr/share/postgresql/*/extension/pg_cron.control = postgresql-15-cron
 file /usr/share/postgresql/*/extension/pgq.control = postgresql-15-pgq3
@@ -103,6 +104,9 @@ long_test_needs='command nats-server = nats-server
 command serf = serf
 command tmux = tmux
 command ufw = ufw
+command firewall-cmd = firewalld
+command php = php-cli
+file /usr/share/wordpress = wordpress
 command ansible-inventory = ansible-core
 command promtool = prometheus
 command in.tftpd = tftpd-hpa

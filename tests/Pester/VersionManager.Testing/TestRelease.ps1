@@ -51,3 +51,14 @@ function Publish-TestVersion {
         }
     }
 }
+
+# Publishes a copy of an imported release as a standby.
+function Publish-CopiedRelease {
+    param([Parameter(Mandatory)] [string] $Path, [string] $Recipe, [version] $Version, [object] $Node)
+    $imported = Get-Content "$Path/release.json" | ConvertFrom-Json -AsHashtable
+    Copy-Item $Path "$Path-$Version" -Recurse
+    $with = @{ User = $imported.user; Environment = @{} + ($imported['environment'] ?? @{}); MaxPause = '0:05:00' }
+    $null = New-AppRelease "$Path-$Version" $imported.application $Version -Recipe $Recipe -MigrationStart Manual -Force @with `
+        -StartupTimeoutSec 900 | Publish-AppVersion -Node $Node |
+        Wait-AppUpgrade -TimeoutSeconds 900 -ErrorAction Stop 3>$null 6>$null
+}

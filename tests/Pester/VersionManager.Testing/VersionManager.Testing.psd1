@@ -39,6 +39,7 @@
         'New-TestImage'
         'New-TestRelease'
         'New-WhatIfLine'
+        'Publish-CopiedRelease'
         'Publish-TestVersion'
         'Remove-TestFleet'
         'Reset-FakeNode'

@@ -1,10 +1,13 @@
 #!/bin/bash
 # Makes a Debian 12 virtual machine with servers as apt installs them, and runs it until it is killed or powered off.
 # It has no network except SSH, at a port of 127.0.0.1. Its apt expects a SOCKS proxy, which ssh -R 1080 provides.
-# usage: stock-vm.sh FOLDER PORT PACKAGE,... 'SERVER...'    FOLDER has the key id_ed25519, and gets known_hosts.
+# usage: stock-vm.sh FOLDER PORT PACKAGE,... 'SERVER...' [FORWARDED...]
+# FOLDER has the key id_ed25519, and gets known_hosts. The FORWARDED ports open at 127.0.2.15.
 set -euo pipefail
 cd "$1"
 port=$2
+forwards=hostfwd=tcp:127.0.0.1:$port-:22
+for forwarded in "${@:5}"; do forwards+=,hostfwd=tcp:127.0.2.15:$forwarded-:$forwarded; done
 
 if [ ! -e disk ]; then
     # The packages' scripts must not find this machine's servers.
@@ -40,6 +43,6 @@ while true; do
         -display none -no-reboot -kernel vmlinuz -initrd initrd.img \
         -append 'root=/dev/vda ro console=ttyS0 net.ifnames=0 mitigations=off tsc=reliable norandmaps' \
         -drive file=disk,format=raw,if=virtio,cache=unsafe -device virtio-rng-pci -serial file:console \
-        -nic "user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:$port-:22" </dev/null
+        -nic "user,model=virtio-net-pci,restrict=on,$forwards" </dev/null
     grep -q 'reboot: Restarting system' console || break
 done
