@@ -16,11 +16,11 @@ $script:ThroughputLoads = [ordered]@{
 
 function Measure-HandoverBenchmark {
     param([int] $Rounds, [int] $ThroughputRounds, [string] $Artifacts, [switch] $Firewall)
-    $nodes = $ThroughputRounds ? 2 : 1
+    $nodes = $ThroughputRounds ? 3 : 1
     $demo = New-Demo -Application postgresql -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
         Start-HandoverHost -Demo $demo
-        if ($Firewall) { $null = Invoke-HostScript -Node $demo.Hosts -Path (Join-Path $PSScriptRoot 'stateful-firewall.sh') }
+        if ($Firewall) { $null = Invoke-HostScript -Node (Get-ServerHost $demo) -Path "$PSScriptRoot/stateful-firewall.sh" }
         for ($round = 1; $round -le $Rounds; $round++) {
             foreach ($program in $script:HandoverPrograms) { Measure-HandoverRound -Demo $demo -Program $program -Round $round }
             Write-Done -Demo $demo "Measured the pauses of round $round"
@@ -35,6 +35,12 @@ function Measure-HandoverBenchmark {
     }
 }
 
+# A third host runs the remote clients.
+function Get-ServerHost {
+    param([pscustomobject] $Demo)
+    $Demo.Hosts | Select-Object -First 2
+}
+
 # Only the first host gets the daemon, whose firewall rules would also slow a server of the host.
 function Start-HandoverHost {
     param([pscustomobject] $Demo)
@@ -46,8 +52,8 @@ function Start-HandoverHost {
     Install-DemoDaemon -Demo $Demo
     $Demo.Driver.Password = [guid]::NewGuid().ToString('N')
     $variables = @{ MAJOR = Get-DebianPostgresqlVersion; PASSWORD = $Demo.Driver.Password }
-    $null = Invoke-HostScript -Node $Demo.Hosts -Path (Join-Path $PSScriptRoot 'debian-servers.sh') -Variable $variables
-    Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres'
+    $null = Invoke-HostScript -Node (Get-ServerHost $Demo) -Path "$PSScriptRoot/debian-servers.sh" -Variable $variables
+    if ($Demo.Application -eq 'postgresql') { Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres' }
     Write-Done -Demo $Demo "Debian's PostgreSQL and Redis run under systemd"
 }
 
@@ -98,6 +104,8 @@ function Send-ProbeLine {
 function Measure-Throughput {
     param([pscustomobject] $Demo, [int] $Rounds)
     foreach ($program in $script:HandoverPrograms) { $null = Import-Program -Demo $Demo -Program $program -Version '1000.0' }
+    # Otherwise, sockets in TIME_WAIT use up the ports, and a reconnecting client spends its time looking for a free one.
+    $null = Invoke-VmTestbedCommand $Demo.Hosts 'echo 1000 >/proc/sys/net/ipv4/tcp_max_tw_buckets'
     $servers = @{ imported = $Demo.Hosts[0]; host = $Demo.Hosts[1] }
     foreach ($round in 0..$Rounds) {
         foreach ($load in $script:ThroughputLoads.Keys) {
@@ -125,7 +133,7 @@ function Measure-Load {
     param([pscustomobject] $Demo, [pscustomobject] $Node, [string] $Load, [switch] $Local)
     $command = 'LC_ALL=C ' + $script:ThroughputLoads[$Load] -f ($Local ? '127.0.0.1' : $Node.Address), $Demo.Driver.Password
     $before = Get-BusyTime
-    $output = $Local ? (Invoke-VmTestbedCommand $Node $command) : (Invoke-Tool sh -c $command)
+    $output = Invoke-VmTestbedCommand ($Local ? $Node : $Demo.Hosts[2]) $command
     $busy = (Get-BusyTime) - $before
     $rates = [regex]::Matches("$output", '(?<=tps = )[\d.]+|[\d.]+(?= requests per second)')
     if (-not $rates.Count) { throw "$Load printed no rate: $output" }

@@ -8,7 +8,7 @@ function Measure-BenchmarkPart {
     param([string] $Part, [int] $Rounds, [int] $Megabytes, [int] $Connections, [string] $Artifacts)
     $application = $Part -in 'overhead', 'connections' ? 'redis' : $Part -in 'copy', 'standbys' ? 'postgresql' : $Part
     $application, $topology = $application -split '-'
-    if ($topology -eq 'copy') { $topology = $null }
+    if ($topology -in 'copy', 'imported') { $topology = $null }
     $nodes = $topology -or $Part -in 'overhead', 'etcd', 'standbys' ? 3 : 1
     $demo = New-Demo -Application $application -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
@@ -18,6 +18,7 @@ function Measure-BenchmarkPart {
             'copy' { Measure-PostgresqlCopy -Demo $demo -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes) }
             'mariadb-copy' { Measure-MariadbCopy -Demo $demo -Rounds $Rounds -Megabytes (10 * $Megabytes) }
             'standbys' { Measure-Topology -Demo $demo -Topology standbys -Rounds $Rounds -Megabytes $Megabytes }
+            { $_ -like '*-imported' } { Measure-ImportedServer -Demo $demo -Rounds $Rounds }
             { $topology } {
                 Measure-Topology -Demo $demo -Topology $topology -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes)
             }
@@ -77,6 +78,26 @@ function Measure-Recipe {
     }
 }
 
+# Both releases run Debian's program. A setting tells the clients which one serves them.
+function Measure-ImportedServer {
+    param([pscustomobject] $Demo, [int] $Rounds)
+    $program = $script:HandoverPrograms | Where-Object Name -EQ $Demo.Application
+    Start-HandoverHost -Demo $Demo
+    # As in the other parts. Without it, Redis saves all data in the pause.
+    $cli = "redis-cli -a $($Demo.Driver.Password)"
+    $null = Invoke-VmTestbedCommand $Demo.Hosts "$cli CONFIG SET appendonly yes; $cli CONFIG REWRITE"
+    $null = Import-Program -Demo $Demo -Program $program -Version 1.0
+    $older, $newer = '1.0', '2.0' | ForEach-Object { Join-Path $Demo.Folder "$($program.Name)-$_" }
+    Copy-Item $older $newer -Recurse
+    Add-Content "$newer/$($program.Name).conf" ($program.Name -eq 'redis' ? 'maxmemory 64gb' : "cluster_name = 'release 2.0'")
+    $imported = Get-Content "$older/release.json" | ConvertFrom-Json -AsHashtable
+    $release = New-AppRelease $newer $program.Name 2.0 -Recipe $program.Name -User $imported.user -MigrationStart Manual `
+        -Environment (@{} + ($imported['environment'] ?? @{})) -SigningKey $Demo.SigningKey -Force
+    Publish-StandbyRelease -Demo $Demo -Release $release
+    $endpoint = Get-CutoverEndpoint $Demo | Where-Object port -EQ $program.Port
+    Measure-SwitchRound -Demo $Demo -Case "$($program.Title), imported" -Rounds $Rounds -Endpoint $endpoint
+}
+
 function Measure-Topology {
     param([pscustomobject] $Demo, [string] $Topology, [int] $Rounds, [int[]] $Megabytes)
     $Demo.Driver.Topology, $Demo.Driver.Imports = $Topology, $true
@@ -95,8 +116,8 @@ function Measure-Topology {
 
 # Switches forward and back in each round. Returns samples only if the history passes its check.
 function Measure-SwitchRound {
-    param([pscustomobject] $Demo, [string] $Case, [int] $Rounds, [switch] $NoCopy)
-    Start-Workload -Demo $Demo -Endpoint (Get-CutoverEndpoint $Demo) -IntervalMilliseconds 10 `
+    param([pscustomobject] $Demo, [string] $Case, [int] $Rounds, [switch] $NoCopy, [hashtable[]] $Endpoint)
+    Start-Workload -Demo $Demo -Endpoint ($Endpoint ?? (Get-CutoverEndpoint $Demo)) -IntervalMilliseconds 10 `
         -RequestTimeoutSeconds $Demo.TimeoutSeconds
     Wait-Workload -Demo $Demo
     $pauses = foreach ($version in @('2.0', '1.0') * $Rounds) {
