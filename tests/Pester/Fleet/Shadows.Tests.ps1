@@ -78,8 +78,9 @@ AfterAll {
     Stop-TestbedNode @extra
     $null = Invoke-Host $hosts[0, 1] 'kill $(cat /run/peer.pid)'
     Get-AppShadow shop -Node $nodes | Remove-AppShadow -Force
+    # The versions stop at the same time, so a last migration could lose its target.
     Get-AppVersion shop -Node $nodes | Where-Object State -EQ Running | Sort-Object IsDefault |
-        Stop-AppVersion -Force -DrainSec 0 -WarningAction Ignore
+        Stop-AppVersion -Force -DrainSec 0 -SkipMigration -WarningAction Ignore
     Remove-AppSetting shop TOKEN -Node $nodes[0] -Force
 }
 
