@@ -20,7 +20,7 @@ function Measure-HandoverBenchmark {
     $demo = New-Demo -Application postgresql -Nodes $nodes -TimeoutSeconds 300 -Artifacts $Artifacts -Json $true
     try {
         Start-HandoverHost -Demo $demo
-        if ($Firewall) { $null = Invoke-HostScript -Node (Get-ServerHost $demo) -Path "$PSScriptRoot/stateful-firewall.sh" }
+        if ($Firewall) { $null = Invoke-HostScript -Node $demo.Hosts -Path "$PSScriptRoot/stateful-firewall.sh" }
         for ($round = 1; $round -le $Rounds; $round++) {
             foreach ($program in $script:HandoverPrograms) { Measure-HandoverRound -Demo $demo -Program $program -Round $round }
             Write-Done -Demo $demo "Measured the pauses of round $round"
@@ -35,13 +35,7 @@ function Measure-HandoverBenchmark {
     }
 }
 
-# A third host runs the remote clients.
-function Get-ServerHost {
-    param([pscustomobject] $Demo)
-    $Demo.Hosts | Select-Object -First 2
-}
-
-# Only the first host gets the daemon, whose firewall rules would also slow a server of the host.
+# Only the first host gets the daemon, whose firewall rules would also slow a server of the host. A third runs remote clients.
 function Start-HandoverHost {
     param([pscustomobject] $Demo)
     $script:ProgressPreference = $script:WarningPreference = 'SilentlyContinue'
@@ -52,7 +46,7 @@ function Start-HandoverHost {
     Install-DemoDaemon -Demo $Demo
     $Demo.Driver.Password = [guid]::NewGuid().ToString('N')
     $variables = @{ MAJOR = Get-DebianPostgresqlVersion; PASSWORD = $Demo.Driver.Password }
-    $null = Invoke-HostScript -Node (Get-ServerHost $Demo) -Path "$PSScriptRoot/debian-servers.sh" -Variable $variables
+    $null = Invoke-HostScript -Node $Demo.Hosts -Path "$PSScriptRoot/debian-servers.sh" -Variable $variables
     if ($Demo.Application -eq 'postgresql') { Invoke-PostgresqlScript -Demo $Demo -Name 'schema.sql' -Database 'postgres' }
     Write-Done -Demo $Demo "Debian's PostgreSQL and Redis run under systemd"
 }

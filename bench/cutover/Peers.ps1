@@ -5,7 +5,7 @@ $script:Peers = @{ redis = 'Measure-RedisPeer'; postgresql = 'Measure-Postgresql
 function Measure-RedisPeer {
     param([pscustomobject] $Demo, [int] $Megabytes)
     $servers = '1.0', '2.0' | ForEach-Object { Join-Path (Get-DemoProgram -Demo $Demo -Version $_) 'redis-server' }
-    @{ Name = 'FAILOVER'; Milliseconds = [double](Invoke-DemoPython cutover.redis.failover @servers $Megabytes) }
+    @{ Name = 'FAILOVER'; Milliseconds = [double](Invoke-DemoPython bench.cutover.failover @servers $Megabytes) }
 }
 
 function Measure-PostgresqlPeer {
