@@ -8,7 +8,7 @@ namespace VersionManager.Recipes.Tests;
 /// <summary>The manual's tables come from the declared rules and options. VM_UPDATE_DOCS=1 rewrites them.</summary>
 public sealed class ManualTests
 {
-    private static readonly string[] Recipes = ["Etcd", "Mysql", "Postgresql", "Redis"];
+    private static readonly string[] Recipes = [.. AllRecipes.List.Select(recipe => recipe.GetType().Namespace!.Split('.')[^1])];
 
     public static TheoryData<string> Groups => ["Shared", .. Recipes];
 
@@ -36,7 +36,8 @@ public sealed class ManualTests
             from rule in Declared<Rule>(recipe)
             orderby rule.Severity descending, rule.Id
             let text = Regex.Replace(Regex.Replace(rule.Text, @"[|*<\\]", @"\$0"), @"\{([a-zA-Z]+)\}", "*$1*")
-            select $"| `{rule.Id}` | {rule.Severity.ToString().ToLowerInvariant()} | {text} |"
+            let ids = Aliases.CommonIds.TryGetValue(rule.Id, out string? common) ? $"`{common}`, `{rule.Id}`" : $"`{rule.Id}`"
+            select $"| {ids} | {rule.Severity.ToString().ToLowerInvariant()} | {text} |"
         );
 
     [Theory]
@@ -48,6 +49,14 @@ public sealed class ManualTests
             from option in Declared<Option>(recipe)
             select $"| `{option.Name}` |{(option.Default is null ? "" : $" `{option.Default}`")} | {option.Meaning} |"
         );
+
+    [Fact]
+    public void Aliases_HaveTheSeverityOfTheirCommonId()
+    {
+        ILookup<string, Severity> rules = Recipes.SelectMany(Declared<Rule>).ToLookup(rule => rule.Id, rule => rule.Severity);
+
+        Assert.All(Aliases.CommonIds, pair => Assert.Contains(rules[pair.Key].Single(), rules[pair.Value]));
+    }
 
     private static IEnumerable<T> Declared<T>(string recipe) =>
         from type in typeof(Rule).Assembly.GetTypes().OrderBy(type => type.FullName, StringComparer.Ordinal)

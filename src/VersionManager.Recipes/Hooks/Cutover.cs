@@ -21,6 +21,9 @@ internal sealed class Cutover(Hook hook)
     /// <summary>Whether the check has just passed for this cutover's plan.</summary>
     public bool IsChecked => hook["VM_CHECKED"] is not null;
 
+    /// <summary>Whether the operator has asked the follow hook to copy everything to the older version again.</summary>
+    public bool IsRebuild => hook["VM_REBUILD"] is not null;
+
     public bool IsShadow => hook["VM_SHADOW"] is not null;
 
     /// <summary>Whether a shadow goes on with its copy.</summary>

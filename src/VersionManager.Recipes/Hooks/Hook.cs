@@ -56,11 +56,13 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
         Report(new JsonObject { ["progress"] = Math.Round(fraction, 3) }, message, lagBytes);
 
     /// <summary>The result of the follow hook. Operators get the message of a stalled copy as a warning.</summary>
-    public void Readiness(bool isReady, string message, long? lagBytes = null, bool isStalled = false)
+    public void Readiness(bool isReady, string message, long? lagBytes = null, bool isStalled = false, bool needsRebuild = false)
     {
         var report = new JsonObject { ["ready"] = isReady && !isStalled };
         if (isStalled)
             report["stalled"] = true;
+        if (needsRebuild)
+            report["needsRebuild"] = true;
         Report(report, message, lagBytes);
     }
 
@@ -91,7 +93,7 @@ internal sealed class Hook(IReadOnlyDictionary<string, string> variables, TextWr
         }
     }
 
-    private static string OneLine(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
+    public static string OneLine(string text) => string.Concat(text.Select(c => char.IsControl(c) ? ' ' : c));
 
     private void Report(JsonObject line, string message, long? lagBytes)
     {

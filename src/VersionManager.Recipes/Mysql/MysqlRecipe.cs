@@ -1,3 +1,5 @@
+using VersionManager.Recipes.Commands;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Mysql.Handovers;
@@ -8,38 +10,31 @@ using VersionManager.Recipes.Mysql.Servers;
 namespace VersionManager.Recipes.Mysql;
 
 /// <summary>The commands behind the scripts in module/recipes/mysql.</summary>
-internal static class MysqlRecipe
+internal sealed class MysqlRecipe : Recipe
 {
-    // The supervising process has the connections.
-    public static HookServer PauseHooks => new(Run, connect: null, ("verify", ["verify"]));
+    public override string Name => "mysql";
 
-    /// <summary>Returns the exit status.</summary>
-    public static int Run(Hook hook, string command, string[] arguments)
+    // The supervising process has the connections.
+    public override HookServer PauseHooks => new(Run, connect: null, ("verify", ["verify"]));
+
+    protected override IImport NewImport(Hook hook) => new Import(hook);
+
+    protected override IExport NewExport(Hook hook) => new Export(hook);
+
+    protected override IReadOnlyList<ICutoverSteps> NewCutover(Hook hook) => [new CutoverSteps(hook)];
+
+    protected override int RunInstanceCommand(Hook hook, string command, string[] arguments)
     {
-        if (command == HostPhases.Command)
-            return HostPhases.Run(hook, arguments, later => new Import(later), later => new Export(later));
-        if (command == HookServer.Command && arguments is [string marker])
-            return PauseHooks.Serve(hook, marker, Console.In);
         if (arguments.Length > 0)
             throw new HookException("The mysql recipe takes no arguments. Put options into the release's my.cnf.");
         var options = new Options(hook);
         if (command == "start")
             return new InstanceManager(options, new Launcher(options)).Run();
-        using var servers = new ServerPair(hook);
-        Action action = (command, hook["VM_PHASE"]) switch
+        Action action = command switch
         {
-            ("health", _) => () => CheckHealth(options),
-            // After a failed shadow, no server has been started. The source has nothing to clean up.
-            ("cleanup", _) when !File.Exists(options.State.Login) => () => { },
-            ("activate" or "deactivate" or "verify" or "cleanup", _) => () => options.State.Send(command, hook),
-            ("check", _) => new Check(servers).Run,
-            ("copy", "precopy") => new Precopy(servers).Run,
-            ("copy", "final") => () => options.State.Send(ManagerCommands.Final, hook),
-            ("copy", _) => throw new HookException("The mysql recipe copies data only with the cutover strategy."),
-            ("follow", "waiting") => new Follow(servers).Watch,
-            ("follow", "unfollow") => new Follow(servers).Stop,
-            ("follow", _) => new Follow(servers).Run,
-            _ => throw new HookException($"The mysql recipe has no command '{command}'."),
+            "health" => () => CheckHealth(options),
+            "activate" or "deactivate" => () => options.State.Send(command, hook),
+            _ => throw UnknownCommand(command),
         };
         action();
         return 0;

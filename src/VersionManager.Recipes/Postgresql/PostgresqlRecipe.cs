@@ -1,3 +1,5 @@
+using VersionManager.Recipes.Commands;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Collations;
@@ -10,43 +12,39 @@ using VersionManager.Recipes.Postgresql.Servers;
 namespace VersionManager.Recipes.Postgresql;
 
 /// <summary>The commands behind the scripts in module/recipes/postgresql.</summary>
-internal static class PostgresqlRecipe
+internal sealed class PostgresqlRecipe : Recipe
 {
-    public static HookServer PauseHooks => new(Run, Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
+    public override string Name => "postgresql";
 
-    /// <summary>Returns the exit status.</summary>
-    public static int Run(Hook hook, string command, string[] arguments)
+    public override HookServer PauseHooks => new(Run, Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
+
+    protected override IImport NewImport(Hook hook) => new Import(hook);
+
+    protected override IExport NewExport(Hook hook) => new Export(hook);
+
+    protected override IReadOnlyList<ICutoverSteps> NewCutover(Hook hook) =>
+        [new CutoverSteps(new ServerPair(new Options(hook)))];
+
+    protected override int RunInstanceCommand(Hook hook, string command, string[] arguments)
     {
-        if (command == HostPhases.Command)
-            return HostPhases.Run(hook, arguments, later => new Import(later), later => new Export(later));
-        if (command == HookServer.Command && arguments is [string marker])
-            return PauseHooks.Serve(hook, marker, Console.In);
         if (command == "pooler-start")
         {
             PoolerFiles.Prepare(hook);
             return 0;
         }
         var options = new Options(hook);
-        var servers = new ServerPair(options);
         if (command == "start")
             return new InstanceManager(options).Run(arguments);
         if (command == "activate" && !RepairStatus.Await(hook))
             return RepairStatus.StillStarting;
-        Action action = (command, hook["VM_PHASE"]) switch
+        Action action = command switch
         {
-            ("health", _) => () => Lifecycle.CheckHealth(options),
-            ("stop", _) => () => Lifecycle.Stop(options),
-            ("activate", _) => () => Activation.Activate(options),
-            ("deactivate", _) => () => Activation.Deactivate(options),
-            ("pooler", _) when arguments is [string verb] => () => new Pooler(options).Send(verb),
-            ("check", _) => new Check(servers).Run,
-            ("copy", "precopy") => new Precopy(servers).Run,
-            ("copy", "final") => () => FinalCopy.RunHook(servers),
-            ("copy", _) => throw new HookException("The postgresql recipe copies data only with the cutover strategy."),
-            ("cleanup", _) => new Cleanup(servers).Run,
-            ("follow", "waiting") => new HeldCopy(servers).Run,
-            ("follow", _) => new Follow(servers).Run,
-            _ => throw new HookException($"The postgresql recipe has no command '{string.Join(' ', [command, .. arguments])}'."),
+            "health" => () => Lifecycle.CheckHealth(options),
+            "stop" => () => Lifecycle.Stop(options),
+            "activate" => () => Activation.Activate(options),
+            "deactivate" => () => Activation.Deactivate(options),
+            "pooler" when arguments is [string verb] => () => new Pooler(options).Send(verb),
+            _ => throw UnknownCommand(command),
         };
         action();
         return 0;

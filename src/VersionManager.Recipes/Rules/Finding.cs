@@ -2,12 +2,17 @@ using VersionManager.Recipes.Hooks;
 
 namespace VersionManager.Recipes.Rules;
 
-/// <summary>The result of a decision. Refusals and warnings come from a <see cref="Rule"/>; notes have no id.</summary>
+/// <summary>The result of a decision. Refusals and warnings come from a <see cref="Rule"/>; notes need no id.</summary>
 internal sealed record Finding(string? Id, Severity Severity, string Message)
 {
+    public PlanTopic Topic { get; init; }
+
     public static Finding Note(string message) => new(null, Severity.Note, message);
 
-    public override string ToString() => Id is null ? Message : $"{Message} [{Id}]";
+    /// <summary>One line of a cutover's plan.</summary>
+    public static Finding Fact(PlanTopic topic, string message) => Note(message) with { Topic = topic };
+
+    public override string ToString() => Id is null ? Message : $"{Message} {Aliases.Label(Id)}";
 }
 
 internal static class FindingExtensions

@@ -12,6 +12,15 @@ internal enum Severity
     Refusal,
 }
 
+/// <summary>The headings of a cutover's plan, in order.</summary>
+internal enum PlanTopic
+{
+    Copy,
+    Pause,
+    Clients,
+    Rollback,
+}
+
 /// <summary>A kind of finding. Declare it as a static field: its name is its id, and the manual lists all such fields.</summary>
 /// <param name="Id">Unique among the shared rules and those of one recipe.</param>
 /// <param name="Severity">What follows from it.</param>
@@ -20,6 +29,12 @@ internal enum Severity
 internal sealed partial record Rule(string Id, Severity Severity, string Text, string? Remedy)
 {
     public string Template => Remedy is null ? Text : $"{Text} {Remedy}";
+
+    public PlanTopic Topic { get; private init; }
+
+    /// <summary>A line of a cutover's plan. Unlike a warning, it asks nothing of the operator.</summary>
+    public static Rule Fact(PlanTopic topic, string text, [CallerMemberName] string id = "") =>
+        new(id, Severity.Note, text, null) { Topic = topic };
 
     public static Rule Refusal(string text, string? remedy = null, [CallerMemberName] string id = "") =>
         new(id, Severity.Refusal, text, remedy);
@@ -34,7 +49,7 @@ internal sealed partial record Rule(string Id, Severity Severity, string Text, s
         if (names.Count != values.Length)
             throw new ArgumentException($"{Id} needs {names.Count} values, not {values.Length}.", nameof(values));
         string[] texts = [.. values.ToArray().Select(Format)];
-        return new(Id, Severity, Placeholder().Replace(Template, match => texts[names.IndexOf(match.Value)]));
+        return new(Id, Severity, Placeholder().Replace(Template, match => texts[names.IndexOf(match.Value)])) { Topic = Topic };
     }
 
     /// <summary>Keeps an array from being taken for the values of several placeholders.</summary>

@@ -100,7 +100,8 @@ public sealed class Application(int nodes = 1) : IAsyncDisposable
     /// <summary>Runs the active version's follow hook once on the first node.</summary>
     /// <param name="phase">follow or unfollow.</param>
     /// <param name="comparesEverything">As for Compare-AppVersion -Data.</param>
-    public Task<Output> FollowAsync(string phase = "follow", bool comparesEverything = false) =>
+    /// <param name="rebuilds">As for Sync-AppVersion -Data.</param>
+    public Task<Output> FollowAsync(string phase = "follow", bool comparesEverything = false, bool rebuilds = false) =>
         Active.RunHookAsync(
             "follow",
             new Dictionary<string, string>
@@ -112,6 +113,7 @@ public sealed class Application(int nodes = 1) : IAsyncDisposable
                 ["VM_MIGRATE_FROM"] = ActiveVersion,
                 ["VM_MIGRATE_TO"] = Active.Predecessor!,
                 ["VM_COMPARE"] = comparesEverything ? "1" : "",
+                ["VM_REBUILD"] = rebuilds ? "1" : "",
             }
         );
 

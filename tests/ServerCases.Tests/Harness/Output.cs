@@ -25,6 +25,6 @@ public sealed partial record Output(int ExitCode, string Text)
     /// <summary>Throws <see cref="CommandException"/> unless the program has succeeded.</summary>
     public Output Require(string what) => ExitCode == 0 ? this : throw new CommandException(what, this);
 
-    [GeneratedRegex(@"(?:^|\G)(?<message>.+?) \[(?<id>[A-Z][A-Za-z0-9]+)\]", RegexOptions.Multiline)]
+    [GeneratedRegex(@"(?:^|\G)(?<message>.+?)(?: \[(?<id>[A-Z][A-Za-z0-9]+)\])+", RegexOptions.Multiline)]
     private static partial Regex FindingPattern();
 }

@@ -3,7 +3,13 @@ using System.Text.Json;
 namespace VersionManager.ServerCases.Harness;
 
 /// <summary>The report of the follow hook.</summary>
-public sealed record Readiness(bool Ready, string Message = "", bool Stalled = false, long? LagBytes = null)
+public sealed record Readiness(
+    bool Ready,
+    string Message = "",
+    bool Stalled = false,
+    long? LagBytes = null,
+    bool NeedsRebuild = false
+)
 {
     /// <summary>As for the daemon, a failure or any other last line means not ready.</summary>
     public static Readiness Of(Output output) =>

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Rules;
@@ -184,7 +185,7 @@ public sealed class PostgresqlCatalogTests
         Assert.Contains("CronPauses", Database(Empty with { Extensions = ["pg_cron"] }).Ids());
         Expect("MissingExtension", Assert.Single(Database(Empty with { Extensions = ["postgis", "pgq"] })));
         Says("in database shop, trigger audit on public.articles would fire", Database(Shop));
-        Says("of large objects; the pause copies materialized views", Database(Shop));
+        Says("in database shop, the pause copies materialized views", Database(Shop));
     }
 
     [Theory]

@@ -1,10 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using VersionManager.Recipes.Etcd;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Mysql;
-using VersionManager.Recipes.Postgresql;
-using VersionManager.Recipes.Redis;
 
 namespace VersionManager.Recipes.Tests;
 
@@ -20,6 +16,8 @@ public sealed class HookServerTests : IDisposable
         File.WriteAllText($"{_release}/recipe/copy.sh", "copy");
         File.WriteAllText($"{_release}/recipe/.vm-recipe", $"{Convert.ToHexStringLower(SHA256.HashData("copy"u8))}  copy.sh\n");
     }
+
+    public static TheoryData<string> Names => [.. AllRecipes.List.Select(recipe => recipe.Name)];
 
     public void Dispose() => Directory.Delete(_release, recursive: true);
 
@@ -51,19 +49,10 @@ public sealed class HookServerTests : IDisposable
     }
 
     [Theory]
-    [InlineData("etcd")]
-    [InlineData("mysql")]
-    [InlineData("postgresql")]
-    [InlineData("redis")]
+    [MemberData(nameof(Names))]
     public void Offers_OfARecipe_AreAllItsHooksInThePause(string recipe)
     {
-        HookServer server = recipe switch
-        {
-            "etcd" => EtcdRecipe.PauseHooks,
-            "mysql" => MysqlRecipe.PauseHooks,
-            "postgresql" => PostgresqlRecipe.PauseHooks,
-            _ => RedisRecipe.PauseHooks,
-        };
+        HookServer server = AllRecipes.Named(recipe).PauseHooks;
         IEnumerable<string> expected =
             from hook in JsonNode.Parse(Recorded.Text($"../../module/recipes/{recipe}/recipe.json"))!["hooks"]!.AsObject()
             let phase = hook.Key is "migrate" or "reverse" ? "final" : hook.Key

@@ -13,7 +13,7 @@ internal sealed class Check(VersionPair pair)
 {
     private readonly Options _options = pair.Options;
 
-    public void Run()
+    public Finding[] Run()
     {
         var releases = new ReleaseFacts(
             Observe(pair.From, pair.SourceState),
@@ -26,7 +26,7 @@ internal sealed class Check(VersionPair pair)
         ObserveTls("client", "cert-file").Decide(releases, DateTime.UtcNow).Require();
         ObserveTls("peer", "peer-cert-file").Decide(releases, DateTime.UtcNow).Require();
         _ = _options.VerifyRate;
-        pair.Hook.Report(ObserveServers(releases).Decide(releases));
+        return [.. ObserveServers(releases).Decide(releases)];
     }
 
     private Release Observe(string version, StateFolder state) =>

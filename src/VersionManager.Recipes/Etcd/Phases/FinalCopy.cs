@@ -4,7 +4,7 @@ using VersionManager.Recipes.Etcd.Servers;
 
 namespace VersionManager.Recipes.Etcd.Phases;
 
-/// <summary>The copy. Only a snapshot preserves revisions and leases, so nothing is copied before the pause.</summary>
+/// <summary>Restores a snapshot of the source's member in the target.</summary>
 internal sealed class FinalCopy(VersionPair pair)
 {
     private readonly Server _source = pair.Source;
@@ -12,8 +12,6 @@ internal sealed class FinalCopy(VersionPair pair)
 
     public void Run()
     {
-        if (pair.Hook["VM_PHASE"] != "final")
-            return;
         Membership members = SourceCheck.Run(pair);
         string cluster = $"{_source.ReadStatus().Header.ClusterId}";
         int limit = int.TryParse(pair.Hook["VM_MAX_PAUSE_MS"], out int milliseconds) ? (milliseconds / 1000) + 1 : 1;

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Copying;
@@ -11,7 +12,7 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// <summary>The check hook: names what cannot be copied, and what will change.</summary>
 internal sealed class Check(ServerPair servers)
 {
-    public void Run()
+    public Decision Run()
     {
         Hook hook = servers.Hook;
         // A replica that was imported without GTIDs restarts once when it starts to follow.
@@ -34,8 +35,11 @@ internal sealed class Check(ServerPair servers)
         hook.Report(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
         string? reason = Precopy.FindReasonToCopy(servers) ?? Verifier.Describe(Ledger.Load(servers).Differences);
         var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.FindObstacle(servers));
-        hook.Report([.. copy.Check(), .. BackupFacts.Observe(servers)?.Check() ?? []]);
-        hook.Print(copy.Describe());
+        CopyMethod full = copy.Copy?.Obstacle is null ? CopyMethod.Physical : CopyMethod.Logical;
+        return new(
+            reason is null ? CopyMethod.Followed : full,
+            [.. copy.Check(), .. BackupFacts.Observe(servers)?.Check() ?? [], Finding.Note(copy.Describe())]
+        );
     }
 
     // Without performance_schema, which MariaDB has off by default, only the user is known.

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -88,10 +89,10 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
     /// <summary>Objects with the same finding share a line, because the number of warnings is limited.</summary>
     public IEnumerable<Finding> Findings() =>
         Objects()
-            .Concat(Notes().Select(Finding.Note))
             .GroupBy(finding => finding.Id)
             .Select(alike => alike.First() with { Message = string.Join("; ", alike.Select(finding => finding.Message)) })
             .Concat(Expressions())
+            .Concat(Notes())
             .Select(finding => finding with { Message = $"in database {database.Name}, {finding.Message}" });
 
     private static string Some(IEnumerable<string> names) =>
@@ -155,16 +156,19 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
     private Finding[] Lexemes(Rule rule, List<string> columns) =>
         rule.When(columns.Count > 0 && _major != facts.Source.Major, _major, columns);
 
-    private IEnumerable<string> Notes()
+    private IEnumerable<Finding> Notes()
     {
         if (string.Join(", ", database.Unstreamed.Select(table => table.Name)) is [_, ..] tables)
-            yield return $"the pause copies {CopyMeter.Size(_unstreamed)} of {tables}";
+            yield return Finding.Fact(PlanTopic.Pause, $"the pause copies {CopyMeter.Size(_unstreamed)} of {tables}");
         if (!AllowsTrial && facts.Method != CopyMethod.Followed)
-            yield return "only the copy will show whether the target accepts the definitions";
+            yield return Finding.Note("only the copy will show whether the target accepts the definitions");
         if (database.LargeObjectBytes is long objects)
-            yield return $"the pause scans {CopyMeter.Size(objects)} of large objects";
+            yield return Finding.Fact(PlanTopic.Pause, $"the pause scans {CopyMeter.Size(objects)} of large objects");
         if (database.ViewBytes is long views)
-            yield return $"the pause copies materialized views that are refreshed meanwhile, up to {CopyMeter.Size(views)}";
+            yield return Finding.Fact(
+                PlanTopic.Pause,
+                $"the pause copies materialized views that are refreshed meanwhile, up to {CopyMeter.Size(views)}"
+            );
     }
 
     private Finding[] Expressions() =>

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;

@@ -1,25 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
-
-internal enum CopyMethod
-{
-    /// <summary>Dump and restore into databases with other names, which the pause renames.</summary>
-    Logical,
-
-    /// <summary>A base backup that pg_upgrade converts, and that replaces the target's data directory.</summary>
-    Physical,
-
-    /// <summary>The target has followed the source by reverse replication.</summary>
-    Followed,
-
-    /// <summary>This node has standbys, which get the data from their primaries.</summary>
-    Standby,
-}
 
 /// <summary>What a finished pre-copy leaves for the later phases of its cutover.</summary>
 /// <param name="Method">How the target got its data.</param>

@@ -1,8 +1,8 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
-using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;
 
@@ -16,9 +16,6 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
     public void Run(List<Database> databases)
     {
         Hook hook = servers.Hook;
-        // The check may have expected a physical copy.
-        if (new CopyDecision(replication.Facts, CopyMethod.Logical).Findings().Texts(Severity.Refusal) is [string refusal, ..])
-            throw new HookException($"A logical copy is impossible: {refusal}.");
         // Before any row is loaded, because clients also keep a row's xmin to detect changes.
         replication.AdvanceCounters(CopyMethod.Logical);
         var roles = new Roles(servers);

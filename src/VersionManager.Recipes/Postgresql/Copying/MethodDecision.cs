@@ -26,9 +26,9 @@ internal static class MethodDecision
         (method == "physical" ? PhysicalCopyImpossible : SlowerCopy).When(obstacle is not null, obstacle);
 
     public static Finding WayBack(string older, string? obstacle, string? bug) =>
-        obstacle is not null ? Finding.Note($"a rollback will copy everything, because {obstacle}")
+        obstacle is not null ? Finding.Fact(PlanTopic.Rollback, $"a rollback will copy everything, because {obstacle}")
         : bug is not null ? ReverseReplicationUnsafe.Of(bug)
-        : Finding.Note($"version {older} will follow by reverse replication");
+        : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication");
 
     /// <summary>Whether a rollback can use the follower. An overfull database has too many changed large objects.</summary>
     public static (bool IsUsable, Finding? Warning) Rollback(

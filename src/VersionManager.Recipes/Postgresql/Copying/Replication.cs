@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Servers;
 

@@ -38,15 +38,6 @@ internal sealed class SettingsComparison(ServerPair servers)
         }
     }
 
-    /// <summary>For a logical copy that replaces the physical one which the check had assumed.</summary>
-    public void AssertLogicalCopy()
-    {
-        Finding[] findings = Findings(beforePhysicalCopy: false);
-        if (findings.Texts(Severity.Refusal) is [_, ..] refusals)
-            throw new HookException($"A dump and restore cannot replace it: {string.Join("; ", refusals)}.");
-        _hook.Report(findings);
-    }
-
     // Messages need decoded text, and carried values their bytes.
     private SettingsFacts Observe(bool beforePhysicalCopy, Func<string, string> decode)
     {

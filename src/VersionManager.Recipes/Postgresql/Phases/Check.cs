@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Checking;
@@ -15,7 +16,7 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 /// <summary>
 /// Names everything that cannot be copied, or else what will differ and what will lengthen the pause. Leaves no change.
 /// </summary>
-internal sealed class Check(ServerPair servers)
+internal sealed class Check(ServerPair servers, CopyHistory history)
 {
     private readonly Hook _hook = servers.Hook;
     private readonly Cutover _cutover = servers.Cutover;
@@ -24,28 +25,30 @@ internal sealed class Check(ServerPair servers)
     private readonly ConcurrentBag<string> _untried = [];
 
     // The copy of Switch-AppVersion -CopyOnly, which has taken its disk space already.
-    private readonly CopyPlan? _finished = servers.Hook["VM_CUTOVER_ID"] is null ? null : CopyPlan.Load(servers);
+    private readonly CopyPlan? _finished = CopyPlan.Load(servers);
 
-    public void Run()
+    public Decision Run()
     {
         servers.Options.Validate();
         using IDisposable staging = ServerPair.Lock();
-        CopyMethod? method = Examine();
-        // The last line is truncated for display, so the hook's output also lists the findings.
-        foreach (Finding finding in ServerFirst(_findings))
-            _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {finding}".ReplaceLineEndings(" "));
-        if (Summarize(Severity.Refusal) is { Length: > 0 } problems)
-            throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {problems}.");
+        CopyMethod method = Examine();
+        if (_findings.Texts(Severity.Refusal) is [_, ..] refusals)
+        {
+            // The last line is truncated for display, so the hook's output also lists the findings.
+            foreach (Finding finding in ServerFirst(_findings))
+                _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {Hook.OneLine($"{finding}")}");
+            throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {string.Join("; ", refusals)}.");
+        }
         if (_finished is null && method is CopyMethod.Logical or CopyMethod.Physical)
             new Trial(servers, isLogical: method == CopyMethod.Logical).Run(except: _untried);
-        _hook.Print($"{Summarize(Severity.Note)}.");
+        return new(method, [.. ServerFirst(_findings)]);
     }
 
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
     public static IEnumerable<Finding> ServerFirst(IEnumerable<Finding> findings) =>
         findings.OrderBy(each => each.Message.StartsWith("in database ", StringComparison.Ordinal));
 
-    private CopyMethod? Examine()
+    private CopyMethod Examine()
     {
         using IDisposable shared = servers.Sessions.Share();
         ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
@@ -55,7 +58,7 @@ internal sealed class Check(ServerPair servers)
         if (!_cutover.IsShadow)
             _hook.Report(ClientListing.Of(servers.Source, poolers));
 
-        CopyMethod? method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
+        CopyMethod method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
         if (new PatroniCluster(servers).IsUsed)
             _findings.AddRange(new PatroniDecision(servers.Request, PatroniFacts.Observe(servers)).Findings());
         _findings.AddRange(new ConsumerCheck(servers).Run());
@@ -72,7 +75,7 @@ internal sealed class Check(ServerPair servers)
         : Standby.IsStreaming(server) ? ServerRole.Streaming
         : ServerRole.Disconnected;
 
-    private CopyMethod? CheckStandby()
+    private CopyMethod CheckStandby()
     {
         var roles = new RoleFacts(
             RoleOf(servers.Source),
@@ -84,7 +87,7 @@ internal sealed class Check(ServerPair servers)
         if (StandbyDecision.Roles(servers.Request, roles) is [_, ..] findings)
         {
             _findings.AddRange(findings);
-            return null;
+            return CopyMethod.Standby;
         }
         bool builds = _cutover.IsForward && _finished is null;
         if (builds)
@@ -143,6 +146,10 @@ internal sealed class Check(ServerPair servers)
 
     private CopyMethod ChooseMethod()
     {
+        if (_finished is not null)
+            return _finished.Method;
+        if (history.SetbackOf(_cutover.IsForward ? CopyMethod.Physical : CopyMethod.Followed) is not null)
+            return CopyMethod.Logical;
         if (!_cutover.IsForward)
         {
             FollowState? usable = new ReverseReplication(servers).Usable(out Finding? warning);
@@ -150,8 +157,6 @@ internal sealed class Check(ServerPair servers)
                 _findings.Add(warning);
             return usable is null ? CopyMethod.Logical : CopyMethod.Followed;
         }
-        if (_finished is not null)
-            return _finished.Method;
         bool isPhysical = new PhysicalCopy(servers, _replication).IsChosen(out Finding[] warnings);
         _findings.AddRange(warnings);
         return isPhysical ? CopyMethod.Physical : CopyMethod.Logical;
@@ -183,6 +188,4 @@ internal sealed class Check(ServerPair servers)
             _untried.Add(database.Name);
         return judged.Findings();
     }
-
-    private string Summarize(Severity severity) => string.Join("; ", _findings.Texts(severity)).ReplaceLineEndings(" ");
 }

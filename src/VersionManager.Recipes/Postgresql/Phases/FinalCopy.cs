@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;

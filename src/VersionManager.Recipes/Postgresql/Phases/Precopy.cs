@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Copying;
@@ -10,7 +11,7 @@ using VersionManager.Recipes.Supervision;
 namespace VersionManager.Recipes.Postgresql.Phases;
 
 /// <summary>Copies the source while it serves, streams changes until the lag is small, and verifies the result.</summary>
-internal sealed class Precopy(ServerPair servers)
+internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
 {
     private readonly Hook _hook = servers.Hook;
     private readonly Cutover _cutover = servers.Cutover;
@@ -19,7 +20,7 @@ internal sealed class Precopy(ServerPair servers)
     private readonly PatroniCluster _patroni = new(servers);
 
     // What was wrong in a follower. If a full copy replaces it, the evidence still names that.
-    private readonly List<string> _replaced = [];
+    private readonly List<string> _replaced = [.. decided.History.Differences()];
 
     public void Run()
     {
@@ -34,7 +35,7 @@ internal sealed class Precopy(ServerPair servers)
 
         // A repeated pre-copy continues with a finished copy.
         CopyPlan? plan = CopyPlan.Load(servers);
-        if (plan is not null && (plan.Method == CopyMethod.Standby) != servers.Source.IsStandby)
+        if ((decided.Method == CopyMethod.Standby) != servers.Source.IsStandby)
             throw new HookException(FinalCopy.RolesChanged);
         if (servers.Source.IsStandby)
         {
@@ -43,8 +44,10 @@ internal sealed class Precopy(ServerPair servers)
             new Standby(servers).Seed();
             new CopyPlan(CopyMethod.Standby, [], new([], [])).Save(servers);
         }
+        else if (plan is not null)
+            Finish(Synchronize(plan, isNew: false));
         else
-            Finish(plan is not null ? Synchronize(plan, isNew: false) : FromFollower() ?? Synchronize(Copy(), isNew: true));
+            Finish(decided.Method == CopyMethod.Followed ? FromFollower() : Synchronize(Copy(), isNew: true));
         ControlSocket.TrySend(ManagerCommands.PrepareFinal, _hook);
     }
 
@@ -57,32 +60,35 @@ internal sealed class Precopy(ServerPair servers)
         if (!servers.Target.Value<bool>("SELECT CASE WHEN pg_is_in_recovery() THEN pg_promote(true, 600) ELSE true END"))
             throw new HookException($"Version {_cutover.To} is a standby, and its promotion has not finished.");
         servers.ForgetTarget();
-        new Check(servers).Run();
+        throw new SetbackException(FinalCopy.RolesChanged);
     }
 
-    private CopyPlan? FromFollower()
+    private CopyPlan FromFollower()
     {
-        if (_cutover.IsForward)
-            return null;
         using IDisposable shared = servers.Sessions.Share();
-        if (_reverse.State?.Differences is string earlier)
-            _replaced.Add($"all data, after a difference in {earlier}");
-        if (_reverse.Usable(out _) is not FollowState state)
-            return null;
+        if (_reverse.Usable(out Finding? warning) is not FollowState state)
+            throw GiveUp(warning ?? MethodDecision.ReverseReplicationEnded.Of("it has not started"));
         try
         {
             return Synchronize(new CopyPlan(CopyMethod.Followed, state.Streamed, state.Baseline), isNew: false);
         }
         catch (HookException error)
         {
-            _hook.Report([Setbacks.ReverseReplicationFailed.Of(error.Message)]);
-            return null;
+            throw GiveUp(Setbacks.ReverseReplicationFailed.Of(error.Message));
         }
+    }
+
+    private SetbackException GiveUp(Finding warning)
+    {
+        _hook.Report([warning]);
+        return new(warning.Message, _replaced);
     }
 
     private CopyPlan Copy()
     {
         _hook.Begin(0, "Preparing the servers");
+        if (!_cutover.IsForward && _reverse.State?.Differences is string earlier)
+            _replaced.Insert(0, $"all data, after a difference in {earlier}");
         if (!_cutover.IsForward && _reverse.State is not null)
             ReverseReplication.StopFollowing(servers.Target);
         _reverse.Forget();
@@ -109,20 +115,19 @@ internal sealed class Precopy(ServerPair servers)
         List<Database> streamed = [.. databases.Where(database => !database.IsTemplate)];
 
         var physical = new PhysicalCopy(servers, _replication);
-        string? position = physical.IsChosen(out _) ? TryBuild(physical, streamed) : null;
-        if (position is not null)
-            physical.Install(databases, position);
+        if (decided.Method == CopyMethod.Physical)
+            physical.Install(databases, Build(physical, streamed));
         else
             new LogicalCopy(servers, _replication).Run(databases);
         if (_cutover.IsForward && _patroni.IsUsed)
             _patroni.Found();
         // Otherwise a checkpoint could slow the pause, or a restart right after it.
         servers.Target.Execute("CHECKPOINT");
-        return new CopyPlan(position is null ? CopyMethod.Logical : CopyMethod.Physical, streamed, baseline);
+        return new CopyPlan(decided.Method, streamed, baseline);
     }
 
     // pg_upgrade refuses some data that a dump can carry, such as columns of type regproc.
-    private string? TryBuild(PhysicalCopy physical, List<Database> streamed)
+    private string Build(PhysicalCopy physical, List<Database> streamed)
     {
         try
         {
@@ -130,11 +135,9 @@ internal sealed class Precopy(ServerPair servers)
         }
         catch (HookException error) when (servers.Options.CopyMethod == "auto" && _hook.Activity == PhysicalCopy.Upgrading)
         {
-            _hook.Report([Setbacks.PgUpgradeFailed.Of(error.Message)]);
             BaseBackup.Clear(servers, _cutover.Id);
             Teardown.All(servers.Source);
-            new SettingsComparison(servers).AssertLogicalCopy();
-            return null;
+            throw GiveUp(Setbacks.PgUpgradeFailed.Of(error.Message));
         }
     }
 

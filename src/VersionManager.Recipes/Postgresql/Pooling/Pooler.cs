@@ -76,7 +76,7 @@ internal sealed class Pooler(Options options)
         if (running.Any(console => console.IsOwn))
         {
             PoolerFacts facts = Observe(servers.Target) with { Roles = Observe(servers.Source).Roles };
-            findings.Add(Finding.Note(Effects));
+            findings.AddRange(Effects.Split(". ").Select(effect => Finding.Fact(PlanTopic.Clients, effect)));
             findings.AddRange(PoolerFiles.CheckProgram(Files.ReadOrEmpty(PoolerFiles.Configuration)));
             findings.AddRange(new PoolerAccess(facts).Findings());
         }

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
@@ -17,7 +18,7 @@ internal sealed class Check(ServerPair servers)
     private readonly Server _target = servers.Target;
     private readonly Topology _topology = new(servers);
 
-    public string Run()
+    public Decision Run()
     {
         bool isLogical = servers.NeedsLogicalCopy(_topology.IsReplicated);
         var method = new MethodCheck(
@@ -39,14 +40,16 @@ internal sealed class Check(ServerPair servers)
         limits.CheckMemory(_source);
         limits.CheckTypes(TimeSpan.FromMinutes(1));
         _ = Keyspace.BytesPerSecond(_hook);
-        Finding[] findings = Compare(method, AccessComparison.Observe(servers, method.Source, method.Target));
-        _hook.Report(findings.Where(finding => finding.Severity != Severity.Note));
-        List<string> notes = [Describe(isLogical), .. findings.Texts(Severity.Note)];
+        List<Finding> findings =
+        [
+            Finding.Note(Describe(isLogical)),
+            .. Compare(method, AccessComparison.Observe(servers, method.Source, method.Target)),
+        ];
         if (_target["aclfile"].Length == 0 && _source.Users().Count > 1)
-            notes.Add("Without an aclfile, ACL users last until a restart.");
+            findings.Add(Finding.Note("Without an aclfile, ACL users last until a restart."));
         if (_source.Info.Has("number_of_cached_scripts"))
-            notes.Add("Clients must reload cached scripts.");
-        return string.Join(' ', notes);
+            findings.Add(Finding.Fact(PlanTopic.Clients, "Clients must reload cached scripts."));
+        return new(isLogical ? CopyMethod.Logical : CopyMethod.Physical, findings);
     }
 
     private Finding[] Compare(MethodCheck method, AccessComparison access)

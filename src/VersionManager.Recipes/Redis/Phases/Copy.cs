@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
@@ -16,13 +17,13 @@ internal sealed class Copy
     private readonly Limits _limits;
     private readonly ICopyMethod _method;
 
-    public Copy(Options options)
+    public Copy(Options options, CutoverPlan plan)
     {
         _servers = ServerPair.Connect(options);
         (_source, _target) = _servers;
         _topology = new Topology(_servers);
         _place = new TopologyCopy(_servers, _topology);
-        bool isLogical = _servers.NeedsLogicalCopy(_topology.IsReplicated);
+        bool isLogical = plan.Method == CopyMethod.Logical;
         _limits = new Limits(_servers, isLogical);
         _method = isLogical ? new LogicalCopy(_servers, _topology) : new Replication(_servers);
         Directory.CreateDirectory(options.Work());

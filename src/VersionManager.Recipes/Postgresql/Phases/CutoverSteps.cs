@@ -1,0 +1,22 @@
+using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Postgresql.Servers;
+
+namespace VersionManager.Recipes.Postgresql.Phases;
+
+internal sealed class CutoverSteps(ServerPair servers) : ICutoverSteps
+{
+    public Decision Decide(CopyHistory history) => new Check(servers, history).Run();
+
+    public void Precopy(CutoverPlan plan) => new Precopy(servers, plan).Run();
+
+    // The pre-copy has recorded the plan's method with its result, where the supervising process reads it.
+    public void FinalCopy(CutoverPlan plan) => Phases.FinalCopy.RunHook(servers);
+
+    public void CleanUp() => new Cleanup(servers).Run();
+
+    public void WatchCopy() => new HeldCopy(servers).Run();
+
+    public void Follow() => new Follow(servers).Run();
+
+    public void Unfollow() => new Follow(servers).Run();
+}
