@@ -174,7 +174,8 @@ internal sealed class Follow(ServerPair servers)
         _hook.Readiness(
             false,
             $"Reverse replication has ended, because {state.Ended}. A rollback copies everything.",
-            isStalled: state.Stall is not null
+            isStalled: state.Stall is not null,
+            needsRebuild: true
         );
 
     // They are not replicated, and a rollback with -AcceptDataLoss has no final copy.
