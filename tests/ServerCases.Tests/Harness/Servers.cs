@@ -16,6 +16,15 @@ public static class Servers
     public static string DebianPostgresql =>
         Directory.GetDirectories("/usr/lib/postgresql").Select(major => $"{major}/bin").Where(Directory.Exists).Order().First();
 
+    /// <summary>The folder with the programs of Debian 13's MariaDB 11.8, which is downloaded if necessary.</summary>
+    public static string NewerMariadb()
+    {
+        const string Prefix = "/opt/versionmanager-demo/mariadb-11.8";
+        if (!File.Exists($"{Prefix}/.complete"))
+            Tool.Run(Checkout.OwnPath("Harness/install-mariadb.sh"), Prefix);
+        return $"{Prefix}/usr/bin";
+    }
+
     /// <summary>The folder with the programs of a conda-forge package, such as <c>postgresql=18</c>.</summary>
     /// <param name="package">The package, which is installed if necessary.</param>
     /// <param name="fallback">The folder to use without micromamba. If null, the test is then skipped.</param>

@@ -9,6 +9,10 @@ public static class MysqlClient
     public static Release Mariadb(string version, params string[] options) =>
         Of(version, "/usr/bin", ["innodb_log_file_size = 16M", .. options]);
 
+    /// <summary>MariaDB 11.8. It is downloaded, so classes with the trait <see cref="Servers.Debian"/> cannot use it.</summary>
+    public static Release NewerMariadb(string version, params string[] options) =>
+        Mariadb(version, options).WithVariable("MYSQL_BIN", Servers.NewerMariadb());
+
     /// <summary>Release 1.0 is MySQL 8.0, and 2.0 is MySQL 8.4.</summary>
     public static Release Oracle(string version, params string[] options) =>
         Of(
