@@ -34,8 +34,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         {
             // Not on this thread, which must notice if the server exits.
             var started = Task.Run(AwaitStart);
-            if (!options.IsMariaDb)
-                started.ContinueWith(_ => GtidAdoption.Complete(options.Server, options.Hook), TaskScheduler.Default);
+            started.ContinueWith(_ => HostDialect.For(options.Dialect).CompleteImport(options), TaskScheduler.Default);
             ControlSocket.Serve(
                 (command, hook, killed) =>
                 {
@@ -126,12 +125,10 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         {
             using var output = new StreamWriter(_state.Progress) { AutoFlush = true };
             var progress = new Hook(request.Variables, output) { Activity = "Copying the data" };
-            if (PhysicalCopy.FindObstacle(servers) is not null)
+            if (request["VM_DIRECTION"] != "forward" || PhysicalCopy.For(servers).FindObstacle() is not null)
                 CopyLogically(exchange.Build, request, progress, killed);
-            else if (options.IsMariaDb)
-                new Backup(servers, launcher, progress, killed).Run(exchange.Build);
             else
-                new PhysicalCopy(servers, launcher, progress, killed).Run(exchange);
+                PhysicalCopy.For(servers).Run(exchange, launcher, progress, killed);
             File.WriteAllText(new StateFolder(exchange.Build).Lineage, request.Require(ManagerCommands.Lineage));
             // Clients may have pinned the certificates and keys that the server generated.
             foreach (string file in servers.Cutover.IsForward ? Directory.GetFiles(servers.SourceState.Data, "*.pem") : [])
@@ -163,7 +160,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
 
         void Fill(Server target)
         {
-            using var copy = new LogicalCopy(options, request, source, target);
+            using var copy = LogicalCopy.For(options, request, source, target);
             copy.Run(progress, killed);
         }
     }

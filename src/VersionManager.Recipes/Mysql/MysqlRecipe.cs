@@ -29,7 +29,7 @@ internal sealed class MysqlRecipe : Recipe
             throw new HookException("The mysql recipe takes no arguments. Put options into the release's my.cnf.");
         var options = new Options(hook);
         if (command == "start")
-            return new InstanceManager(options, new Launcher(options)).Run();
+            return new InstanceManager(options, Launcher.For(options)).Run();
         Action action = command switch
         {
             "health" => () => CheckHealth(options),

@@ -78,7 +78,7 @@ public sealed class MariaDbHandoverTests
     public void RuntimeChange_BecomesAnOption(string name, string value, bool hasOption, string line, string ids)
     {
         var runtime = new RuntimeOptions([new(name, value, hasOption)]);
-        HostPlan plan = Plan(Facts with { Logs = [], MariaDb = new([], runtime) });
+        HostPlan plan = Plan(Facts with { Logs = [], Runtime = runtime });
 
         Assert.Equal((line, ids), (plan.Settings!["MYSQL_NODE_CONFIG"], runtime.Check().Ids()));
     }

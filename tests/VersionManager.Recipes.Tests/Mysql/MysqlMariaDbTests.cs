@@ -135,9 +135,9 @@ public sealed class MysqlMariaDbTests
         );
 
     [Theory]
-    [InlineData(true, false, "MariaDb")]
-    [InlineData(false, true, "MariaDb")]
-    [InlineData(true, true, "")]
-    public void Switch_StaysWithOneKindOfServer(bool source, bool target, string ids) =>
-        Assert.Equal(ids, StartRules.CheckKinds(source, target).Ids());
+    [InlineData("10.11.19-MariaDB", "8.4.2", "MariaDb")]
+    [InlineData("8.0.33", "11.8.9-MariaDB", "MariaDb")]
+    [InlineData("10.11.19-MariaDB", "11.8.9-MariaDB", "")]
+    public void Switch_StaysWithOneKindOfServer(string source, string target, string ids) =>
+        Assert.Equal(ids, StartRules.CheckKinds(Dialect.OfVersion(source), Dialect.OfVersion(target)).Ids());
 }

@@ -19,12 +19,12 @@ internal sealed record BackupFacts(Version From, Version To, string Release, str
 
     /// <summary>Null for MySQL, and for a server that has no socket on the host, and so no such job.</summary>
     public static BackupFacts? Observe(ServerPair servers) =>
-        servers.Source.IsMariaDb && Options.SocketPath.Text(servers.Hook) is { } socket
+        servers.Dialect.BackupProgram is { } program && Options.SocketPath.Text(servers.Hook) is { } socket
             ? new(
                 Version.Parse(servers.Source.Version.ToString(2)),
                 Version.Parse(servers.Target.Version.ToString(2)),
                 $"{servers.Hook["VM_APPLICATION"]} {servers.Cutover.To}",
-                new Options(servers.Hook).Program("mariadb-backup").Program,
+                new Options(servers.Hook).Program(program).Program,
                 socket,
                 Environment.UserName
             )

@@ -53,13 +53,14 @@ internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullC
                     reason,
                     obstacle,
                     StoredPrograms.FindUnparsable(servers.Source, servers.Target),
-                    obstacle is null ? PhysicalCopy.Size(servers.Source) : Catalog.Size(servers.Source),
+                    obstacle is null ? PhysicalCopy.For(servers).Size : Catalog.Size(servers.Source),
                     Files.FreeBytes(servers.TargetState.Data)
                 )
                 {
-                    Lock = servers.Source.IsMariaDb
-                        ? (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook))
-                        : null,
+                    Lock =
+                        servers.Dialect.LockedEngines.Length > 0
+                            ? (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook))
+                            : null,
                 }
         );
 

@@ -25,11 +25,6 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
     // The server refuses the reset while the channel still tries to connect.
     public const string RepairOrRemoveChannel = "Repair replication, or on a primary run STOP REPLICA; RESET REPLICA ALL.";
 
-    private const string Insecure = """
-        SELECT user_name FROM mysql.slave_master_info JOIN mysql.user ON user = user_name AND plugin = 'caching_sha2_password'
-        WHERE channel_name = '' AND NOT enabled_ssl AND NOT get_public_key AND public_key_path = ''
-        """;
-
     public static readonly Rule ForeignReplica = Rule.Refusal(
         "The replicas must be exactly the other members of a clustered release, but these read the binary log: {hosts}."
     );
@@ -62,16 +57,10 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
         var channel = Channel.ToPrimary(source);
         if (!channel.Exists)
             return new(members, readers, null);
-        (string host, string? problem) = (Stored("host", "Source_Host"), channel.Problem);
+        (string host, string user) = channel.StoredLogin;
+        string? problem = channel.Problem;
         string[] addresses = problem is null ? Resolve(host) : [];
-        bool needsKey = !source.IsMariaDb && source.Column(Insecure).Count > 0;
-        string? own = source.IsMariaDb && source.Executed is var logged && !source.Reaches(logged) ? logged : null;
-        return new(members, readers, new(host, addresses, problem, Stored("user_name", "Source_User"), needsKey, own));
-
-        string Stored(string column, string status) =>
-            source.IsMariaDb
-                ? channel.Status()[status]
-                : source.Value($"SELECT {column} FROM mysql.slave_master_info WHERE channel_name = ''");
+        return new(members, readers, new(host, addresses, problem, user, channel.NeedsKey, channel.ErrantGtids));
     }
 
     public IEnumerable<Finding> Check()

@@ -148,26 +148,25 @@ internal sealed record ServerFacts(
     /// <summary>The last argument is the limit of each lock, if tables may be converted to InnoDB.</summary>
     public static ServerFacts Observe(Session server, bool isSource, int? conversionSeconds = null)
     {
-        Probe[] probes =
-        [
-            .. OfBoth,
-            .. server.IsMariaDb ? OfMariaDb : OfMysql,
-            .. conversionSeconds is null ? [] : new[] { Converted },
-        ];
+        Conditions own = server.Dialect.Choose<Conditions>(
+            () => new(Required, OfMysql),
+            () => new(RequiredOfMariaDb, OfMariaDb, "SHOW ALL SLAVES STATUS")
+        );
+        Probe[] probes = [.. OfBoth, .. own.Probes, .. conversionSeconds is null ? [] : new[] { Converted }];
         // The target's own tables and channels will be replaced.
         var found = Probe.Observe(
             probes.Where(probe => isSource || probe.Rule == ReplicationFilter),
             query => server.Column(query)
         );
         found.GetValueOrDefault(OtherEngine.Id)?.RemoveAll(found.GetValueOrDefault(EnginesConverted.Id, []).Contains);
-        foreach (var channel in isSource && server.IsMariaDb ? server.Records("SHOW ALL SLAVES STATUS") : [])
+        foreach (var channel in isSource && own.ShowChannels is { } show ? server.Records(show) : [])
         {
             if (Judge(channel) is Rule rule)
                 found[rule.Id] = [.. found.GetValueOrDefault(rule.Id, []), channel["Master_Host"]];
         }
         return new(
             server.Name,
-            (server.IsMariaDb ? RequiredOfMariaDb : Required).ToDictionary(one => one.Name, one => server.Global(one.Name)),
+            own.Settings.ToDictionary(one => one.Name, one => server.Global(one.Name)),
             server.Column(Observer.BlindSpots),
             [.. server.LogStatus.SelectMany(row => row[2..4]).Where(schemas => schemas != "")],
             found,
@@ -199,4 +198,7 @@ internal sealed record ServerFacts(
 
     private static Rule Unsupported(string what, [CallerMemberName] string id = "") =>
         Rule.Refusal(what + " are not supported: {names}.", null, id);
+
+    /// <summary>What is checked in one kind of server. The statement lists channels that no probe can select.</summary>
+    private sealed record Conditions((string Name, string Value)[] Settings, Probe[] Probes, string? ShowChannels = null);
 }

@@ -6,7 +6,7 @@ using VersionManager.Recipes.Os;
 namespace VersionManager.Recipes.Mysql.Copying;
 
 /// <summary>MariaDB's physical copy. The mariadb-backup of the source's series runs in the target's guest.</summary>
-internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progress, CancellationToken killed)
+internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
 {
     private const string Previous = "/usr/lib/vmproxy-previous/bin/mariadb-backup";
     private const string Blocked = "SELECT 1 FROM information_schema.processlist WHERE state = 'Waiting for backup lock'";
@@ -17,24 +17,33 @@ internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progres
             AND (table_schema, table_name) IN (SELECT event_object_schema, event_object_table FROM information_schema.triggers)
         """;
 
-    public static CloneFacts Observe(ServerPair servers) =>
+    private const string Bytes = """
+        SELECT SUM(file_size) + (SELECT IFNULL(SUM(data_length + index_length), 0) FROM information_schema.tables
+            WHERE engine IN ('MyISAM', 'Aria')) + @@innodb_log_file_size
+        FROM information_schema.innodb_sys_tablespaces
+        """;
+
+    protected override string SizeQuery => Bytes;
+
+    protected override CloneFacts Observe() =>
         new(
-            IsDowngrade: servers.Target.Version.Major < servers.Source.Version.Major,
+            IsDowngrade: Pair.Target.Version.Major < Pair.Source.Version.Major,
             HasPlugin: true,
-            HasSameLayout: servers.Source.Value(PhysicalCopy.Layout) == servers.Target.Value(PhysicalCopy.Layout),
+            HasSameLayout,
             IsClonable: true,
-            HasProgram: FindProgram(servers) is not null,
+            HasProgram: FindProgram() is not null,
             "mariadb-backup",
-            servers.Source.Value(Fragile)
+            Pair.Source.Value(Fragile)
         );
 
-    public void Run(string folder)
+    public override void Run(DataExchange exchange, Launcher launcher, Hook progress, CancellationToken killed)
     {
-        Session source = servers.Source;
-        Tool program = FindProgram(servers)!;
+        string folder = exchange.Build;
+        Session source = Pair.Source;
+        Tool program = FindProgram()!;
         LogicalCopy.RefusePreparedTransactions(source);
         string applied = source.Global("gtid_slave_pos");
-        Copy(program, folder);
+        Copy(program, folder, progress, killed);
         string[] end = File.ReadAllText(Directory.GetFiles(folder, "*backup_binlog_info").Single()).Split('\t', '\n');
         string position = source.PositionAt(end, applied);
 
@@ -60,8 +69,7 @@ internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progres
         {
             using Session server = copy.Open();
             LogicalCopy.RefusePreparedTransactions(server);
-            if (launcher.NeedsUpgrade(folder))
-                launcher.Upgrade(copy);
+            launcher.CompleteUpgrade(copy, folder);
             server.Execute("SET GLOBAL gtid_slave_pos = ?", position);
         }
     }
@@ -70,9 +78,9 @@ internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progres
     public static string Explain(IReadOnlyList<string> lines) =>
         string.Join(' ', lines.Where(line => !line.Contains("'provider_", StringComparison.Ordinal)).TakeLast(4));
 
-    private static Tool? FindProgram(ServerPair servers)
+    private Tool? FindProgram()
     {
-        Tool own = new Options(servers.Hook).Program("mariadb-backup", "--no-defaults") with { Explain = Explain };
+        Tool own = new Options(Pair.Hook).Program("mariadb-backup", "--no-defaults") with { Explain = Explain };
         return Array.Find([own with { Program = Previous }, own], Matches);
 
         bool Matches(Tool program)
@@ -80,7 +88,7 @@ internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progres
             try
             {
                 bool isOfSeries = false;
-                string series = $" server {servers.Source.Version.ToString(2)}.";
+                string series = $" server {Pair.Source.Version.ToString(2)}.";
                 using RunningTool running = program.With("--version").Start(line => isOfSeries |= line.Contains(series));
                 running.Wait();
                 return isOfSeries;
@@ -97,36 +105,36 @@ internal sealed class Backup(ServerPair servers, Launcher launcher, Hook progres
             .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
             .Sum(path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
 
-    private void Copy(Tool program, string folder)
+    private void Copy(Tool program, string folder, Hook progress, CancellationToken killed)
     {
         // The program ignores --datadir, and reads the path that the server names.
-        string path = servers.Source.Global("datadir").TrimEnd('/');
-        string link = servers.TargetState[Path.GetFileName(path)];
+        string path = Pair.Source.Global("datadir").TrimEnd('/');
+        string link = Pair.TargetState[Path.GetFileName(path)];
         File.Delete(link);
-        Directory.CreateSymbolicLink(link, servers.SourceState.Data);
-        if (Files.ReadOrEmpty(new StateFolder(path).Login) != Files.ReadOrEmpty(servers.SourceState.Login))
+        Directory.CreateSymbolicLink(link, Pair.SourceState.Data);
+        if (Files.ReadOrEmpty(new StateFolder(path).Login) != Files.ReadOrEmpty(Pair.SourceState.Login))
             throw new HookException("mariadb-backup needs the same -State in both releases. Set MYSQL_COPY_METHOD to logical.");
         Directory.CreateDirectory(folder);
-        Server donor = servers.SourceForTarget;
+        Server donor = Pair.SourceForTarget;
         // It counts reads of 10 MB.
         int reads = (Options.CopyRate.Number(progress) + 9) / 10;
         using RunningTool running = program
-            .With("--backup", $"--target-dir={folder}", $"--throttle={reads}", $"--tmpdir={servers.TargetState["tmp"]}")
+            .With("--backup", $"--target-dir={folder}", $"--throttle={reads}", $"--tmpdir={Pair.TargetState["tmp"]}")
             .With($"--host={donor.Address}", $"--port={donor.Port}", $"--user={Server.Account}", "--skip-ssl-verify-server-cert")
             .WithVariable("MYSQL_PWD", donor.Password)
             .Start();
-        var meter = new CopyMeter(progress, PhysicalCopy.Size(servers.Source), 0, () => { }, TimeProvider.System);
+        var meter = new CopyMeter(progress, Size, 0, () => { }, TimeProvider.System);
         var limit = new LockLimit(progress);
         for (long counted = 0, round = 0; !running.WaitFor(TimeSpan.FromMilliseconds(200)); round++)
         {
             killed.ThrowIfCancellationRequested();
-            limit.Check(isBlocking: servers.Source.Value($"{Blocked} AND user <> '{Server.Account}'") != "");
+            limit.Check(isBlocking: Pair.Source.Value($"{Blocked} AND user <> '{Server.Account}'") != "");
             if (round % 5 != 4)
                 continue;
             long added = SizeOf(folder) - counted;
             counted += added;
             meter.Add(added);
-            PhysicalCopy.AssertSpace(folder, added);
+            AssertSpace(folder, added);
         }
         running.Wait();
     }

@@ -10,7 +10,7 @@ internal static class EngineConversion
 
     /// <summary>A rehearsal must not change the source.</summary>
     public static bool IsAllowed(ServerPair servers) =>
-        Options.ConvertEngines.Text(servers.Hook) == "yes" && !servers.Cutover.IsShadow && !servers.Source.IsMariaDb;
+        Options.ConvertEngines.Text(servers.Hook) == "yes" && !servers.Cutover.IsShadow && servers.Dialect.LockedEngines is [];
 
     public static void Run(ServerPair servers, bool isReplica)
     {

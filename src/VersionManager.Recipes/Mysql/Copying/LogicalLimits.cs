@@ -49,12 +49,11 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
                         .Select(row => new TableCopy(source, source, row[0], row[1]).FindTypedJson(10_000))
                         .OfType<string>(),
                 ];
-        return new(
-            FindBrokenViews(source),
-            source.Column(source.IsMariaDb ? ForeignInMariaDb : ForeignTables),
-            ColumnProbe.FindFourBytes(source),
-            json
+        (List<string> views, List<string> tables) = source.Dialect.Choose(
+            () => (FindBrokenViews(source), source.Column(ForeignTables)),
+            () => (source.Column(BrokenViews), source.Column(ForeignInMariaDb))
         );
+        return new(views, tables, ColumnProbe.FindFourBytes(source), json);
     }
 
     /// <summary>Each limit with its objects and a remedy.</summary>
@@ -81,7 +80,7 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
             .. source
                 .Column(BrokenViews)
                 .Union(
-                    from view in source.IsMariaDb ? [] : source.Rows(CallingViews)
+                    from view in source.Rows(CallingViews)
                     where !source.TryExecute(MySqlErrorCode.NoSuchUser, $"SHOW CREATE VIEW {Session.Identifier(view)}")
                     select string.Join('.', view)
                 ),

@@ -14,7 +14,7 @@ internal sealed class MemoryTables(ServerPair servers)
         new[] { servers.SourceState, servers.TargetState }.Select(state => File.GetLastWriteTimeUtc(state.Started).Ticks).Order()
     );
 
-    private bool IsFilled => !servers.Target.IsMariaDb || Files.ReadOrEmpty(_file) == _starts;
+    private bool IsFilled => !AreCopied(servers.Target) || Files.ReadOrEmpty(_file) == _starts;
 
     /// <summary>
     /// The first session that opens such a table after a start logs that it is empty. A primary's replicas need that, and on any
@@ -22,9 +22,11 @@ internal sealed class MemoryTables(ServerPair servers)
     /// </summary>
     public static void Open(Session server, bool isPrimary)
     {
-        if (server.IsMariaDb && isPrimary)
+        if (!AreCopied(server))
+            return;
+        if (isPrimary)
             server.Execute("SET @vmproxy = 1, sql_log_bin = 1, net_write_timeout = 86400");
-        foreach (string[] table in server.IsMariaDb ? server.Rows(Tables) : [])
+        foreach (string[] table in server.Rows(Tables))
             server.ValueUnlessAltered($"SELECT 1 FROM {Session.Identifier(table)} LIMIT 1");
     }
 
@@ -64,4 +66,6 @@ internal sealed class MemoryTables(ServerPair servers)
         Files.Replace(_file, _starts, isDurable: false);
         return true;
     }
+
+    private static bool AreCopied(Session server) => server.Dialect.LockedEngines.Contains("MEMORY");
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using MySqlConnector;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
@@ -7,194 +6,42 @@ using VersionManager.Recipes.Os;
 
 namespace VersionManager.Recipes.Mysql.Copying;
 
-/// <summary>
-/// Copies the source's files with the clone plugin, and lets the target's program upgrade them. Only the source's own program can
-/// receive and recover a clone, so that runs in the target's guest first.
-/// </summary>
-internal sealed class PhysicalCopy(ServerPair servers, Launcher launcher, Hook progress, CancellationToken killed)
+/// <summary>Copies the source's files with the server's own tool. It runs in the guest of a newer target.</summary>
+internal abstract class PhysicalCopy(ServerPair servers)
 {
-    private const string SharedOptions = """
-        SELECT CONCAT('--', variable_name, '=', variable_value) FROM performance_schema.global_variables
-        WHERE variable_name IN ('character_set_server', 'character_set_filesystem', 'collation_server', 'innodb_page_size',
-            'innodb_data_file_path', 'lower_case_table_names', 'plugin_dir', 'gtid_mode', 'enforce_gtid_consistency')
-        """;
-
-    // A clone has only InnoDB's data, and the server that receives it has no keyring.
-    private const string CannotClone = $"""
-        SELECT @@innodb_redo_log_encrypt OR @@innodb_undo_log_encrypt OR @@max_allowed_packet < 2 << 20
-            OR EXISTS (SELECT 1 FROM information_schema.innodb_tablespaces WHERE encryption = 'Y')
-            OR EXISTS ({Catalog.SystemTables} AND engine <> 'InnoDB')
-        """;
-    private const string MariaDbSize = """
-        SELECT SUM(file_size) + (SELECT IFNULL(SUM(data_length + index_length), 0) FROM information_schema.tables
-            WHERE engine IN ('MyISAM', 'Aria')) + @@innodb_log_file_size
-        FROM information_schema.innodb_sys_tablespaces
-        """;
-    private const string DiskFull = "The disk is nearly full. Free some space, or grant another disk with Set-AppFolder.";
-    public const string Layout = "SELECT CONCAT(@@innodb_page_size, @@innodb_data_file_path)";
-
     /// <summary>The free space that a copy leaves, because the source may be on the same disk.</summary>
     public const long Reserve = 128 << 20;
 
+    protected const string DiskFull = "The disk is nearly full. Free some space, or grant another disk with Set-AppFolder.";
+    private const string Layout = "SELECT CONCAT(@@innodb_page_size, @@innodb_data_file_path)";
+
     /// <summary>The bytes of the source's tablespaces, with their free pages.</summary>
-    public static long Size(Session source) =>
-        long.Parse(
-            source.Value(
-                source.IsMariaDb
-                    ? MariaDbSize
-                    : "SELECT SUM(total_extents * extent_size) FROM information_schema.files WHERE file_type <> 'TEMPORARY'"
-            ),
-            CultureInfo.InvariantCulture
-        );
+    public long Size => long.Parse(servers.Source.Value(SizeQuery), CultureInfo.InvariantCulture);
+
+    protected ServerPair Pair => servers;
+
+    protected bool HasSameLayout => servers.Source.Value(Layout) == servers.Target.Value(Layout);
+
+    protected abstract string SizeQuery { get; }
+
+    public static PhysicalCopy For(ServerPair servers) =>
+        servers.Dialect.Choose<PhysicalCopy>(() => new CloneCopy(servers), () => new Backup(servers));
 
     /// <summary>Why the copy must be logical, or null.</summary>
     /// <exception cref="HookException">The operator has asked for a physical upgrade, which is not possible.</exception>
-    public static string? FindObstacle(ServerPair servers) =>
-        CloneFacts.FindObstacle(
-            Options.CopyMethod.Text(servers.Hook),
-            servers.Cutover.IsForward,
-            () => servers.Source.IsMariaDb ? Backup.Observe(servers) : Observe(servers)
-        );
+    public string? FindObstacle() =>
+        CloneFacts.FindObstacle(Options.CopyMethod.Text(servers.Hook), servers.Cutover.IsForward, Observe);
+
+    public abstract void Run(DataExchange exchange, Launcher launcher, Hook progress, CancellationToken killed);
 
     /// <summary>Whether a clone can go on for two more intervals, each of which adds that many bytes.</summary>
     public static bool HasSpace(long free, long added) => free >= Reserve + 2 * added;
 
-    public static void AssertSpace(string folder, long added)
+    protected static void AssertSpace(string folder, long added)
     {
         if (!HasSpace(Files.FreeBytes(folder), added))
             throw new HookException(DiskFull);
     }
 
-    public void Run(DataExchange exchange)
-    {
-        string[] words = Settings.ForIndexes(servers.Source);
-        Tool older = SourceProgram(servers)
-            .With([.. servers.Source.Column(SharedOptions), .. words, $"--tmpdir={servers.TargetState["tmp"]}"])
-            .With("--secure-file-priv=NULL", Launcher.ClonePlugin)
-            .With(Environment.IsPrivilegedProcess ? ["--user=root"] : []);
-        // The source and the target keep their own pools meanwhile.
-        string pool = servers.Target.Value(
-            "SELECT CONCAT('--innodb-buffer-pool-size=', GREATEST(@@innodb_buffer_pool_size DIV 4, 128 << 20))"
-        );
-        LogicalCopy.RefusePreparedTransactions(servers.Source);
-        string before = servers.Source.Executed;
-        launcher.Initialize(older, exchange.Scratch);
-        launcher.RunPrivate(older, exchange.Scratch, ["--performance-schema"], server => Clone(server, exchange.Build), killed);
-
-        progress.Begin(CopyMeter.Last, "Recovering the copy");
-        launcher.RunPrivate(
-            older,
-            exchange.Build,
-            ["--performance-schema", "--innodb-fast-shutdown=0", pool],
-            server => Detach(server, before),
-            killed
-        );
-        Files.DeleteFolder(Path.Join(exchange.Build, "#clone"));
-
-        progress.Begin(CopyMeter.Last, "Upgrading the copy");
-        launcher.RunPrivate(launcher.Program, exchange.Build, [.. words, pool], RebuildSpatialIndexes, killed);
-    }
-
-    private static Tool SourceProgram(ServerPair servers) =>
-        new Options(servers.Hook).Program("mysqld", "--no-defaults") with
-        {
-            Program = StateFolder.Load(servers.SourceState.Login).GetValueOrDefault("program", "mysqld"),
-        };
-
-    private static bool HasSourceProgram(ServerPair servers)
-    {
-        Version running = servers.Source.Version;
-        try
-        {
-            return StartRules.ParseVersion(SourceProgram(servers).With("--version").Run()) == running;
-        }
-        catch (HookException)
-        {
-            return false;
-        }
-    }
-
-    // The clone also has the source's replication channels.
-    private static void Detach(Server copy, string expected)
-    {
-        using Session server = copy.Open();
-        LogicalCopy.RefusePreparedTransactions(server);
-        if (server.Lacks(expected) is [_, ..] missing)
-            throw new HookException($"The clone lacks these transactions: {missing}.");
-        server.Execute("RESET REPLICA ALL");
-    }
-
-    // MySQL's manual asks for this after an upgrade to 8.4.4 or later.
-    private static void RebuildSpatialIndexes(Server copy)
-    {
-        const string Tables = """
-            SELECT DISTINCT table_schema, table_name, options <> '' FROM information_schema.statistics
-                JOIN information_schema.schemata_extensions ON schema_name = table_schema WHERE index_type = 'SPATIAL'
-            """;
-        using Session server = copy.Open();
-        foreach (string[] row in server.Rows(Tables))
-        {
-            string access = $"ALTER SCHEMA {Session.Identifier(row[0])} READ ONLY =";
-            server.Execute($"{access} 0; ALTER TABLE {Session.Identifier(row[..2])} FORCE; {access} {row[2]}");
-        }
-    }
-
-    // Otherwise the source would keep its snapshot for minutes, in case the recipient returns.
-    private void EndDonorSessions()
-    {
-        const string Donors =
-            $"SELECT id FROM information_schema.processlist WHERE user = '{Server.Account}' AND command = 'clone'";
-        foreach (string id in servers.Source.Column(Donors))
-            servers.Source.TryExecute(MySqlErrorCode.NoSuchThread, $"KILL {id}");
-    }
-
-    private static CloneFacts Observe(ServerPair servers) =>
-        new(
-            IsDowngrade: servers.Target.Version < servers.Source.Version,
-            HasPlugin: servers.Source.Value("SHOW VARIABLES LIKE 'clone_block_ddl'") != "",
-            HasSameLayout: servers.Source.Value(Layout) == servers.Target.Value(Layout),
-            IsClonable: servers.Source.Value(CannotClone) != "1",
-            HasProgram: HasSourceProgram(servers)
-        );
-
-    private void Clone(Server recipient, string folder)
-    {
-        Server donor = servers.SourceForTarget;
-        using Session session = recipient.Open();
-        using Session observer = recipient.Open();
-        int rate = Options.CopyRate.Number(progress);
-        session.Execute(
-            $"SET GLOBAL clone_valid_donor_list = ?, GLOBAL clone_max_data_bandwidth = {rate}",
-            $"{donor.Address}:{donor.Port}"
-        );
-        string tls = servers.Source.Global("require_secure_transport") == "1" ? "SSL" : "NO SSL";
-        string statement =
-            $"CLONE INSTANCE FROM '{Server.Account}'@{Session.Literal(donor.Address)}:{donor.Port} "
-            + $"IDENTIFIED BY {Session.Literal(donor.Password)} DATA DIRECTORY {Session.Literal(folder)} REQUIRE {tls}";
-        var meter = new CopyMeter(progress, Size(servers.Source), 0, () => { }, TimeProvider.System);
-        string id = session.Value("SELECT CONNECTION_ID()");
-        var clone = Task.Run(() => session.Execute(statement));
-        try
-        {
-            const string Copied = "SELECT IFNULL(SUM(data), 0) FROM performance_schema.clone_progress";
-            for (long counted = 0; Task.WaitAny([clone], TimeSpan.FromSeconds(1)) < 0; )
-            {
-                long bytes = long.Parse(observer.Value(Copied), CultureInfo.InvariantCulture);
-                long added = bytes - counted;
-                if (added > 0)
-                    meter.Add(added);
-                counted = bytes;
-                if (HasSpace(Files.FreeBytes(servers.TargetState.Data), added))
-                    continue;
-                observer.Execute($"KILL QUERY {id}");
-                throw new HookException(DiskFull);
-            }
-            clone.GetAwaiter().GetResult();
-        }
-        finally
-        {
-            Task.WaitAny(clone);
-            EndDonorSessions();
-        }
-    }
+    protected abstract CloneFacts Observe();
 }

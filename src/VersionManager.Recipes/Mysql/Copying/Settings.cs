@@ -13,13 +13,16 @@ internal sealed class Settings(ServerPair servers)
 
     /// <summary>Records the variables before the first client. In variables_info, SET SESSION looks like SET GLOBAL.</summary>
     public static void RecordStart(StateFolder state, Session server) =>
-        StateFolder.Save(state.Started, server.Pairs(Global(server)).ExceptBy(Own, pair => pair.Key).ToDictionary());
+        StateFolder.Save(
+            state.Started,
+            server.Pairs(server.Dialect.GlobalVariables).ExceptBy(Own, pair => pair.Key).ToDictionary()
+        );
 
     /// <summary>The source's options that decide which words a full-text index has.</summary>
     public static string[] ForIndexes(Session source)
     {
-        string words = $"{Global(source)} AND variable_name RLIKE '_token_size$|^innodb_ft_enable_stopword$|^ft_m.._word_len$'";
-        return [.. source.Pairs(words).Select(pair => $"--{pair.Key}={pair.Value}")];
+        const string Words = "variable_name RLIKE '_token_size$|^innodb_ft_enable_stopword$|^ft_m.._word_len$'";
+        return [.. source.Rows($"{source.Dialect.GlobalVariables} AND {Words}").Select(row => $"--{row[0]}={row[1]}")];
     }
 
     /// <summary>Carries the variables only if the source's have changed since the last call in this cutover.</summary>
@@ -27,9 +30,9 @@ internal sealed class Settings(ServerPair servers)
     {
         string file = Options.Temporary("vmproxy-carried");
         IEnumerable<string[]> rows = servers
-            .Source.Rows(Global(servers.Source))
+            .Source.Rows(servers.Dialect.GlobalVariables)
             .ExceptBy(Own, row => row[0])
-            .Concat(Persisted(servers.Source).Select(pair => (string[])[pair.Key, pair.Value]));
+            .Concat(servers.Source.Persisted.Select(pair => (string[])[pair.Key, pair.Value]));
         string present = string.Join('\0', rows.SelectMany(row => row).Prepend(servers.Cutover.Id));
         if (File.Exists(file) && File.ReadAllText(file) == present)
             return;

@@ -11,13 +11,11 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
 {
     private const int BatchLength = 1 << 20;
     private readonly string _name = Session.Identifier(schema, table);
-    private readonly string _kind = source.IsMariaDb
-        ? source.Value(
-            "SELECT table_type FROM information_schema.tables WHERE table_schema = ? AND table_name = ?",
-            schema,
-            table
-        )
-        : "";
+    private readonly string _kind = source.Value(
+        "SELECT table_type FROM information_schema.tables WHERE table_schema = ? AND table_name = ?",
+        schema,
+        table
+    );
 
     private Column[] Columns => field ??= ReadColumns();
 
@@ -105,7 +103,7 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
         if (IsVersioned && columns.TrueForAll(column => column[2] == ""))
             columns.AddRange(["row_start", "timestamp", "ROW START"], ["row_end", "timestamp", "ROW END"]);
         // MariaDB's series differ in the columns of its own tables.
-        if (source.IsMariaDb && schema == "mysql" && target.Column(Stored, schema, table) is [_, ..] present)
+        if (schema == "mysql" && target.Column(Stored, schema, table) is [_, ..] present)
             columns.RemoveAll(column => !present.Contains(column[0]));
         return [.. columns.Select(row => Translate(new(Session.Identifier(row[0]), row[1]), row[2]))];
     }

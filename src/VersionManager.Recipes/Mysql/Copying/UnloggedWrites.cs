@@ -13,12 +13,6 @@ internal sealed class UnloggedWrites(ServerPair servers)
         WHERE count_star > sum_errors AND LOWER(digest_text) LIKE 'set %sql_log_bin%'
         """;
 
-    private const string OpenSessions = $"""
-        SELECT processlist_id FROM performance_schema.variables_by_thread JOIN performance_schema.threads USING (thread_id)
-        WHERE variable_name = 'sql_log_bin' AND variable_value = 'OFF' AND name = 'thread/sql/one_connection'
-            AND processlist_user <> '{Server.Account}' LIMIT 1
-        """;
-
     private readonly StateFolder _state = new Options(servers.Hook).State;
     private readonly bool _isIgnored = Options.IgnoreUnlogged.Text(servers.Hook) == "yes";
 
@@ -26,8 +20,7 @@ internal sealed class UnloggedWrites(ServerPair servers)
     public void Reset(Action copy)
     {
         string start = servers.Source.Value("SELECT UNIX_TIMESTAMP(NOW(6))");
-        // MariaDB does not show the variables of other sessions.
-        if (!_isIgnored && !servers.Source.IsMariaDb && servers.Source.Value(OpenSessions) is [_, ..] id)
+        if (!_isIgnored && servers.Dialect.UnloggedSessions(servers.Source) is [string id, ..])
             throw new HookException(
                 $"Connection {id} has sql_log_bin off, so the copy would miss its writes. "
                     + "Wait for it, or set MYSQL_IGNORE_UNLOGGED."
@@ -47,12 +40,11 @@ internal sealed class UnloggedWrites(ServerPair servers)
     {
         if (_isIgnored)
             return null;
-        // The recipe's own statements have these variables. MariaDB keeps no samples, and no names of user variables.
-        string own = servers.Source.IsMariaDb
-            ? "digest_text LIKE 'SET @%net_write_timeout%'"
-            : "query_sample_text LIKE '%@vmproxy%'";
         // A server forgets its statistics when it restarts.
-        if (servers.Source.Value($"{LastUse} AND NOT {own}") is var time && Seconds(time) > Stored("unlogged"))
+        if (
+            servers.Source.Value($"{LastUse} AND NOT {servers.Dialect.IsOwnDigest}") is var time
+            && Seconds(time) > Stored("unlogged")
+        )
             Files.Replace(_state["unlogged"], time);
         return Stored("unlogged") > Stored("copied")
             ? "A client has set sql_log_bin since the last full copy began, so replication may have missed its writes. "

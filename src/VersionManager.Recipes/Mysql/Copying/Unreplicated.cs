@@ -49,17 +49,15 @@ internal static class Unreplicated
     /// <summary>Restores the defaults that a full copy has rounded, also one by an earlier release's recipe.</summary>
     public static void CopyFloatDefaults(Session source, Session target)
     {
-        const string IsReadOnly = "SELECT options <> '' FROM information_schema.schemata_extensions WHERE schema_name = ?";
         IEnumerable<string> statements =
             from exact in FloatDefaults.Read(source)
             join copied in FloatDefaults.Read(target)
                 on (exact.Schema, exact.Table, exact.Column) equals (copied.Schema, copied.Table, copied.Column)
             group (exact, IsChanged: exact.Value != copied.Value) by (exact.Schema, exact.Table) into table
             where table.Any(column => column.IsChanged)
-            let access = $"ALTER SCHEMA {Session.Identifier(table.Key.Schema)} READ ONLY ="
             let alter = $"ALTER TABLE {Session.Identifier(table.Key.Schema, table.Key.Table)} "
                 + string.Join(", ", table.Select(column => SetDefault(column.exact.Column, column.exact.Value)))
-            select target.IsMariaDb ? alter : $"{access} 0; {alter}; {access} {target.Value(IsReadOnly, table.Key.Schema)}";
+            select target.Dialect.InWritableSchema(target, table.Key.Schema, alter);
         Execute(target, [.. statements]);
     }
 
@@ -70,37 +68,20 @@ internal static class Unreplicated
     public static string KeepDefaults(Session server, string[] table) =>
         string.Concat(FloatDefaults.Read(server, table).Select(one => $"{SetDefault(one.Column, one.Value)}, "));
 
-    // MariaDB's fence lets the recipe's sessions write.
-    private static void SetSuperReadOnly(Session target, bool isOn)
-    {
-        if (!target.IsMariaDb)
-            target.Execute($"SET GLOBAL super_read_only = {(isOn ? "ON" : "OFF")}");
-    }
-
     private static bool IsLower(string present, string wanted) =>
         UInt128.TryParse(wanted, out UInt128 next) && next > (UInt128.TryParse(present, out UInt128 has) ? has : 1);
 
     private static string RaiseCounter(Session target, string[] table, string next) =>
         $"ALTER TABLE {Session.Identifier(table)} AUTO_INCREMENT = {next}, "
-        + $"{KeepDefaults(target, table)}ALGORITHM = {(target.IsMariaDb ? "DEFAULT" : "INPLACE")}";
+        + $"{KeepDefaults(target, table)}ALGORITHM = {target.Dialect.CounterAlgorithm}";
 
     private static string SetDefault(string column, string value) =>
         $"ALTER {Session.Identifier(column)} SET DEFAULT {Session.Literal(value)}";
 
     private static void Execute(Session target, List<string> statements)
     {
-        if (statements.Count == 0)
-            return;
-        // read_only stays on, and the target has no clients.
-        SetSuperReadOnly(target, false);
-        try
-        {
-            statements.ForEach(statement => target.Execute(statement));
-        }
-        finally
-        {
-            SetSuperReadOnly(target, true);
-        }
+        if (statements.Count > 0)
+            target.Dialect.WriteBehindFence(target, () => statements.ForEach(statement => target.Execute(statement)));
     }
 
     // ALTER EVENT also stores the session's user and character set.

@@ -11,13 +11,6 @@ internal sealed record Variables(
     Dictionary<string, string> Stated
 )
 {
-    // It leaves out what only MariaDB would add to Own.
-    private const string OfMariaDb = """
-        SELECT * FROM (SELECT LOWER(variable_name) variable_name, variable_value FROM information_schema.global_variables) v
-        WHERE variable_name
-            NOT RLIKE '^(gtid_.*_(pos|state)|version_.*|wsrep_.*|server_u?id|transaction_read_only|slave_exec_mode)$'
-        """;
-
     /// <summary>A server's identity, state and installation.</summary>
     public static readonly string[] Own =
     [
@@ -51,18 +44,11 @@ internal sealed record Variables(
         "relay_log_index",
     ];
 
-    /// <summary>A query for the names and values, to which conditions can be added with AND.</summary>
-    public static string Global(Session server) =>
-        server.IsMariaDb ? OfMariaDb : "SELECT * FROM performance_schema.global_variables WHERE TRUE";
-
-    public static Dictionary<string, string> Persisted(Session server) =>
-        server.IsMariaDb ? [] : server.Pairs("SELECT * FROM performance_schema.persisted_variables");
-
     public static Variables Observe(string version, Session server, StateFolder state) =>
         new(
             version,
-            server.Pairs(Global(server)),
-            Persisted(server),
+            server.Pairs(server.Dialect.GlobalVariables),
+            server.Persisted,
             StateFolder.Load(state.Started),
             StateFolder.Load(state.Stated)
         );

@@ -26,7 +26,7 @@ internal sealed class Export : IExport
         _new = ReturnsToOrigin(hook, CanReplace) ? null : Describe(hook);
         _server =
             _new?.Server ?? (ReplacesOrigin ? HostServer.Origin(hook) with { Data = DataOf(hook) } : HostServer.Origin(hook));
-        _origin = _new is null && _server.IsMariaDb ? new(hook, _server) : null;
+        _origin = _new is null ? _server.OnHost.OriginOf(hook, _server) : null;
     }
 
     // The daemon sets the imported version's data aside.
@@ -68,7 +68,7 @@ internal sealed class Export : IExport
         );
         return plan.With([
             .. restart.Check(),
-            .. _new?.Check(facts!).Concat(ObserveRuntime(client).Check())
+            .. _new?.Check(facts!).Concat(_server.OnHost.ObserveRuntime(client, isGuest: true).Check())
                 ?? origin?.Check()
                 ?? [Finding.Note($"{unit} starts again with its own option files, and without MYSQL_NODE_CONFIG.")],
         ]);
@@ -116,8 +116,8 @@ internal sealed class Export : IExport
         string name = $"{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}";
         string? bin = Options.Bin.Text(hook);
         string? prefix = Path.GetFileName(bin) == "bin" ? Path.GetDirectoryName(bin) : bin;
-        bool isMariaDb = HostFiles.IsFile(Path.Join(DataOf(hook), "aria_log_control"));
-        string server = isMariaDb ? "mariadbd" : "mysqld";
+        Dialect dialect = HostFiles.IsFile(Path.Join(DataOf(hook), "aria_log_control")) ? Dialect.MariaDb : Dialect.Mysql;
+        string server = dialect.ServerProgram;
         string? program = bin is null
             ? Host.Locate(server) ?? Host.Locate(server, "/usr/libexec")
             : Host.Locate(server, $"{bin}:{Path.Join(prefix, "sbin")}:{Path.Join(prefix, "libexec")}");
@@ -125,7 +125,11 @@ internal sealed class Export : IExport
         NewService.CheckHost(Systemd.IsRunning, bin, program, socket).Require();
         Host.CheckProgram(program!).Require();
         string port = hook.Require("VM_PORTS").Split(' ')[0].Replace("tcp/", "");
-        return new(name, program!, new(Account.Current, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, isMariaDb));
+        return new(
+            name,
+            program!,
+            new(Account.Current, HostServer.ProgramsOf(program!), DataOf(hook), port, socket, dialect.Name)
+        );
     }
 
     // The logs' index names their folder. A later version's own folder stays on its disk, so that path may become a link.
@@ -147,17 +151,9 @@ internal sealed class Export : IExport
         IEnumerable<string> moved = logs
             .Plain.ExceptBy(logs.Kept.Select(log => log.Name), log => log.Name)
             .Select(log => Configuration.ToLine(log.Name, log.Value));
-        IEnumerable<string> kept = _server.IsMariaDb
-            ?
-            [
-                "ignore_db_dirs = .vmproxy",
-                .. ObserveRuntime(HostClient.OfRecipe(_server)).Lines(),
-                .. MariaDbStart.Forced(stated),
-            ]
-            : [];
         return service.DescribeOptions(
             NewService.ReadRelease(_hook),
-            string.Join('\n', [Options.NodeConfig.Text(_hook), .. kept, .. moved])
+            string.Join('\n', [Options.NodeConfig.Text(_hook), .. _server.OnHost.KeptOptions(_server, stated), .. moved])
         );
     }
 
@@ -166,7 +162,7 @@ internal sealed class Export : IExport
         try
         {
             if (HostFiles.Exists(new StateFolder(_server.Data).Login))
-                HostClient.OfRecipe(_server, usesSocket: true).DropRecipeAccounts(_server.IsMariaDb);
+                HostClient.OfRecipe(_server, usesSocket: true).Execute(_server.OnHost.DropAccounts);
         }
         catch (HookException error) when (error.Message.Contains("ERROR 1045 ", StringComparison.Ordinal))
         {
@@ -179,12 +175,7 @@ internal sealed class Export : IExport
     }
 
     private RestartFacts ObserveRestart(HostClient client) =>
-        _server.IsMariaDb
-            ? RestartFacts.OfMariaDb(client)
-            : RestartFacts.Observe(client, GuestFiles.ReadConfigured(new(_server.Data)));
-
-    private RuntimeOptions ObserveRuntime(HostClient client) =>
-        _server.IsMariaDb ? RuntimeOptions.Observe(client, isGuest: true) : new([]);
+        _server.OnHost.ObserveRestart(client, () => GuestFiles.ReadConfigured(new(_server.Data)));
 
     private ExportFacts Observe(NewService service, HostClient client)
     {

@@ -51,9 +51,9 @@ internal static class GtidAdoption
 
     /// <summary>Refuses before any member is imported. The number of replicas is null until the members are known.</summary>
     public static Finding[] CheckMember(ImportFacts facts, bool isReplica, string? replicas) =>
-        replicas is null || facts.MariaDb is not null
+        replicas is null || !facts.Globals.TryGetValue("gtid_mode", out string? mode)
             ? []
-            : CheckReaders(facts.Globals["gtid_mode"], facts.Readers, Imported(isReplica, replicas));
+            : CheckReaders(mode, facts.Readers, Imported(isReplica, replicas));
 
     private static int Imported(bool isReplica, string? replicas) =>
         isReplica ? 0 : int.Parse(replicas ?? "0", CultureInfo.InvariantCulture);

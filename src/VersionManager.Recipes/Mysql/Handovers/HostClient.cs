@@ -24,14 +24,8 @@ internal sealed partial class HostClient(Tool mysql, string password, string? ro
         string[] address = usesSocket
             ? ["--host=localhost", "--protocol=socket", $"--socket={server.Socket}"]
             : [$"--host={Server.Loopback}", $"--port={server.Port}"];
-        Tool mysql = Host.Command(
-            HostServer.ClientIn(server.Programs, server.IsMariaDb),
-            "--no-defaults",
-            $"--user={Server.Account}"
-        );
-        // MariaDB's client insists on TLS since 11.4, and an older server has none.
-        string login = server.IsMariaDb ? "--skip-ssl-verify-server-cert" : "--get-server-public-key";
-        return new(mysql.With(address).With(login), GuestFiles.ReadPassword(new(server.Data)));
+        Tool mysql = Host.Command(server.Client, "--no-defaults", $"--user={Server.Account}");
+        return new(mysql.With(address).With(server.Dialect.LoginOption), GuestFiles.ReadPassword(new(server.Data)));
     }
 
     /// <summary>Reads the output of --batch.</summary>
@@ -60,16 +54,6 @@ internal sealed partial class HostClient(Tool mysql, string password, string? ro
         ).Count;
 
     public void Execute(string sql) => Rows(sql);
-
-    public void DropRecipeAccounts(bool isMariaDb)
-    {
-        string drop = $"SET sql_log_bin = 0; DROP USER IF EXISTS {string.Join(", ", Server.Accounts)}";
-        Execute(
-            isMariaDb
-                ? drop
-                : $"SET @was = @@super_read_only, GLOBAL super_read_only = OFF; {drop}; SET GLOBAL super_read_only = @was"
-        );
-    }
 
     public List<string> Column(string sql) => [.. Rows(sql).Select(row => row[0])];
 

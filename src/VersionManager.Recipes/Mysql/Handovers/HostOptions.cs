@@ -38,8 +38,7 @@ internal static partial class HostOptions
         [
             .. WithFile(
                 NewService.JoinOptions(NewService.ReadRelease(hook), Options.NodeConfig.Text(hook)),
-                folder =>
-                    Read(server, [$"--defaults-file={folder}/my.cnf"], server.IsMariaDb ? ["--mysqld"] : ["mysqld", "server"])
+                folder => Read(server, [$"--defaults-file={folder}/my.cnf"], server.OnHost.ReleaseGroups)
             ),
             // Data that a rollback has replaced stays, and would look like a database.
             .. HostFiles.IsFolder(new StateFolder(server.Data)["replaced"]) ? [HideState] : Array.Empty<string>(),

@@ -5,7 +5,7 @@ using VersionManager.Recipes.Mysql.Servers;
 namespace VersionManager.Recipes.Mysql.Handovers;
 
 /// <summary>A server of the host. The node stores an imported one in the variables ORIGIN_*, whose format must stay.</summary>
-internal sealed record HostServer(Account Account, string Programs, string Data, string Port, string Socket, bool IsMariaDb)
+internal sealed record HostServer(Account Account, string Programs, string Data, string Port, string Socket, string Flavor)
 {
     public static readonly string[] RecipeFiles =
     [
@@ -23,6 +23,12 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
         "login",
     ];
 
+    public Dialect Dialect => Dialect.All.Single(dialect => dialect.Name == Flavor);
+
+    public HostDialect OnHost => HostDialect.For(Dialect);
+
+    public string Client => $"{Programs}/{Dialect.Name}";
+
     public static HostServer Origin(Hook hook) =>
         new(
             Account.Find(hook.Require("ORIGIN_ACCOUNT")),
@@ -30,7 +36,7 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
             hook.Require("ORIGIN_DATA"),
             hook.Require("ORIGIN_PORT"),
             hook.Require("ORIGIN_SOCKET"),
-            hook["ORIGIN_FLAVOR"] == "mariadb"
+            hook["ORIGIN_FLAVOR"] ?? Dialect.Mysql.Name
         );
 
     /// <summary>Packages have the server in sbin or libexec, and the clients in bin.</summary>
@@ -38,8 +44,6 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
         Path.GetDirectoryName(mysqld)! is var folder && Path.GetFileName(folder) is "sbin" or "libexec"
             ? Path.Join(Path.GetDirectoryName(folder), "bin")
             : folder;
-
-    public static string ClientIn(string programs, bool isMariaDb) => $"{programs}/{(isMariaDb ? "mariadb" : "mysql")}";
 
     public Dictionary<string, string> AsOrigin() =>
         new()
@@ -49,16 +53,10 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
             ["ORIGIN_DATA"] = Data,
             ["ORIGIN_PORT"] = Port,
             ["ORIGIN_SOCKET"] = Socket,
-            ["ORIGIN_FLAVOR"] = IsMariaDb ? "mariadb" : "mysql",
+            ["ORIGIN_FLAVOR"] = Flavor,
         };
 
-    public string[] Ping() =>
-        Account.Words(
-            $"{Programs}/{(IsMariaDb ? "mariadb-admin" : "mysqladmin")}",
-            "--no-defaults",
-            $"--socket={Socket}",
-            "ping"
-        );
+    public string[] Ping() => Account.Words($"{Programs}/{OnHost.AdminProgram}", "--no-defaults", $"--socket={Socket}", "ping");
 
     /// <summary>Data that a rollback has replaced stays.</summary>
     public void RemoveRecipeFiles()

@@ -32,7 +32,6 @@ internal sealed record LogFile(string Variable, string Path, bool IsInData, bool
 /// <param name="Found">The results of <see cref="ImportRules.Probes"/>.</param>
 /// <param name="SocketFolder">The folder of its socket.</param>
 /// <param name="Disk">The disk of its data.</param>
-/// <param name="MariaDb">Null for MySQL.</param>
 /// <param name="Readers">How many connections read its binary log.</param>
 internal sealed record ImportFacts(
     HostServer Server,
@@ -50,10 +49,14 @@ internal sealed record ImportFacts(
     Dictionary<string, List<string>> Found,
     SocketFolder SocketFolder,
     DataDisk Disk,
-    MariaDbFacts? MariaDb,
     int Readers = 0
 )
 {
+    /// <summary>Its command line.</summary>
+    public string[] Arguments { get; init; } = [];
+
+    public RuntimeOptions Runtime { get; init; } = new([]);
+
     /// <summary>The users who log in through PAM, Kerberos or LDAP.</summary>
     public string[] ExternalLogins { get; init; } = [];
 
@@ -64,6 +67,3 @@ internal sealed record ImportFacts(
     public string[] LogFolders =>
         [.. Logs.Where(log => !log.IsInData).Select(log => log.Folder).Distinct().Order(StringComparer.Ordinal)];
 }
-
-/// <summary>The command line of a MariaDB, and what has changed since its start.</summary>
-internal sealed record MariaDbFacts(string[] Arguments, RuntimeOptions Runtime);

@@ -30,12 +30,7 @@ internal static class ImportPlan
         string[] state = [data, .. facts.LogFolders];
         string[] lines = HostOptions.ToLines(facts.Options, data);
         string[] config = [.. lines.Where(line => !HostOptions.IsOfNode(line))];
-        string[] node =
-        [
-            .. lines.Where(HostOptions.IsOfNode),
-            .. facts.Logs.Select(log => log.Line),
-            .. facts.MariaDb?.Runtime.Lines() ?? [],
-        ];
+        string[] node = [.. lines.Where(HostOptions.IsOfNode), .. facts.Logs.Select(log => log.Line), .. facts.Runtime.Lines()];
         string[] shared =
         [
             $"version {facts.Version}",
@@ -68,30 +63,25 @@ internal static class ImportPlan
             Variables: new Dictionary<string, string>(server.AsOrigin())
             {
                 ["IMPORT_ROLE"] = restart.Role,
-                ["IMPORT_SYSTEM"] = facts.PrimaryUuid ?? facts.Globals[server.IsMariaDb ? "server_id" : "server_uuid"],
+                ["IMPORT_SYSTEM"] = facts.PrimaryUuid ?? facts.Globals[server.OnHost.IdVariable],
                 ["IMPORT_SHARED"] = string.Join('\n', shared.Order(StringComparer.Ordinal)),
                 ["IMPORT_SERVER"] = facts.Program,
                 ["IMPORT_OPTIONS"] = string.Join('\n', lines),
                 ["ORIGIN_LOGS"] = string.Join(':', facts.LogFolders),
                 ["ORIGIN_SERVER"] = facts.Program,
-                ["ORIGIN_ARGUMENTS"] = string.Join('\n', facts.MariaDb?.Arguments ?? []),
+                ["ORIGIN_ARGUMENTS"] = string.Join('\n', facts.Arguments),
                 ["ORIGIN_CLUSTERED"] = isClustered ? "yes" : "",
             }
         );
         string[] notes =
         [
             "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",
-            server.IsMariaDb
-                ? "An upgrade copies the data with mariadb-backup."
-                : "The server loads the clone plugin, with which an upgrade copies it.",
             $"Later releases need -Recipe mysql -User {user} -Port tcp/{server.Port}{(isClustered ? " -Clustered" : "")}"
                 + (state is ["/var/lib/mysql"] ? "." : $" -State {string.Join(',', state)}."),
         ];
         return plan.With([
             .. restart.Check(),
-            .. facts.MariaDb is null
-                ? GtidAdoption.Describe(facts.Globals, isReplica)
-                : MariaDbSettings.Describe(facts.Globals, facts.Options, facts.MariaDb.Runtime),
+            .. server.OnHost.DescribeImport(facts, isReplica),
             .. isReplica ? CheckReplica(facts, shared, ofPrimary?.Split('\n') ?? shared) : [],
             .. notes.Select(Finding.Note),
         ]);

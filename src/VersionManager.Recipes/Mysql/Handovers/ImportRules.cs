@@ -121,7 +121,7 @@ internal static class ImportRules
     private static IEnumerable<Finding> CheckServer(ImportFacts facts)
     {
         (HostServer server, Dictionary<string, string> globals) = (facts.Server, facts.Globals);
-        bool hasLog = server.IsMariaDb || globals["log_bin"] == "1";
+        bool hasLog = server.OnHost.GetsLog(globals);
         if (!hasLog || facts.Found.ContainsKey(GtidsOff.Id))
             yield return GtidsOff.Of();
         if (globals.GetValueOrDefault("wsrep_on") == "ON")

@@ -63,7 +63,7 @@ internal sealed record NewService(string Name, string Program, HostServer Server
 
     /// <summary>The release's file and the result are raw text. MySQL does not know byte order marks.</summary>
     public string DescribeOptions(string release, string? node) =>
-        $"{Configuration.DefaultsFor(Server.IsMariaDb, null)}\n{JoinOptions(release, node)}"
+        $"{Server.OnHost.Defaults}\n{JoinOptions(release, node)}"
         + RawText.From($"datadir = {Server.Data}\nsocket = {Server.Socket}\n");
 
     /// <summary>The raw text of the release's my.cnf.</summary>

@@ -42,15 +42,6 @@ internal sealed record RestartFacts(SetVariable[] Variables, long? ConnectRetry)
             client.Column(Retry) is [string seconds] ? long.Parse(seconds, CultureInfo.InvariantCulture) : null
         );
 
-    /// <summary>MariaDB's variables are <see cref="RuntimeOptions"/>.</summary>
-    public static RestartFacts OfMariaDb(HostClient client) =>
-        new(
-            [],
-            client.Records("SHOW SLAVE STATUS") is [var status]
-                ? long.Parse(status["Connect_Retry"], CultureInfo.InvariantCulture)
-                : null
-        );
-
     /// <summary>The variables that a restart would reset.</summary>
     public string[] Unsaved() =>
         [

@@ -39,16 +39,10 @@ internal static class Configuration
         "innodb_temp_tablespaces_dir",
     ];
 
-    /// <summary>The lines before the release's. The origin is the series in which the application's data began.</summary>
-    public static string DefaultsFor(bool isMariaDb, string? origin) =>
-        !isMariaDb ? Defaults
-        : origin == "10.11" ? $"{MariaDbStart.Defaults}\n{MariaDbStart.Compatible}"
-        : MariaDbStart.Defaults;
-
     public static string Argument => $"--defaults-file={Options.Temporary("vmproxy.cnf")}";
 
     /// <summary>Writes the file, and returns the options in it as MySQL reads them. The file's logs name no folder.</summary>
-    public static (Dictionary<string, string> Stated, LogFiles Logs) Write(Options options, string series, string defaults)
+    public static (Dictionary<string, string> Stated, LogFiles Logs) Write(Options options, Version series, string defaults)
     {
         string release = Path.Join(options.Hook.Require("VM_PATH"), "my.cnf");
         // MySQL ignores an included file that it cannot parse, and does not know byte order marks.
@@ -63,8 +57,7 @@ internal static class Configuration
 
             """
         );
-        string[] groups = options.IsMariaDb ? ["--mariadbd"] : ["--show", "mysqld", "server", $"mysqld-{series}"];
-        string printed = options.Program("my_print_defaults", [Argument, .. groups]).Run();
+        string printed = options.Program("my_print_defaults", [Argument, .. options.Dialect.OptionGroups(series)]).Run();
         Dictionary<string, string> stated = Parse(RawText.Decode(printed).Split('\n'));
         var logs = new LogFiles(new(stated), options.Hook.Require("VM_STATE").Split(':'));
         foreach ((string name, string value) in logs.Plain)

@@ -15,17 +15,16 @@ internal static class Fence
             StateFolder.Save(state.Fence, (role ?? Role.Of(server)).Values);
         if (server.Global("event_scheduler") == "ON")
             server.Execute("SET GLOBAL event_scheduler = OFF");
-        // MariaDB's read_only exempts administrators. This also stops them, in each session that begins afterwards.
-        if (server.IsMariaDb)
-            server.Execute("SET GLOBAL tx_read_only = ON");
+        if (server.Dialect.SessionFence is string inherited)
+            server.Execute($"SET GLOBAL {inherited} = ON");
         // A session with a table lock would block the change, which also waits for commits in progress.
         EndSessions(server);
-        server.Execute($"SET GLOBAL {Switch(server)} = ON");
+        server.Execute($"SET GLOBAL {server.Dialect.WriteFence} = ON");
         EndSessions(server);
     }
 
     public static bool IsRaised(Session server) =>
-        server.Global(Switch(server)) == "1" && (!server.IsMariaDb || server.Global("tx_read_only") == "1");
+        new[] { server.Dialect.WriteFence, server.Dialect.SessionFence }.OfType<string>().All(name => server.Global(name) == "1");
 
     public static void Lift(StateFolder state, Session server)
     {
@@ -37,7 +36,7 @@ internal static class Fence
         ReopenQueryLogs(server);
         role.Apply(server, Role.Switches[..^1]);
         // Those sessions would stay read-only. This would also kill events, so the scheduler comes afterwards.
-        if (server.IsMariaDb)
+        if (server.Dialect.SessionFence is not null)
             EndSessions(server);
         role.Apply(server, Role.Switches[^1..]);
         if (role.IsReplica)
@@ -59,8 +58,6 @@ internal static class Fence
         }
     }
 
-    private static string Switch(Session server) => server.IsMariaDb ? "read_only" : "super_read_only";
-
     private static void EndSessions(Session server)
     {
         const string Clients = $"""
@@ -68,8 +65,7 @@ internal static class Fence
             WHERE user NOT IN ('{Server.Account}', 'system user', 'unauthenticated user')
                 AND command NOT IN ('Daemon', 'Killed', 'Binlog Dump', 'Binlog Dump GTID')
             """;
-        // A hard kill can leave a MyISAM table half repaired.
         foreach (string id in server.Column(Clients))
-            server.TryExecute(MySqlErrorCode.NoSuchThread, $"KILL {(server.IsMariaDb ? "SOFT " : "")}{id}");
+            server.TryExecute(MySqlErrorCode.NoSuchThread, $"{server.Dialect.Kill} {id}");
     }
 }

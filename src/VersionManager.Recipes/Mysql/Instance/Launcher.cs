@@ -9,11 +9,8 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Mysql.Instance;
 
 /// <summary>Creates data directories, and starts servers on them.</summary>
-internal sealed class Launcher(Options options)
+internal abstract class Launcher(Options options)
 {
-    public const string ClonePlugin = "--plugin-load-add=mysql_clone.so";
-    private const string HideState = "--ignore-db-dirs=.vmproxy";
-
     // For a server without clients. Its directory is flushed after a clean stop, and otherwise discarded.
     private static readonly string[] Private =
     [
@@ -33,44 +30,31 @@ internal sealed class Launcher(Options options)
         "--automatic-sp-privileges=OFF",
     ];
 
-    // These also upgrade a data directory in place, so they must survive a crash.
-    private static readonly string[] PrivateMariaDb =
-    [
-        "--skip-slave-start",
-        "--skip-ssl",
-        "--secure-timestamp=NO",
-        HideState,
-        "--transaction-read-only=OFF",
-        "--innodb-force-primary-key=OFF",
-        "--enforce-storage-engine=",
-        "--innodb-buffer-pool-load-at-startup=OFF",
-        "--innodb-buffer-pool-dump-at-shutdown=OFF",
-    ];
-
-    private static readonly string[] PrivateMysql =
-    [
-        "--loose-mysqlx=OFF",
-        "--skip-replica-start",
-        "--super-read-only=OFF",
-        "--innodb-doublewrite=OFF",
-        "--innodb-flush-method=nosync",
-        "--auto-generate-certs=OFF",
-        "--sha256-password-auto-generate-rsa-keys=OFF",
-        "--caching-sha2-password-auto-generate-rsa-keys=OFF",
-        "--sql-require-primary-key=OFF",
-        "--sql-generate-invisible-primary-key=OFF",
-        "--loose-restrict-fk-on-non-standard-key=OFF",
-    ];
-
-    private readonly StateFolder _state = options.State;
-    private readonly bool _isMariaDb = options.IsMariaDb;
-    private Version _series = new();
-    private string[] _forced = [];
-
-    private string[] PrivateOptions => [.. Private, .. _isMariaDb ? PrivateMariaDb : PrivateMysql];
-
     /// <summary>This release's server, with its options.</summary>
-    public Tool Program => options.Program("mysqld", Configuration.Argument);
+    public Tool Program => options.Program(options.Dialect.ServerProgram, Configuration.Argument);
+
+    protected static string PrivateSocket => Options.Temporary("vmproxy-copy.sock");
+
+    protected Options Options => options;
+
+    protected StateFolder State { get; } = options.State;
+
+    protected Version Series { get; private set; } = new();
+
+    /// <summary>The options that replace the stated ones.</summary>
+    protected string[] Forced { get; private set; } = [];
+
+    protected string[] PrivateOptions => [.. Private, .. OwnPrivateOptions];
+
+    protected abstract string[] OwnPrivateOptions { get; }
+
+    protected abstract string[] FenceOptions { get; }
+
+    /// <summary>A file that every data directory has.</summary>
+    protected abstract string SystemFile { get; }
+
+    public static Launcher For(Options options) =>
+        options.Dialect.Choose<Launcher>(() => new MysqlLauncher(options), () => new MariaDbLauncher(options));
 
     /// <summary>Waits for as long as recovery takes. If the server exits, so does the guest.</summary>
     public static void AwaitReady(Server server)
@@ -92,47 +76,33 @@ internal sealed class Launcher(Options options)
     /// <summary>Checks the program and its configuration, and makes sure that there is a data directory.</summary>
     public void Prepare()
     {
-        string version = options.Program("mysqld", "--no-defaults", "--version").Run().Trim();
+        string version = options.Program(options.Dialect.ServerProgram, "--no-defaults", "--version").Run().Trim();
         StartRules.CheckVersion(version).Require();
-        _series = Version.Parse(StartRules.ParseVersion(version)!.ToString(2));
-        Dictionary<string, string> own = LoginOf(_state);
+        Series = Version.Parse(StartRules.ParseVersion(version)!.ToString(2));
+        Dictionary<string, string> own = LoginOf(State);
         Dictionary<string, string> older = options.Hook["VM_PREDECESSOR_STATE"] is string path ? LoginOf(new($"{path}/0")) : [];
         string origin =
             own.GetValueOrDefault("origin")
             ?? older.GetValueOrDefault("origin")
-            ?? $"{MariaDbStart.SeriesOf(_state.Data) ?? _series}";
-        (Dictionary<string, string> stated, LogFiles logs) = Configuration.Write(
-            options,
-            $"{_series}",
-            Configuration.DefaultsFor(_isMariaDb, origin)
-        );
+            ?? $"{MariaDbStart.SeriesOf(State.Data) ?? Series}";
+        (Dictionary<string, string> stated, LogFiles logs) = Configuration.Write(options, Series, DefaultsFor(origin));
         string id = MariaDbStart.ServerId(
             stated.GetValueOrDefault("server_id", "1"),
             own.GetValueOrDefault("serverId"),
             older.GetValueOrDefault("serverId")
         );
-        // mariadb-backup takes the last one from the server, and sees its data at another path.
-        _forced = _isMariaDb
-            ?
-            [
-                .. MariaDbStart.Forced(stated).Select(option => $"--{option}"),
-                $"--server-id={id}",
-                "--aria-log-dir-path=./",
-                HideState,
-            ]
-            : ["--replicate-same-server-id", ClonePlugin];
-        _forced = [.. _forced, .. logs.Kept.Select(log => $"--{log.Name}={log.Path}")];
+        Forced = [.. ForcedFor(stated, id), .. logs.Kept.Select(log => $"--{log.Name}={log.Path}")];
         string port = stated.GetValueOrDefault("port", "3306");
         StartRules.CheckPort(port, options.Hook.Require("VM_PORTS")).Require();
-        Directory.CreateDirectory(_state["tmp"]).UnixFileMode = (UnixFileMode)0b111_000_000;
-        Files.Sync(_state.Data);
-        StateFolder.Save(_state.Stated, stated);
-        if (logs.Kept.Any() || File.Exists(_state.Logs))
-            StateFolder.Save(_state.Logs, logs.Kept.ToDictionary());
+        Directory.CreateDirectory(State["tmp"]).UnixFileMode = (UnixFileMode)0b111_000_000;
+        Files.Sync(State.Data);
+        StateFolder.Save(State.Stated, stated);
+        if (logs.Kept.Any() || File.Exists(State.Logs))
+            StateFolder.Save(State.Logs, logs.Kept.ToDictionary());
         // Replication allows 32 characters, and validate_password wants several kinds.
-        string password = File.Exists(_state.Login) ? options.Server.Password : $"aZ1-{RandomNumberGenerator.GetHexString(28)}";
+        string password = File.Exists(State.Login) ? options.Server.Password : $"aZ1-{RandomNumberGenerator.GetHexString(28)}";
         StateFolder.Save(
-            _state.Login,
+            State.Login,
             new Dictionary<string, string>
             {
                 ["port"] = port,
@@ -144,67 +114,36 @@ internal sealed class Launcher(Options options)
             }
         );
 
-        var exchange = new DataExchange(_state);
+        var exchange = new DataExchange(State);
         exchange.Recover();
-        if (!File.Exists(Path.Join(_state.Data, _isMariaDb ? "mysql/global_priv.frm" : "mysql.ibd")))
+        if (!File.Exists(Path.Join(State.Data, SystemFile)))
         {
             bool isFirst = options.Hook["VM_PREDECESSOR_VERSION"] is null;
             string? root = Options.RootPassword.Text(options.Hook);
-            StartRules.CheckNew(_state.Data, exchange.Entries, isFirst, root is not null).Require();
+            StartRules.CheckNew(State.Data, exchange.Entries, isFirst, root is not null).Require();
             Initialize(Program, exchange.Build, isFirst ? RootAccounts(root!) : "ALTER USER root@localhost ACCOUNT LOCK;");
             exchange.Install();
         }
-        if (_isMariaDb)
-            ChannelFiles.Recover(_state.Data);
-        // The host's package may have been replaced. Recovery needs the binary log.
-        if (_isMariaDb && NeedsUpgrade(_state.Data))
-            RunPrivate(Program, _state.Data, [.. _forced, "--innodb-flush-log-at-trx-commit=1"], Upgrade, default);
-        if (!File.Exists(_state.Lineage))
-            Files.Replace(_state.Lineage, Guid.NewGuid().ToString());
+        PrepareData();
+        if (!File.Exists(State.Lineage))
+            Files.Replace(State.Lineage, Guid.NewGuid().ToString());
     }
-
-    /// <summary>Whether MariaDB's data is from an earlier series.</summary>
-    /// <exception cref="HookException">It is from a later one.</exception>
-    public bool NeedsUpgrade(string data)
-    {
-        MariaDbStart.CheckData(_series, MariaDbStart.SeriesOf(data)).Require();
-        return MariaDbStart.SeriesOf(data) != _series;
-    }
-
-    public void Upgrade(Server server) =>
-        options
-            .Program("mariadb-upgrade", "--no-defaults", $"--user={Server.Account}", $"--socket={server.Address}")
-            .With("--force", "--silent", "--skip-write-binlog", "--skip-ssl", $"--tmpdir={_state["tmp"]}")
-            .WithVariable("MYSQL_PWD", server.Password)
-            .Run();
 
     public Process Start()
     {
-        new DataExchange(_state).Recover();
-        File.Delete(_state.Started);
-        bool isFenced = File.Exists(_state.Fence);
-        string[] fence = _isMariaDb
-            ? ["--read-only", "--transaction-read-only", "--skip-slave-start"]
-            : ["--super-read-only", "--skip-replica-start"];
-        // With MySQL, both versions have the node's server_id. GTIDs already keep a transaction from being applied twice.
-        string data = _state.Data;
-        if (_isMariaDb)
-        {
-            // mariadb-backup reads the path that the server names. A successor's guest points this one at these files.
-            data = _state[$"data-{options.Hook["VM_VERSION"]}"];
-            File.Delete(data);
-            Directory.CreateSymbolicLink(data, "..");
-        }
-        return Mysqld(Program, data, options.Socket, OwnAccount(isFenced))
-            .With(_forced.Except(Postponed()))
-            .With(isFenced ? [.. fence, "--event-scheduler=OFF"] : [])
+        new DataExchange(State).Recover();
+        File.Delete(State.Started);
+        bool isFenced = File.Exists(State.Fence);
+        return Mysqld(Program, NameData(), options.Socket, OwnAccount(isFenced))
+            .With(Forced.Except(Postponed()))
+            .With(isFenced ? [.. FenceOptions, "--event-scheduler=OFF"] : [])
             .Spawn(hasPipes: false);
     }
 
     /// <summary>Runs a server without clients during an action. Recovery or an upgrade may take any time.</summary>
     public void RunPrivate(Tool program, string folder, string[] arguments, Action<Server> action, CancellationToken killed)
     {
-        Server server = options.Server with { Address = Options.Temporary("vmproxy-copy.sock") };
+        Server server = options.Server with { Address = PrivateSocket };
         using RunningTool running = Mysqld(program, folder, server.Address, OwnAccount(isFenced: false))
             .With([.. PrivateOptions, .. arguments])
             .Start();
@@ -213,16 +152,12 @@ internal sealed class Launcher(Options options)
             Thread.Sleep(50);
         if (running.HasExited)
             running.Wait();
-        // On a socket, MySqlConnector can use caching_sha2_password only after another client has filled the server's cache.
-        if (_isMariaDb)
-            AwaitSocket(running, server);
-        else
-            options.Client("mysql", server).Run();
+        AwaitLogin(running, server);
         try
         {
             action(server);
         }
-        catch (HookException) when (_isMariaDb && folder == _state.Data)
+        catch (HookException) when (folder == State.Data)
         {
             // After an upgrade in place has failed on a full disk, the data might not survive a kill.
             running.Signal(Libc.Terminate);
@@ -233,52 +168,33 @@ internal sealed class Launcher(Options options)
         running.Wait();
     }
 
-    public void Initialize(Tool program, string folder, string statements = "")
-    {
-        string socket = Options.Temporary("vmproxy-copy.sock");
-        if (!_isMariaDb)
-        {
-            Mysqld(program, folder, socket, statements).With([.. PrivateOptions, "--initialize-insecure"]).Run();
-            return;
-        }
-        // With --rpm, the script leaves the installation's own files alone.
-        options
-            .Program("mariadb-install-db", Configuration.Argument, $"--datadir={folder}", "--rpm", "--skip-test-db")
-            .With("--auth-root-socket-user=root", $"--extra-file={Script(socket, $"FLUSH PRIVILEGES;\n{statements}")}")
-            .With([.. PrivateOptions, "--skip-log-error"])
-            .Run();
-    }
+    public abstract void Initialize(Tool program, string folder, string statements = "");
 
-    // MySQL allows that option only with gtid_mode = ON, for which an imported replica may still be waiting.
-    private string[] Postponed()
-    {
-        File.Delete(_state.RestartDue);
-        if (!Files.ReadOrEmpty(Path.Join(_state.Data, "mysqld-auto.cnf")).Contains("\"ON_PERMISSIVE\"", StringComparison.Ordinal))
-            return [];
-        File.WriteAllText(_state.RestartDue, "");
-        return ["--replicate-same-server-id"];
-    }
+    /// <summary>Upgrades a private server's data, if its start has not done so.</summary>
+    public virtual void CompleteUpgrade(Server server, string folder) { }
+
+    /// <summary>The lines before the release's. The origin is the series in which the application's data began.</summary>
+    protected abstract string DefaultsFor(string origin);
+
+    protected abstract string[] ForcedFor(Dictionary<string, string> stated, string serverId);
+
+    /// <summary>The forced options that this start must leave out.</summary>
+    protected virtual string[] Postponed() => [];
+
+    protected virtual void PrepareData() { }
+
+    /// <summary>Returns the path by which the server is to know its data directory.</summary>
+    protected virtual string NameData() => State.Data;
+
+    protected abstract void AwaitLogin(RunningTool running, Server server);
+
+    /// <summary>The statements that create the recipe's account at each start.</summary>
+    protected abstract string OwnAccount(bool isFenced);
 
     private static Dictionary<string, string> LoginOf(StateFolder state) =>
         File.Exists(state.Login) ? StateFolder.Load(state.Login) : [];
 
-    // MariaDB writes its process id before it has read the accounts.
-    private static void AwaitSocket(RunningTool running, Server server)
-    {
-        try
-        {
-            while (!running.HasExited && !File.Exists(server.Address))
-                Thread.Sleep(20);
-            server.Open().Dispose();
-        }
-        catch (HookException) when (running.WaitFor(TimeSpan.FromSeconds(5)))
-        {
-            running.Wait();
-            throw;
-        }
-    }
-
-    private static string Script(string socket, string statements)
+    protected static string Script(string socket, string statements)
     {
         string script = Options.Temporary($"{Path.GetFileName(socket)}.sql");
         File.WriteAllText(script, $"SET @vmproxy = 1, sql_log_bin = 0, sql_mode = '', net_write_timeout = 60;\n{statements}\n");
@@ -287,7 +203,7 @@ internal sealed class Launcher(Options options)
 
     private static string PidFile(string socket) => Options.Temporary($"{Path.GetFileName(socket)}.pid");
 
-    private static Tool Mysqld(Tool program, string data, string socket, string statements)
+    protected static Tool Mysqld(Tool program, string data, string socket, string statements)
     {
         // After a crash, the process id in the lock file can belong to another process.
         Files.Delete($"{socket}.lock");
@@ -295,35 +211,6 @@ internal sealed class Launcher(Options options)
         return program
             .With($"--datadir={data}", $"--socket={socket}")
             .With($"--init-file={Script(socket, statements)}", $"--pid-file={PidFile(socket)}", "--skip-log-error");
-    }
-
-    // Persisted variables override the command line, so the fence is repeated here, before the first client.
-    private string OwnAccount(bool isFenced)
-    {
-        string accounts = string.Join(", ", Server.Accounts);
-        // MariaDB's validation plugins could reject the password, for example as a repeated one. They do not see a hash.
-        string hashed = string.Join(", ", Server.Accounts.Select(account => $"{account} IDENTIFIED BY PASSWORD 'HASH'"));
-        if (_isMariaDb)
-            return $"""
-                SET SESSION tx_read_only = 0;
-                SET @hash = CONCAT('*', UPPER(SHA1(UNHEX(SHA1('{options.Server.Password}')))));
-                SET @strict = @@strict_password_validation
-                    AND EXISTS (SELECT 1 FROM information_schema.plugins WHERE plugin_type = 'PASSWORD VALIDATION');
-                EXECUTE IMMEDIATE IF(@strict, 'SET GLOBAL strict_password_validation = OFF', 'DO 0');
-                EXECUTE IMMEDIATE REPLACE("CREATE OR REPLACE USER {hashed} PASSWORD EXPIRE NEVER", 'HASH', @hash);
-                EXECUTE IMMEDIATE IF(@strict, 'SET GLOBAL strict_password_validation = ON', 'DO 0');
-                GRANT ALL ON *.* TO {accounts};
-                """;
-        string login = $"IDENTIFIED WITH caching_sha2_password BY '{options.Server.Password}'";
-        return $"""
-            {(isFenced ? "SET GLOBAL event_scheduler = OFF;" : "")}
-            SET @was = @@super_read_only, GLOBAL super_read_only = OFF;
-            DROP USER IF EXISTS {accounts};
-            CREATE USER {string.Join(", ", Server.Accounts.Select(account => $"{account} {login}"))}
-                PASSWORD EXPIRE NEVER COMMENT 'VersionManager';
-            GRANT ALL ON *.* TO {accounts};
-            SET GLOBAL super_read_only = {(isFenced ? "ON" : "@was")};
-            """;
     }
 
     private static string RootAccounts(string password)

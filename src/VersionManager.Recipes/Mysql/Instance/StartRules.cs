@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Instance;
@@ -35,7 +36,7 @@ internal static class StartRules
             _ => [UnsupportedVersion.Of(text)],
         };
 
-    public static Finding[] CheckKinds(bool isMariaDb, bool otherIsMariaDb) => isMariaDb == otherIsMariaDb ? [] : [MariaDb.Of()];
+    public static Finding[] CheckKinds(Dialect source, Dialect target) => source == target ? [] : [MariaDb.Of()];
 
     public static Finding[] CheckPort(string port, string managed) =>
         managed.Split(' ').Contains($"tcp/{port}") ? [] : [UnmanagedPort.Of(port)];

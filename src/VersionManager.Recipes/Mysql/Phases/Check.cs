@@ -18,7 +18,7 @@ internal sealed class Check(ServerPair servers)
         // A replica that was imported without GTIDs restarts once when it starts to follow.
         if (!servers.Cutover.RunsInTarget && servers.Cutover.Members.Length > 1)
             Waiting.Until(TargetResponds, TimeSpan.FromMinutes(2), $"Version {servers.Cutover.To} accepts no connection");
-        hook.Report(StartRules.CheckKinds(servers.Source.IsMariaDb, servers.Target.IsMariaDb));
+        hook.Report(StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect));
         hook.Report(Clients());
         // An invalid value must not wait for the phase that uses it.
         Options.ConvertJson.Text(hook);
@@ -28,13 +28,13 @@ internal sealed class Check(ServerPair servers)
         hook.Report([
             .. ServerFacts.Observe(servers.Source, isSource: true, EngineConversion.IsAllowed(servers) ? seconds : null).Check(),
             .. ServerFacts.Observe(servers.Target, isSource: false).Check(),
-            .. Configuration.Check(Variables.Persisted(servers.Source)),
+            .. Configuration.Check(servers.Source.Persisted),
             .. VersionFacts.Observe(servers).Check(),
             .. RoleFacts.Observe(servers.Source, servers.Cutover.Members).Check(),
         ]);
         hook.Report(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
         string? reason = Precopy.FindReasonToCopy(servers) ?? Verifier.Describe(Ledger.Load(servers).Differences);
-        var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.FindObstacle(servers));
+        var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.For(servers).FindObstacle());
         CopyMethod full = copy.Copy?.Obstacle is null ? CopyMethod.Physical : CopyMethod.Logical;
         return new(
             reason is null ? CopyMethod.Followed : full,

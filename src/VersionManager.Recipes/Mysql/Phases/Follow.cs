@@ -22,7 +22,7 @@ internal sealed class Follow(ServerPair servers)
             // A rollback with -AcceptDataLoss has no final copy.
             Unreplicated.CopyEvents(servers.Source, servers.Target);
             // An earlier run may have been killed in that step.
-            servers.Target.Execute($"SET GLOBAL {(servers.Target.IsMariaDb ? "tx_read_only" : "super_read_only")} = ON");
+            servers.Target.Execute($"SET GLOBAL {servers.Dialect.SessionFence ?? servers.Dialect.WriteFence} = ON");
             if (problem is null && !memory.TryFill())
             {
                 servers.Hook.Readiness(false, "catching up, before the MEMORY tables are filled");

@@ -21,8 +21,7 @@ internal static class FloatDefaults
         params string[] table
     )
     {
-        // MariaDB shows NULL and expressions like values.
-        string query = server.IsMariaDb ? $"{Columns} AND column_default RLIKE '^-?[0-9]'" : Columns;
+        string query = $"{Columns} AND {server.Dialect.HasConstantDefault}";
         query = table is [] ? query : $"{query} AND table_schema = ? AND table_name = ?";
         return Evaluate(server, server.Rows(query, [type, .. table]), value => $"CAST(CAST({value} AS DOUBLE) AS CHAR)");
     }

@@ -66,11 +66,11 @@ internal sealed class Options(Hook hook)
 
     public Server Server => State.ServerAt($"Version {hook["VM_VERSION"]}", Server.Loopback);
 
-    /// <summary>Whether the first folder with a server has MariaDB's.</summary>
-    public bool IsMariaDb =>
-        Folders.SelectMany(folder => (string[])[$"{folder}/mariadbd", $"{folder}/mysqld"]).FirstOrDefault(File.Exists)
-            is string path
-        && Path.GetFileName(path) == "mariadbd";
+    /// <summary>That of the first folder with a server.</summary>
+    public Dialect Dialect =>
+        Folders
+            .SelectMany(folder => Dialect.All.Where(kind => File.Exists($"{folder}/{kind.ServerProgram}")))
+            .FirstOrDefault(Dialect.Mysql);
 
     // Packages have the server in sbin or libexec, and the clients in bin.
     private string[] Folders =>
@@ -78,18 +78,9 @@ internal sealed class Options(Hook hook)
 
     public static string Temporary(string name) => Path.Join(Path.GetTempPath(), name);
 
-    /// <summary>Takes MySQL's name of a program, also for MariaDB.</summary>
     public Tool Program(string name, params string[] arguments) =>
         new(
-            Locate(
-                (name, IsMariaDb) switch
-                {
-                    ("mysqld", true) => "mariadbd",
-                    ("mysql", true) => "mariadb",
-                    ("mysqldump", true) => "mariadb-dump",
-                    _ => name,
-                }
-            ),
+            Locate(name),
             [.. arguments],
             // Clients read ~/.mylogin.cnf even with --no-defaults.
             hook.Variables.Where(pair => pair.Key != "HOME" && !pair.Key.StartsWith("MYSQL_", StringComparison.Ordinal))
@@ -106,7 +97,7 @@ internal sealed class Options(Hook hook)
 
     public Tool Client(string name, Server server) =>
         Program(name, "--no-defaults", $"--user={Server.Account}", "--default-character-set=utf8mb4")
-            .With(IsMariaDb ? "--skip-ssl-verify-server-cert" : "--get-server-public-key")
+            .With(Dialect.LoginOption)
             // With a port, MariaDB's clients would ignore the socket.
             .With(
                 server.Address.StartsWith('/')

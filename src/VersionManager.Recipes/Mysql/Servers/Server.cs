@@ -53,19 +53,12 @@ internal sealed record Server(string Name, string Address, uint Port, string Pas
                 DefaultCommandTimeout = 0,
             }
         );
-        string own = session.IsMariaDb
-            ? "max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ', system_versioning_asof = DEFAULT, "
-                + "check_constraint_checks = 0, "
-                + "system_versioning_alter_history = KEEP, idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0"
-            : "information_schema_stats_expiry = 0, max_execution_time = 0, sql_require_primary_key = 0, "
-                + "SESSION transaction_isolation = 'REPEATABLE-READ', SESSION transaction_read_only = 0 "
-                + "/*!80400 , restrict_fk_on_non_standard_key = 0 */";
         session.Execute(
             $"""
             SET @vmproxy = 1, autocommit = 1, sql_log_bin = 0, sql_mode = 'NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES',
                 sql_select_limit = 18446744073709551615, sql_big_selects = 1, sql_safe_updates = 0, foreign_key_checks = 0,
                 lock_wait_timeout = 30, wait_timeout = 31536000, net_write_timeout = 86400, time_zone = '+00:00',
-                innodb_strict_mode = 0, {own}
+                innodb_strict_mode = 0, {session.Dialect.SessionSettings}
             """
         );
         return session;

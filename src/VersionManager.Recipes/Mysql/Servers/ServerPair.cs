@@ -26,6 +26,9 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
             ? Path.Join(hook.Require("VM_PREDECESSOR_STATE"), $"{Number(index)}")
             : hook.Require("VM_STATE").Split(':')[Number(index)];
 
+    /// <summary>The check refuses servers of different kinds.</summary>
+    public Dialect Dialect => Source.Dialect;
+
     public Session Source => _source ??= OpenSource();
 
     public Session Target => _target ??= Open(Cutover.To, isOwn: Cutover.RunsInTarget);
@@ -49,10 +52,7 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
             Source.Reaches(executed);
         if (Source.Lacks(executed) != "")
             return $"{Target.Name} has transactions that {Cutover.From} lacks: {Source.Lacks(executed)}.";
-        bool isPurged = Source.IsMariaDb
-            ? Gtids.IsBehind(executed, Source.PositionAt([Source.Value("SHOW BINARY LOGS"), "4"]))
-            : Target.Lacks(Source.Global("gtid_purged")) != "";
-        return isPurged ? $"{Source.Name} has purged binary logs that {Cutover.To} needs." : null;
+        return Dialect.HasPurged(Source, Target) ? $"{Source.Name} has purged binary logs that {Cutover.To} needs." : null;
     }
 
     /// <summary>A further session, which the caller disposes.</summary>

@@ -20,18 +20,24 @@ internal sealed class Session : IDisposable
         settings.Keepalive = 5;
         _connection = new(settings.ConnectionString);
         Translate(_connection.Open);
-        IsMariaDb = _connection.ServerVersion.Contains("MariaDB", StringComparison.Ordinal);
+        Dialect = Dialect.OfVersion(_connection.ServerVersion);
     }
 
     public string Name { get; }
 
-    public bool IsMariaDb { get; }
+    // The default serves the errors of the login.
+    public Dialect Dialect { get; } = Dialect.Mysql;
+
+    public bool IsMariaDb => Dialect == Dialect.MariaDb;
+
+    /// <summary>The values of SET PERSIST.</summary>
+    public Dictionary<string, string> Persisted => Dialect.Persisted(this);
 
     /// <summary>The GTIDs of the transactions that the server has.</summary>
-    public string Executed => IsMariaDb ? Gtids.Latest(Logged("gtid_binlog_pos")) : Global("gtid_executed");
+    public string Executed => Dialect.Executed(this);
 
     /// <summary>The file and offset of the binary log's end, and its filters.</summary>
-    public List<string[]> LogStatus => Rows(IsMariaDb || Version.Minor == 0 ? "SHOW MASTER STATUS" : "SHOW BINARY LOG STATUS");
+    public List<string[]> LogStatus => Rows(Dialect.ShowLogStatus(this));
 
     public Version Version => field ??= Version.Parse(Global("version").Split('-')[0]);
 
@@ -44,14 +50,10 @@ internal sealed class Session : IDisposable
     public string Global(string variable) => Value($"SELECT @@GLOBAL.{variable}");
 
     /// <summary>Those of the GTIDs that the server lacks.</summary>
-    public string Lacks(string gtids) =>
-        IsMariaDb
-            ? Gtids.Except(gtids, Logged("gtid_binlog_state"))
-            : Value("SELECT GTID_SUBTRACT(?, @@GLOBAL.gtid_executed)", gtids);
+    public string Lacks(string gtids) => Dialect.Lacks(this, gtids);
 
     /// <summary>Waits a second at most until replication has applied these transactions.</summary>
-    public bool Reaches(string gtids) =>
-        Value($"SELECT {(IsMariaDb ? "MASTER_GTID_WAIT" : "WAIT_FOR_EXECUTED_GTID_SET")}(?, 1)", gtids) == "0";
+    public bool Reaches(string gtids) => Value($"SELECT {Dialect.GtidWaitFunction}(?, 1)", gtids) == "0";
 
     /// <summary>Of MariaDB: the file and offset up to which queries, or this snapshot, see the binary log.</summary>
     public string[] Committed() => [.. Rows("SHOW STATUS LIKE 'binlog_snapshot_%'").Select(row => row[1])];
@@ -130,17 +132,13 @@ internal sealed class Session : IDisposable
     }
 
     /// <summary>Makes a checkpoint after an error of a full disk.</summary>
-    /// <remarks>If InnoDB has failed to create a table's file, MariaDB 10.11.19 cannot recover from its redo log.</remarks>
     public void KeepRecoverable(int errorNumber)
     {
-        // Without a limit, the statement would repeat its checkpoint for as long as clients write.
-        const string Checkpoint = "SET STATEMENT max_statement_time = 10 FOR SET GLOBAL innodb_log_checkpoint_now = ON";
-        // Error 1940 comes from setting gtid_slave_pos, which truncates a table.
-        if (!IsMariaDb || errorNumber is not (1005 or 1021 or 1030 or 1114 or 1940))
+        if (Dialect.CheckpointAfter(errorNumber) is not string checkpoint)
             return;
         try
         {
-            using var command = new MySqlCommand(Checkpoint, _connection);
+            using var command = new MySqlCommand(checkpoint, _connection);
             command.ExecuteNonQuery();
         }
         catch (Exception error) when (error is MySqlException or InvalidOperationException)
@@ -153,9 +151,6 @@ internal sealed class Session : IDisposable
 
     public static string Text(object value) =>
         value is byte[] bytes ? Encoding.UTF8.GetString(bytes) : Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
-
-    // A replica can have transactions from before its binary log began.
-    private string Logged(string variable) => Value($"SELECT CONCAT(@@{variable}, ',', @@gtid_slave_pos)");
 
     private void Translate(Action action)
     {

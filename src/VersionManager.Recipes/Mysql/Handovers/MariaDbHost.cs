@@ -1,14 +1,14 @@
+using System.Globalization;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
+using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
-/// <summary>Asks a host's MariaDB for the <see cref="ImportFacts"/> that MySQL has elsewhere.</summary>
-internal static class MariaDbServer
+internal sealed class MariaDbHost : HostDialect
 {
-    /// <summary>An allowance. Its thread pool for background work grows and shrinks.</summary>
-    public const int OwnThreads = 50;
-
     private const string Needed =
         "datadir port server_id log_bin bind_address max_connections thread_handling wsrep_on pid_file log_bin_basename "
         + "log_bin_index relay_log_basename relay_log_index secure_file_priv";
@@ -49,8 +49,16 @@ internal static class MariaDbServer
         ),
     ];
 
+    public override string AdminProgram => "mariadb-admin";
+
+    public override string IdVariable => "server_id";
+
+    public override string Defaults => MariaDbStart.Defaults;
+
+    public override string[] ReleaseGroups => ["--mysqld"];
+
     /// <summary>A switch is ON or OFF. A variable that this build lacks is left out.</summary>
-    public static Dictionary<string, string> Globals(HostClient client)
+    public override Dictionary<string, string> Globals(HostClient client)
     {
         string[] names = [.. Needed.Split(' '), .. MariaDbSettings.OfRecipe([]).Keys];
         return client
@@ -59,8 +67,8 @@ internal static class MariaDbServer
             .ToDictionary(row => row[0], row => row[1]);
     }
 
-    /// <summary>The paths of the logs, by their variables. A relay log without a name has that of the pid file.</summary>
-    public static Dictionary<string, string> Logs(Dictionary<string, string> globals)
+    /// <summary>A relay log without a name has that of the pid file.</summary>
+    public override Dictionary<string, string> Logs(HostClient client, Dictionary<string, string> globals)
     {
         string relay = Path.Join(globals["datadir"], $"{Path.GetFileNameWithoutExtension(globals["pid_file"])}-relay-bin");
         relay = globals["relay_log_basename"] is [_, ..] named ? named : relay;
@@ -74,16 +82,47 @@ internal static class MariaDbServer
         return logs.Where(log => log.Value != "").ToDictionary();
     }
 
-    /// <summary>The server id of the primary to which it is connected, or null.</summary>
-    public static string? FindPrimary(HostClient client) =>
+    public override string? FindPrimary(HostClient client) =>
         client.Records("SHOW SLAVE STATUS").Find(status => status["Slave_IO_Running"] == "Yes")?["Master_Server_Id"];
 
-    /// <summary>What <see cref="ImportRules.Probes"/> would find.</summary>
-    public static Dictionary<string, List<string>> Find(HostClient client)
+    public override Dictionary<string, List<string>> Find(HostClient client)
     {
         Dictionary<string, List<string>> found = Probe.Observe(Probes, client.Column);
         if (client.Column("SHOW ALL SLAVES STATUS").FindAll(name => name != "") is [_, ..] named)
             found[ServerFacts.NamedChannel.Id] = named;
         return found;
     }
+
+    // An allowance. The thread pool for background work grows and shrinks.
+    public override int CountOwnThreads(HostClient client) => 50;
+
+    // An account can have several plugins.
+    public override List<string> UsersOf(HostClient client, string plugins) =>
+        client.Column($"SELECT DISTINCT user FROM mysql.global_priv WHERE JSON_EXTRACT(priv, '$**.plugin') RLIKE '{plugins}'");
+
+    /// <summary>MariaDB's variables are <see cref="RuntimeOptions"/>.</summary>
+    public override RestartFacts ObserveRestart(HostClient client, Func<List<string>> configured) =>
+        new(
+            [],
+            client.Records("SHOW SLAVE STATUS") is [var status]
+                ? long.Parse(status["Connect_Retry"], CultureInfo.InvariantCulture)
+                : null
+        );
+
+    public override RuntimeOptions ObserveRuntime(HostClient client, bool isGuest) => RuntimeOptions.Observe(client, isGuest);
+
+    public override Finding[] DescribeImport(ImportFacts facts, bool isReplica) =>
+        [
+            .. MariaDbSettings.Describe(facts.Globals, facts.Options, facts.Runtime),
+            Finding.Note("An upgrade copies the data with mariadb-backup."),
+        ];
+
+    public override OriginService OriginOf(Hook hook, HostServer server) => new(hook, server);
+
+    public override string[] KeptOptions(HostServer server, Dictionary<string, string> stated) =>
+        [
+            "ignore_db_dirs = .vmproxy",
+            .. ObserveRuntime(HostClient.OfRecipe(server), isGuest: true).Lines(),
+            .. MariaDbStart.Forced(stated),
+        ];
 }
