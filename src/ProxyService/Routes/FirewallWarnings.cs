@@ -47,10 +47,17 @@ internal sealed class FirewallWarnings(
         _firewalls = await dataPath.ReadFirewallsAsync(cancellation);
 
     /// <summary>For a version that is about to get clients, and for its application's pooler.</summary>
-    /// <exception cref="ToolException">nft failed.</exception>
     public async Task<string[]> FindAsync(ReleaseKey target, CancellationToken cancellation)
     {
-        await RefreshAsync(cancellation);
+        try
+        {
+            await RefreshAsync(cancellation);
+        }
+        catch (ToolException error)
+        {
+            // The rules only lead to warnings, so they must not stand in the way of a rollback.
+            return [$"The host's firewall was not checked: {error.Message}"];
+        }
         return
         [
             .. guests.All.Where(guest => KeyOf(guest) == target).SelectMany(Of),

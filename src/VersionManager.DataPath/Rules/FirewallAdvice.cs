@@ -113,8 +113,22 @@ internal sealed class FirewallAdvice(FirewallTable table, IPAddress[] node, bool
         return
         [
             Rule(chain, $"{iptables} -m conntrack --ctstate ESTABLISHED,RELATED", $"{nft} ct state established,related"),
-            .. ForNodes(ip => [Rule(chain, $"{iptables} -s $node", $"{nft} {ip} saddr $node")]),
+            .. ForNodes(ip =>
+                [Rule(chain, $"{iptables} -s $node {OfGuests(ip).Iptables}", $"{nft} {ip} saddr $node {OfGuests(ip).Nft}")]
+            ),
         ];
+    }
+
+    // Other nodes' guests use the versions' ports, or over IPv6 are not tracked. Other programs there are ordinary clients.
+    private static (string Iptables, string Nft) OfGuests(string ip)
+    {
+        (string first, string last) = (RuleText.Of(WellKnown.FirstVersionPort), RuleText.Of(WellKnown.LastVersionPort));
+        return ip == "ip6"
+            ? ("-m conntrack --ctstate UNTRACKED", "ct state untracked")
+            : (
+                $"-m conntrack --ctorigdstport {first}:{last}",
+                $"meta l4proto '{{ tcp, udp }}' ct original proto-dst {first}-{last}"
+            );
     }
 
     private IEnumerable<string> ToOverlay(string chain) =>

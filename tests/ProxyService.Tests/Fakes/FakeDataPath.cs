@@ -105,7 +105,10 @@ internal sealed class FakeDataPath(IVersionObserver observer, IVersionWaiter wai
 
     public IReadOnlyList<string> FindObstacles() => Obstacles;
 
-    public Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) => Task.FromResult(Firewalls);
+    public Task<OtherFirewalls> ReadFirewallsAsync(CancellationToken cancellation) =>
+        FirewallError is null ? Task.FromResult(Firewalls) : Task.FromException<OtherFirewalls>(FirewallError);
+
+    public Exception? FirewallError { get; set; }
 
     public ValueTask DisposeAsync() => _streams.DisposeAsync();
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Kernel.Tools;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
@@ -52,6 +53,16 @@ public sealed class FirewallWarningTests : IDisposable
             Assert.Empty(planned);
         else
             Assert.Contains(expected, Assert.Single(planned));
+    }
+
+    [Fact]
+    public async Task Switch_WhenTheRulesCannotBeRead_GoesOn()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync(release => release);
+        node.DataPath.FirewallError = new ToolException("nft list chains", TimeSpan.FromSeconds(1));
+
+        Assert.Equal(CutoverState.Committed, (await node.SwitchAsync(Two)).State);
     }
 
     private static string Chain(string hook, string rules) =>

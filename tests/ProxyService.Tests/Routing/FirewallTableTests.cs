@@ -157,6 +157,7 @@ public sealed class FirewallTableTests : IDisposable
 
         Assert.Empty(await FindAsync(hasIp6: true));
         Assert.Contains("in 10.77.0.1 10.77.0.2; do", advice, StringComparison.Ordinal);
+        Assert.DoesNotContain("saddr $node accept", advice, StringComparison.Ordinal);
         OtherFirewalls firewalls = await ReadAsync(hasIp6: true);
         Assert.False(firewalls.Of(ManagedPort.Parse("tcp/6379")).IsBypassed);
         Assert.Equal(isOverlayRestricted, firewalls.Of(new(TransportProtocol.Tcp, 7077)).Input is not []);
