@@ -47,6 +47,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations: { summary: "No version of {{ $labels.application }} accepts clients. See Get-AppTraffic." }
+      - alert: AppQuickRollbackLost
+        expr: vmproxy_rollback_broken == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations: { summary: "The older version of {{ $labels.application }} no longer follows. See Get-AppTraffic." }
 
   - name: versionmanager-rollouts
     rules:

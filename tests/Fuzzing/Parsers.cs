@@ -143,6 +143,10 @@ public static class Parsers
             ProxyService.Hosting.ClientLines.Parse(Encoding.UTF8.GetString(input)) is null or { Connections: >= 0 },
             "Counts are not negative."
         );
+        Check(
+            ProxyService.Hosting.HookOutput.Report(new(0, Encoding.UTF8.GetString(input))).Facts.All(fact => fact.Text != ""),
+            "Facts have a text."
+        );
         if (VerificationOutput.Read(Encoding.UTF8.GetString(input), "10.0.0.1", "final", default) is not { } record)
             return;
         string[] texts = [record.Method, .. record.Differences, .. record.Repaired, .. record.NotCompared];

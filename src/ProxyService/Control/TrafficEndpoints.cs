@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.Cutovers;
+using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Reporting;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
@@ -11,6 +12,7 @@ internal sealed class TrafficEndpoints(
     TrafficReport report,
     CutoverRunner cutovers,
     CopyComparison comparison,
+    FollowerRebuild rebuild,
     VersionTable versions,
     Func<NodeInfo> node
 ) : Endpoints
@@ -27,6 +29,8 @@ internal sealed class TrafficEndpoints(
         routes.MapPost("/v1/traffic/{application}/copy", http => SwitchAsync(http, copyOnly: true));
         // Compares the copy with its source while the request is open.
         routes.MapPost("/v1/traffic/{application}/compare", Ok(Json.VerificationInfo, CompareAsync));
+        // Starts a new copy to the older version, if it no longer follows.
+        routes.MapPost("/v1/traffic/{application}/rebuild", Ok(Json.TrafficInfo, RebuildAsync));
         // Aborts the cutover, unless this node has already prepared.
         routes.MapDelete("/v1/traffic/{application}/switch", NoContent(Cancel));
         // Adds members to a cluster.
@@ -59,6 +63,13 @@ internal sealed class TrafficEndpoints(
         string application = Requests.Application(http);
         Version? version = Requests.Query(http, "version") is { } text ? Requests.Key(application, text).Version : null;
         return comparison.RunAsync(application, version, http.RequestAborted);
+    }
+
+    private async Task<TrafficInfo> RebuildAsync(HttpContext http)
+    {
+        string application = Requests.Application(http);
+        await rebuild.StartAsync(Requests.Key(application, Requests.Query(http, "version")), http.RequestAborted);
+        return report.Of(application);
     }
 
     private void Cancel(HttpContext http)

@@ -56,6 +56,12 @@ internal sealed class CopyComparison(
                 ProblemCode.ComparisonUnavailable,
                 $"{key} has no follow hook that could compare its data."
             );
+        if (board.Of(application).Rebuild is not null)
+            throw new RefusalException(
+                ProblemCode.ComparisonUnavailable,
+                $"{application} {copy} is being rebuilt.",
+                "Get-AppTraffic shows the progress."
+            );
         if (!versions.View.Running.Contains(key))
             throw new RefusalException(ProblemCode.ComparisonUnavailable, $"{key} is not running.", "Get-VmLog shows why.");
         try

@@ -169,6 +169,15 @@ internal sealed class CutoverPlanner(
 
     private static string? DescribeLag(Version target, MemberSelection selection)
     {
+        List<string> sentences = [];
+        foreach ((string address, PeerTraffic member) in selection.Members.OrderBy(member => member.Key, StringComparer.Ordinal))
+        {
+            if (member.Interruption?.Follower == target)
+                sentences.Add(PrintableText.Of(member.Interruption.DescribeLoss(address)));
+        }
+        // A replica's lag is that behind its own primary, and would hide what the primary has missed.
+        if (sentences.Count > 0)
+            return string.Join(' ', sentences);
         string[] lags =
         [
             .. from member in selection.Members.OrderBy(member => member.Key, StringComparer.Ordinal)

@@ -45,6 +45,7 @@ internal sealed class CutoverRunner(
         {
             IsNeeded = plan.IsNeeded,
             LastLag = plan.LastLag,
+            Facts = FactsOf(plan, reports),
             Notes =
             [
                 .. plan.Notes,
@@ -165,6 +166,20 @@ internal sealed class CutoverRunner(
             );
     }
 
+    private static PlanFact[]? FactsOf(CutoverPlan plan, CheckReport[] reports)
+    {
+        if (reports.All(report => report.Facts is []))
+            return null;
+        // A member with an earlier daemon sends only its note.
+        IEnumerable<string> notes = plan.Notes.Concat(
+            reports.Where(report => report.Facts is []).Select(report => report.Note).OfType<string>()
+        );
+        IEnumerable<PlanFact> facts = reports
+            .SelectMany(report => report.Facts)
+            .Union(notes.Select(note => new PlanFact("copy", note)));
+        return [.. facts.Select(fact => fact with { Text = PrintableText.Of(fact.Text) })];
+    }
+
     private async Task<CheckReport> CheckAsync(string application, string member, Cutover cutover, CancellationToken cancellation)
     {
         using var deadline = new Deadline(TrafficHooks.Timeout + TimeSpan.FromMinutes(1), clock, cancellation);
@@ -174,7 +189,11 @@ internal sealed class CutoverRunner(
                 return await checks.PlanAsync(application, cutover, deadline.Token);
             await using var connection = new TrafficConnection(member, application, connect);
             TrafficMessage response = await connection.SendAsync(new TrafficMessage(Cutover: cutover), deadline.Token);
-            return new CheckReport(response.Note, response.Warnings ?? []) { Clients = response.Clients ?? [] };
+            return new CheckReport(response.Note, response.Warnings ?? [])
+            {
+                Clients = response.Clients ?? [],
+                Facts = response.Facts ?? [],
+            };
         }
         catch (RefusalException error)
         {

@@ -20,6 +20,7 @@ internal sealed class TrafficService(
     CutoverCleanup cleanup,
     Followers followers,
     FollowLoop following,
+    FollowerRebuild rebuild,
     CutoverRunner runner,
     MemberSurvey survey,
     TimeProvider clock,
@@ -60,6 +61,7 @@ internal sealed class TrafficService(
     public async Task StopAsync(CancellationToken cancellationToken)
     {
         await runner.DisposeAsync();
+        await rebuild.DisposeAsync();
         versions.Changed -= Follow;
         await DisposeAsync();
     }

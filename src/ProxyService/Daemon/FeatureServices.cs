@@ -162,6 +162,7 @@ internal static class FeatureServices
             .AddSingleton<VerificationReader>()
             .AddSingleton<CutoverEvidence>()
             .AddSingleton<CopyComparison>()
+            .AddSingleton<FollowerRebuild>()
             .AddSingleton<FollowTable>()
             .AddSingleton<Followers>()
             .AddSingleton<FollowHook>()

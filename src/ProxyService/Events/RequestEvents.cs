@@ -115,6 +115,7 @@ internal static class RequestEvents
             "POST /v1/traffic/{application}/switch" => $"Switch to {target}",
             "POST /v1/traffic/{application}/copy" => $"Copy data to {target}",
             "POST /v1/traffic/{application}/compare" => $"Compare the data of {target}",
+            "POST /v1/traffic/{application}/rebuild" => $"Rebuild the older version of {target}",
             "DELETE /v1/traffic/{application}/switch" => $"Cancel the cutover of {target}",
             "POST /v1/traffic/{application}/members" => $"Add cluster members of {target}",
             "PUT /v1/settings/{application}/{name}" => $"Set {setting} of {target}",

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Registry;
@@ -83,7 +84,7 @@ internal sealed class DataLinks(
             return report with { Warnings = [.. report.Warnings, .. WarnOfUnlinked(target)] };
         if (target == data.Key)
             return report;
-        List<string> notes = [.. report.Note is null ? [] : new[] { report.Note }],
+        List<string> notes = [],
             warnings = [.. report.Warnings];
         foreach ((string path, int index) in LinksOf(data, target))
         {
@@ -100,7 +101,12 @@ internal sealed class DataLinks(
             if (IsAt(data, index, path) && !LinksOf(data, target).ContainsKey(path))
                 warnings.Add($"{Lacks(target, path)} Add that folder to the release's -State.");
         }
-        return report with { Note = notes is [] ? null : string.Join(' ', notes), Warnings = warnings };
+        return report with
+        {
+            Note = notes is [] ? report.Note : string.Join(' ', [report.Note, .. notes]).TrimStart(),
+            Warnings = warnings,
+            Facts = report.Facts is [] ? [] : [.. report.Facts, .. notes.Select(note => new PlanFact("copy", note))],
+        };
 
         void CheckLink(string path, StateFolder state, bool isImported)
         {

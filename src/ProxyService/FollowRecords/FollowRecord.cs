@@ -27,17 +27,34 @@ internal sealed record FollowRecord(
     bool IsVerifying = false
 )
 {
+    /// <summary>Set while the predecessor does not get the writes. A hook that fails, as with a dead server, leaves it.</summary>
+    public FollowInterruption? Interruption { get; init; }
+
+    /// <summary>Why the last rebuild has not ended the interruption; null if there was none.</summary>
+    public string? RebuildFailure { get; init; }
+
     /// <summary>Says that the predecessor differs, has stalled or has stopped following; null otherwise.</summary>
     [JsonIgnore]
+    public string? Diagnosis =>
+        Problem is { } problem
+            ? $"{Application} {Predecessor} {problem}. {Interruption?.Reason ?? Report?.Message}".TrimEnd()
+            : null;
+
+    /// <summary>The diagnosis, with its remedy if the hook offers one.</summary>
+    [JsonIgnore]
     public string? Warning =>
-        Problem is { } problem ? $"{Application} {Predecessor} {problem}. {Report?.Message}".TrimEnd() : null;
+        Interruption is not { NeedsRebuild: true }
+            ? Diagnosis
+            : Diagnosis
+                + (RebuildFailure is null ? "" : $" The last rebuild failed: {RebuildFailure}")
+                + $" To let it follow again, run: Get-VmNode | Sync-AppVersion {Application} {Predecessor} -Data";
 
     private string? Problem =>
         this switch
         {
             { Verification.Differences: [_, ..] names } => $"differs from {Version} in {string.Join(", ", names)}",
             { Report.Stalled: true } => $"has stalled, and no longer gets the writes of {Version}",
-            { WasReady: true, Report.Ready: false, IsVerifying: false } =>
+            { WasReady: true, Report.Ready: false, IsVerifying: false } or { Interruption.NeedsRebuild: true } =>
                 $"no longer follows {Version}, so a rollback will copy everything",
             _ => null,
         };
@@ -45,17 +62,36 @@ internal sealed record FollowRecord(
     /// <summary>The record after another run. A difference stands until a later comparison finds none.</summary>
     public FollowRecord With(FollowRun run, DateTimeOffset now)
     {
-        VerificationInfo? verification = run.Verification ?? Verification;
+        bool isReplaced = Interruption is { NeedsRebuild: true } && run is { IsReported: true, IsInterrupted: false };
+        VerificationInfo? verification = run.Verification ?? (isReplaced ? null : Verification);
         FollowReport report = run.Report with { Ready = run.Report.Ready && verification is not { Differences.Count: > 0 } };
-        bool isVerifying = run is { IsReported: true, Report: { Ready: false, Stalled: false }, Verification.Differences: [] };
+        FollowInterruption? interruption = InterruptionAfter(run, now);
         return this with
         {
             Report = report,
-            WasReady = WasReady || report.Ready || (isVerifying && verification!.Coverage > 0),
+            WasReady = WasReady || report.Ready || (run.IsVerifying && verification!.Coverage > 0),
             LastLag = report is { Ready: true } or { LagBytes: not null } ? new(Predecessor, report.LagBytes, now) : LastLag,
             Verification = verification,
-            IsVerifying = isVerifying,
+            IsVerifying = run.IsVerifying,
+            Interruption = interruption,
+            RebuildFailure = interruption is null ? null : RebuildFailure,
         };
+    }
+
+    private FollowInterruption? InterruptionAfter(FollowRun run, DateTimeOffset now)
+    {
+        if (!run.IsReported)
+            return Interruption;
+        if (!run.IsInterrupted)
+            return null;
+        (string? reason, bool needsRebuild) = (run.Report.Message, run.Report.NeedsRebuild);
+        return Interruption is null
+            ? new(Predecessor, LastLag, now, reason, needsRebuild)
+            : Interruption with
+            {
+                Reason = reason,
+                NeedsRebuild = needsRebuild,
+            };
     }
 }
 
@@ -64,18 +100,29 @@ internal sealed record FollowRecord(
 /// <param name="LagBytes">How far the predecessor is behind; null if unknown.</param>
 /// <param name="Message">The hook's message, or why it failed.</param>
 /// <param name="Stalled">Whether the replication cannot go on without an operator.</param>
+/// <param name="NeedsRebuild">Whether it has ended, and the hook can rebuild the predecessor.</param>
 internal sealed record FollowReport(
     [property: JsonRequired] bool Ready,
     long? LagBytes = null,
     string? Message = null,
-    bool Stalled = false
+    bool Stalled = false,
+    bool NeedsRebuild = false
 );
 
 /// <summary>The result of one run of a follow hook.</summary>
 /// <param name="Report">Its report.</param>
 /// <param name="IsReported">Whether the hook gave that report. Otherwise it describes the hook's failure.</param>
 /// <param name="Verification">What this run has compared; null for nothing.</param>
-internal sealed record FollowRun(FollowReport Report, bool IsReported, VerificationInfo? Verification = null);
+internal sealed record FollowRun(FollowReport Report, bool IsReported, VerificationInfo? Verification = null)
+{
+    /// <summary>Whether the report is not ready only because the comparison is incomplete.</summary>
+    public bool IsVerifying =>
+        this is { IsReported: true, Report: { Ready: false, Stalled: false, NeedsRebuild: false }, Verification.Differences: [] };
+
+    /// <summary>Whether the report says that writes do not arrive. A predecessor that is catching up has a lag.</summary>
+    public bool IsInterrupted =>
+        !IsVerifying && Report is { Ready: false } and ({ LagBytes: null } or { Stalled: true } or { NeedsRebuild: true });
+}
 
 /// <summary>The content of <c>state/follow.json</c>.</summary>
 internal sealed record FollowState(int Format, IReadOnlyList<FollowRecord> Versions) : IVersionedState;

@@ -43,6 +43,8 @@ internal sealed class FollowTable
             if (
                 (before?.Predecessor, before?.Generation, before?.Report?.Ready, Differs(before))
                     != (record.Predecessor, record.Generation, record.Report?.Ready, Differs(record))
+                || (before?.Interruption?.NeedsRebuild, before?.RebuildFailure)
+                    != (record.Interruption?.NeedsRebuild, record.RebuildFailure)
                 || _clock.GetElapsedTime(_savedAt) >= SaveInterval
             )
                 Save();

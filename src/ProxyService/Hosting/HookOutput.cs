@@ -15,6 +15,7 @@ internal static partial class HookOutput
 
     private const int LongestWarning = 1000,
         MaximalWarnings = 50,
+        MaximalFacts = 60,
         LoggedLines = 50;
     private const string WarningPrefix = "warning: ";
 
@@ -31,6 +32,7 @@ internal static partial class HookOutput
         )
         {
             Clients = [.. result.Output.Split('\n').Select(ClientLines.Parse).OfType<PlannedClients>()],
+            Facts = [.. lines.Select(ParseFact).OfType<PlanFact>().Take(MaximalFacts)],
         };
     }
 
@@ -58,12 +60,17 @@ internal static partial class HookOutput
                 .Where(line => OutputTail.ParseProgress(line) is null && ClientLines.Parse(line) is null),
         ];
 
+    private static PlanFact? ParseFact(string line) =>
+        line.Split(' ', 3) is ["plan:", ("copy" or "pause" or "clients" or "rollback") and var topic, var text]
+            ? new(topic, Shorten(text, LongestWarning))
+            : null;
+
     private static bool IsWarning(string line) => line.StartsWith(WarningPrefix, StringComparison.Ordinal);
 
     private static string Shorten(string line, int limit) =>
         line.Length <= limit ? line : $"{line[..limit]}...{FindingId().Match(line)}";
 
-    [GeneratedRegex(@" \[[A-Za-z0-9]{1,64}\]$")]
+    [GeneratedRegex(@"( \[[A-Za-z0-9]{1,64}\]){1,2}$")]
     private static partial Regex FindingId();
 }
 
@@ -74,6 +81,9 @@ internal sealed record CheckReport(string? Note, IReadOnlyList<string> Warnings)
 {
     /// <summary>The source's open connections.</summary>
     public IReadOnlyList<PlannedClients> Clients { get; init; } = [];
+
+    /// <summary>The lines of the plan, which take the place of the note.</summary>
+    public IReadOnlyList<PlanFact> Facts { get; init; } = [];
 
     /// <summary>The report where no hook ran.</summary>
     public static CheckReport None { get; } = new(null, []);

@@ -22,6 +22,11 @@ internal sealed class TrafficMetrics(TrafficReport report)
             "1 while the older version follows the active one.",
             traffic => traffic.RollbackReady is { } isReady ? (isReady ? 1 : 0) : null
         );
+        Gauge(
+            "vmproxy_rollback_broken",
+            "1 if the older version differs, has stalled or has stopped following.",
+            traffic => traffic.RollbackWarning is null ? 0 : 1
+        );
         Gauge("vmproxy_rollback_lag_bytes", "How far the older version is behind.", traffic => traffic.RollbackLagBytes);
         Gauge(
             "vmproxy_copy_verified_ratio",

@@ -84,7 +84,7 @@ internal sealed class TrafficReport
             {
                 Verification = traffic.Cutover!.Verification!.LastOrDefault(last => last.Member == _self.Value),
             };
-        return _followers.OfActive(application) is { } follow ? WithRollback(traffic, follow, view) : traffic;
+        return _followers.OfActive(application) is { } follow ? WithRollback(traffic, follow, view, status.Rebuild) : traffic;
     }
 
     /// <summary>Why the cutover to a running version has not started; null if it is not waiting.</summary>
@@ -109,19 +109,31 @@ internal sealed class TrafficReport
             ? $"The copy to {target} waits for the operator. Run: Get-VmNode | Switch-AppVersion {application} {target}"
             : null;
 
-    private static TrafficInfo WithRollback(TrafficInfo traffic, FollowRecord follow, VersionView view)
+    private static TrafficInfo WithRollback(TrafficInfo traffic, FollowRecord follow, VersionView view, CommandProgress? rebuild)
     {
         bool runs = view.Running.Contains(new ReleaseKey(follow.Application, follow.Version));
         FollowReport report = runs
             ? follow.Report ?? new FollowReport(Ready: false, Message: "The follow hook has not reported yet.")
-            : new FollowReport(Ready: false, follow.LastLag?.Bytes, $"{follow.Version} is not running.");
+            : new FollowReport(
+                Ready: false,
+                follow.Interruption is null ? follow.LastLag?.Bytes : null,
+                $"{follow.Version} is not running."
+            );
+        string? warning = runs && rebuild is null ? follow.Warning : follow.Diagnosis;
+        // The hook of a version that is down fails, which says nothing about the replication until then.
+        if (!runs && follow is { Interruption: null } and not { Verification.Differences: [_, ..] })
+            warning = null;
         return traffic with
         {
             RollbackReady = report.Ready,
             RollbackLagBytes = report.LagBytes,
-            RollbackStatus = report.Message,
-            RollbackWarning = runs ? follow.Warning : null,
-            Verification = follow.Verification,
+            RollbackStatus = rebuild is null ? report.Message : Printable($"Rebuilding {follow.Predecessor}: {rebuild.Message}"),
+            RollbackWarning = warning,
+            IsRebuilding = rebuild is not null,
+            // A comparison that found nothing says nothing about a copy that has missed writes since.
+            Verification = follow is { Interruption.NeedsRebuild: true, Verification.Differences: [] }
+                ? null
+                : follow.Verification,
         };
     }
 

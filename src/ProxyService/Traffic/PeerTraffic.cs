@@ -32,6 +32,10 @@ internal sealed record PeerTraffic(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool SupportsCopyOnly { get; init; }
 
+    /// <summary>Takes the place of <see cref="Lag"/> once the older version no longer follows.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FollowInterruption? Interruption { get; init; }
+
     /// <summary>Whether the node has the application.</summary>
     [JsonIgnore]
     public bool IsMember => Active is not null || Wanted.Count > 0 || IsInstalling;

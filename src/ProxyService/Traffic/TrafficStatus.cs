@@ -18,6 +18,9 @@ internal sealed record TrafficStatus
     /// <summary>The progress of the comparison that an operator has asked for; null if none runs.</summary>
     public CommandProgress? Comparison { get; init; }
 
+    /// <summary>The progress of the older version's rebuild; null if none runs.</summary>
+    public CommandProgress? Rebuild { get; init; }
+
     /// <summary>Why an automatic cutover does not start.</summary>
     public string? Blocker { get; init; }
 

@@ -2,6 +2,7 @@ using System.Management.Automation;
 using System.Net;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Upgrades;
 
@@ -19,8 +20,12 @@ namespace VersionManager.Cmdlets;
 /// <code>Sync-AppVersion sourcerouter 2.0 -Node n3 -Source n2</code>
 /// <para>Makes an upgrading node fetch the rest of the release from another node, at once.</para>
 /// </example>
+/// <example>
+/// <code>Sync-AppVersion db 1.0 -Data -Node n1</code>
+/// <para>Makes a quick rollback to 1.0 possible again, after its replication has ended.</para>
+/// </example>
 [Cmdlet(VerbsData.Sync, "AppVersion", SupportsShouldProcess = true)]
-[OutputType(typeof(AppUpgrade))]
+[OutputType(typeof(AppUpgrade), typeof(AppTraffic))]
 public sealed class SyncAppVersionCommand : VersionActionCmdlet
 {
     private readonly List<(NodeReference Node, string Application, Version Version)> _asked = [];
@@ -32,12 +37,32 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
     [ValidateNotNullOrEmpty]
     public string? Source { get; set; }
 
+    /// <summary>Copies the active version's data to this older version instead, if that no longer follows. The copy runs in the
+    /// background, and Get-AppTraffic shows its progress.</summary>
+    [Parameter]
+    public SwitchParameter Data { get; set; }
+
     private protected override string Activity => "Telling nodes of a version";
 
     private protected override string DetachAdvice =>
-        $"Nodes that got the request continue. See them with Get-AppUpgrade -Application {Application}.";
+        $"Nodes that got the request continue. See them with {(Data ? "Get-AppTraffic" : "Get-AppUpgrade")} -Application {Application}.";
 
-    private protected override void ProcessNode(NodeReference node) => _asked.Add((node, Application, Version));
+    private protected override void ProcessNode(NodeReference node)
+    {
+        (string application, Version version) = (Application, Version);
+        if (!Data)
+            _asked.Add((node, application, version));
+        else if (Source is not null)
+            throw new PSArgumentException("-Data copies from the active version on the same node, so it takes no -Source.");
+        else if (ShouldProcess(node.Name, $"Copy the active version's data to {application} {version}, unless it follows"))
+            Enqueue(
+                node,
+                async (target, output, cancellation) =>
+                    output.Write(
+                        await FollowerRebuild.StartAsync(target, application, version, cancellation).ConfigureAwait(false)
+                    )
+            );
+    }
 
     /// <inheritdoc/>
     protected override void EndProcessing()

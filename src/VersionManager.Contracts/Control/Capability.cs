@@ -28,6 +28,9 @@ public static class Capability
     /// <summary>Reports what hooks have compared, and serves <c>/v1/traffic/{application}/compare</c>.</summary>
     public const string DataComparison = "data-comparison";
 
+    /// <summary>Serves <c>/v1/traffic/{application}/rebuild</c>.</summary>
+    public const string FollowerRebuild = "follower-rebuild";
+
     /// <summary>Serves <c>/v1/deployments</c>, and applies gates and a drain limit to restarts.</summary>
     public const string Deployments = "deployments";
 
@@ -161,6 +164,7 @@ public static class Capability
         FileUpload,
         FleetKey,
         FollowHook,
+        FollowerRebuild,
         GatewayAssets,
         GatewaySettings,
         GatewayProtocol,

@@ -56,6 +56,9 @@ public sealed record SwitchPlan(
     /// <summary>The warnings of the members' check hooks; null from older daemons.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
+    /// <summary>What the notes say, one fact at a time; null if no check hook has printed any.</summary>
+    public IReadOnlyList<PlanFact>? Facts { get; init; }
+
     /// <summary>The source's open connections; null from older daemons.</summary>
     public IReadOnlyList<PlannedClients>? Clients { get; init; }
 
@@ -69,7 +72,7 @@ public sealed record SwitchPlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool CopyOnly { get; init; }
 
-    /// <summary>If data is lost: how far the target was behind when the follow hook last reported; null if unknown.</summary>
+    /// <summary>If data is lost: when and why the target stopped following, or else its last lag; null if unknown.</summary>
     public string? LastLag { get; init; }
 
     /// <summary>The text that an operator signs. Nodes that switch by themselves can share one signature.</summary>

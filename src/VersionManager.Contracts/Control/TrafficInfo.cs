@@ -53,6 +53,9 @@ public record TrafficInfo(
     /// <summary>Says that the older version differs, has stalled or no longer follows; null otherwise.</summary>
     public string? RollbackWarning { get; init; }
 
+    /// <summary>Whether the older version is getting a new copy. The rollback's status has the progress.</summary>
+    public bool IsRebuilding { get; init; }
+
     /// <summary>The last comparison of the copy that follows or waits; null if there was none.</summary>
     public VerificationInfo? Verification { get; init; }
 

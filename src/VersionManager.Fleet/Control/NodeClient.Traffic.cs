@@ -51,6 +51,19 @@ internal sealed partial class NodeClient
             ContractsJson.Default.VerificationInfo
         );
 
+    /// <summary>Starts a new copy to the older version. The node first runs the follow hook, after any comparison.</summary>
+    public Task<TrafficInfo> RebuildFollowerAsync(string application, Version older, CancellationToken cancellation) =>
+        ReadAsync(
+            SendAsync(
+                HttpMethod.Post,
+                $"/v1/traffic/{Escape(application)}/rebuild" + Query(("version", older)),
+                null,
+                ComparisonTimeout,
+                cancellation
+            ),
+            ContractsJson.Default.TrafficInfo
+        );
+
     /// <summary>Aborts the running cutover, if there is one.</summary>
     public async Task CancelSwitchAsync(string application, CancellationToken cancellation)
     {

@@ -39,7 +39,12 @@ internal sealed record PlannedCutover(
 
     /// <summary>What the operator sees before the cutover starts.</summary>
     public IEnumerable<string> Notes =>
-        Plan is { IsNeeded: false } ? [Describe()] : Plan?.Notes.Select(note => $"{Coordinator.Name}: {note}") ?? [];
+        Plan switch
+        {
+            null => [],
+            { IsNeeded: false } => [Describe()],
+            _ => NoteLines(Plan, []).Select(note => $"{Coordinator.Name}: {note}"),
+        };
 
     /// <summary>The request, with a signature of the plan if there is a key.</summary>
     public SwitchRequest SignRequest(CancellationToken cancellation)
@@ -94,8 +99,30 @@ internal sealed record PlannedCutover(
             yield return $"Excluded: {Names(plan.Excluded)}";
         yield return ExclusionWarning;
         yield return LossWarning;
-        foreach (string note in plan.Notes)
-            yield return note;
+        foreach (string line in NoteLines(plan, ClientLines(plan)))
+            yield return line;
+    }
+
+    private static IEnumerable<string> NoteLines(SwitchPlan plan, IEnumerable<string> clients)
+    {
+        if (plan.Facts is not { } facts)
+            return plan.Notes.Concat(clients);
+        return
+        [
+            .. Group("Copy:", Of("copy")),
+            .. Group("Pause:", Of("pause")),
+            .. Group("Clients:", [.. Of("clients"), .. clients]),
+            .. Group("Way back:", Of("rollback")),
+        ];
+
+        string[] Of(string topic) => [.. facts.Where(fact => fact.Topic == topic).Select(fact => fact.Text)];
+
+        static string[] Group(string heading, string[] lines) =>
+            lines is [] ? [] : [heading, .. lines.Select(line => $"  {line}")];
+    }
+
+    private IEnumerable<string> ClientLines(SwitchPlan plan)
+    {
         foreach (
             IGrouping<bool, PlannedClients> kind in (plan.Clients ?? [])
                 .GroupBy(client => client.IsPooled)

@@ -83,6 +83,17 @@ Describe 'Switch-AppVersion' -Tag Unit {
             Should -Match 'will be closed:\s+12 from 10.0.0.5 \(web\)\s+Connections that a pooler keeps open:\s+1 from 10.0.0.7'
     }
 
+    It 'groups the facts of a plan, in place of its note' {
+        $facts = @{ topic = 'rollback'; text = 'Follows' }, @{ topic = 'copy'; text = 'One' }, @{ topic = 'copy'; text = 'Two' }
+        $clients = @(@{ address = 'local'; connections = 2; isPooled = $false })
+        Set-FakeCutover $node -Plan @{ facts = $facts; notes = @('All in one'); clients = $clients }
+
+        $plan = "$((Invoke-InSession { Switch-AppVersion web -Node $args[0] -WhatIf } -ArgumentList $node.name).Lines)"
+
+        $plan | Should -Match 'Copy:\s+One\s+Two\s+Clients:\s+Connections [\w ]+:\s+2 from local\s+Way back:\s+Follows'
+        $plan | Should -Not -Match 'All in one'
+    }
+
     It 'shows the phase and the lag' {
         Set-FakeCutover $node -After $copying, $committed
         $result = Invoke-InSession { param($name) Switch-AppVersion web -Node $name } -ArgumentList $node.name

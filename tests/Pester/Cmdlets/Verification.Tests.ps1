@@ -10,7 +10,7 @@ BeforeAll {
         New-FakeVerification @{ phase = 'precopy'; repaired = @('shop.a', 'shop.b'); notCompared = @('shop.c: busy', '7 more') }
         New-FakeVerification @{ phase = 'final'; objects = 1; items = 5 }
     )
-    $summary = '1,000,000 items in 42 objects, 100% verified, 2 repaired, 8 not compared.'
+    $summary = '1,000,000 items in 42 objects, partly verified, 2 repaired, 8 not compared.'
 
     function Set-Outcome([hashtable] $Cutover, [string] $Active = '2.0') {
         Set-FakeCutover $node -After (New-FakeList traffic @{ active = $Active; cutover = New-FakeCutover $Cutover })
@@ -29,7 +29,7 @@ Describe 'The result of a cutover' -Tag Unit {
 
         "$warned" | Should -BeLike '*192.0.2.1*repaired: shop.a, shop.b'
         "$($result | Format-AtWidth 100)" | Should -BeLike "*Verification: $summary*"
-        "$($result.Verification | Format-AtWidth 120)" | Should -Match 'precopy +42 +1,000,000 +100% rows.*Repaired: shop.a'
+        "$($result.Verification | Format-AtWidth 120)" | Should -Match 'precopy +42 +1,000,000 +partial rows.*Repaired: shop.a'
         $result, (Get-AppTraffic web -Node $node.name) | Export-Clixml "$TestDrive/kept.xml"
         $kept, $traffic = Import-Clixml "$TestDrive/kept.xml"
         foreach ($copy in $kept, $traffic.Cutover, ($result | ConvertTo-Json -Depth 3 | ConvertFrom-Json)) {
@@ -128,5 +128,22 @@ Describe 'Compare-AppVersion -Data' -Tag Unit {
         $running.Stop()
 
         $running.Result().State | Should -Be Stopped
+    }
+}
+
+Describe 'Sync-AppVersion -Data' -Tag Unit {
+    BeforeEach { Reset-FakeNode $nodes }
+
+    It 'returns while the rebuild runs, and shows its progress' {
+        Set-FakeCutover $node
+        $rebuilding = @{ rollbackReady = $false; isRebuilding = $true; rollbackStatus = 'Rebuilding 1.0: Starting' }
+        $traffic = (New-FakeList traffic $rebuilding | ConvertFrom-Json).items[0]
+        Set-FakeAnswer $node 'POST /v1/traffic/web/rebuild' (ConvertTo-Json $traffic)
+
+        "$(Sync-AppVersion web 1.0 -Data -Node $node.name | Format-AtWidth 120)" | Should -BeLike '*Rebuilding 1.0: Starting*'
+    }
+
+    It 'takes no source' {
+        { Sync-AppVersion web 1.0 -Data -Source 192.0.2.2 -Node $node.name } | Should -Throw '*takes no -Source*'
     }
 }

@@ -82,6 +82,7 @@ public sealed class ControlApiTests
         "POST /v1/settings/{application}/{name}/reapply",
         "POST /v1/traces/{application}/{id}/probes",
         "POST /v1/traffic/{application}/compare",
+        "POST /v1/traffic/{application}/rebuild",
         "POST /v1/traffic/{application}/copy",
         "POST /v1/traffic/{application}/members",
         "POST /v1/traffic/{application}/plan",

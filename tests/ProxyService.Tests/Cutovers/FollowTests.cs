@@ -16,6 +16,8 @@ namespace VersionManager.ProxyService.Tests.Cutovers;
 /// <summary>The follow hook: when it runs, what it reaches, and what operators see.</summary>
 public sealed class FollowTests
 {
+    private const string RebuildPath = "/v1/traffic/db/rebuild?version=1.0";
+    private const string Ended = """{"ready":false,"needsRebuild":true,"message":"A view has changed."}""";
     private static readonly ReleaseKey Three = new("db", new Version(3, 0));
     private readonly ConcurrentQueue<(string Phase, IReadOnlyDictionary<string, string> Variables)> _runs = new();
     private volatile CommandResult _follow = new(0, """{"ready":true,"lagBytes":4096,"message":"streaming"}""");
@@ -152,6 +154,86 @@ public sealed class FollowTests
         (_, byte[] plan) = await next.SendAsync("POST", "/v1/traffic/db/plan", To(One, "\"acceptDataLoss\":true"));
         Assert.Contains($"\"lastLag\":\"{lag}", Encoding.UTF8.GetString(plan), StringComparison.Ordinal);
     }
+
+    [Theory]
+    [InlineData(Ended)]
+    [InlineData("""{"ready":false,"message":"A view has changed."}""")]
+    [InlineData("""{"ready":false,"stalled":true,"lagBytes":0,"message":"A view has changed."}""")]
+    public async Task NewerVersionDown_AfterReplicationEnded_TheErrorSaysWhenAndWhy(string report)
+    {
+        NodeHarness node = await FollowingAsync();
+        _follow = new CommandResult(0, report);
+        await SkipUntilAsync(node, () => node.Traffic().RollbackReady == false);
+        await node.StopAsync();
+        _follow = new CommandResult(1, "No connection.");
+        await using NodeHarness next = await NextAsync(node);
+        await next.UntilAsync(() => next.Traffic().RollbackStatus == "No connection.");
+
+        next.Guests.Before = (step, _, token) => Task.Delay(step == UpgradeStep.Boot ? Timeout.Infinite : 0, token);
+        next.Guests.End(Two, "It crashed.");
+        await next.UntilAsync(() => next.Traffic().RollbackStatus == "2.0 is not running.");
+
+        Assert.Null(next.Traffic().RollbackLagBytes);
+        Assert.EndsWith("A view has changed.", next.Traffic().RollbackWarning, StringComparison.Ordinal);
+        Assert.Contains(
+            "vmproxy_rollback_broken{application=\"db\"} 1",
+            next.Get<NodeMetrics>().Write(),
+            StringComparison.Ordinal
+        );
+        Assert.Matches(
+            "replication to 1.0 ended between 2030-.* UTC.* Every later write will be lost.* A view has changed.$",
+            (await next.RefusalAsync("POST", SwitchPath, To(One))).Title
+        );
+    }
+
+    [Theory]
+    [InlineData(0, """{"ready":true}""", "^$")]
+    [InlineData(1, "No space.", "A view has changed. The last rebuild failed: No space.* Sync-AppVersion db 1.0 -Data$")]
+    public async Task Rebuild_RunsOnceInTheBackground_AndItsResultIsShown(int status, string output, string warning)
+    {
+        await using NodeHarness node = await FollowingAsync();
+        var finish = new TaskCompletionSource();
+        node.Guests.During = (command, _) => IsRebuild(command) ? finish.Task : Task.CompletedTask;
+        node.Guests.Hook = (key, command) => IsRebuild(command) ? new(status, output) : Run(key, command);
+        _follow = new CommandResult(0, Ended);
+
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", RebuildPath)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await node.SendAsync("POST", RebuildPath)).Status);
+        Assert.True(node.Traffic() is { IsRebuilding: true, RollbackReady: false });
+        finish.SetResult();
+
+        await node.UntilAsync(() => !node.Traffic().IsRebuilding);
+        Assert.Equal(status == 0, node.Traffic().RollbackReady);
+        Assert.Matches(warning, node.Traffic().RollbackWarning ?? "");
+    }
+
+    [Fact]
+    public async Task Rebuild_GivesWayToARollback()
+    {
+        await using NodeHarness node = await FollowingAsync();
+        node.Guests.During = (command, token) => Task.Delay(IsRebuild(command) ? Timeout.Infinite : 0, token);
+        _follow = new CommandResult(0, Ended);
+        await node.SendAsync("POST", RebuildPath);
+        Assert.True(node.Traffic().IsRebuilding);
+
+        Assert.Equal(CutoverState.Committed, (await node.SwitchAsync(One)).State);
+    }
+
+    [Theory]
+    [InlineData("1.0", """{"ready":true}""", HttpStatusCode.OK)]
+    [InlineData("1.0", """{"ready":false}""", HttpStatusCode.Conflict)]
+    [InlineData("2.0", Ended, HttpStatusCode.BadRequest)]
+    public async Task Rebuild_ThatIsNotNeededOrOffered_DoesNotStart(string version, string report, HttpStatusCode expected)
+    {
+        await using NodeHarness node = await FollowingAsync();
+        node.Guests.During = (command, token) => Task.Delay(IsRebuild(command) ? Timeout.Infinite : 0, token);
+        _follow = new CommandResult(0, report);
+
+        Assert.Equal(expected, (await node.SendAsync("POST", $"/v1/traffic/db/rebuild?version={version}")).Status);
+        Assert.False(node.Traffic().IsRebuilding);
+    }
+
+    private static bool IsRebuild(GuestCommand command) => command.Environment.ContainsKey("VM_REBUILD");
 
     private static ReleaseManifest WithFollow(ReleaseManifest manifest) =>
         manifest with

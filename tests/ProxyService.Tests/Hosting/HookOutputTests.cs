@@ -13,4 +13,11 @@ public sealed class HookOutputTests
 
         Assert.EndsWith(expected, Assert.Single(report.Warnings), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Report_PlanLines_BecomeFacts() =>
+        Assert.Equal(
+            [new("pause", "Copies t.")],
+            HookOutput.Report(new(0, "plan: pause Copies t.\nplan: other x\nplan: copy\nAll.\n")).Facts
+        );
 }

@@ -80,6 +80,16 @@ internal sealed partial class FollowLoop(
         return run;
     }
 
+    /// <summary>Sets <see cref="FollowRecord.RebuildFailure"/>.</summary>
+    public void SetRebuildFailure(ReleaseKey key, string? failure)
+    {
+        lock (_recording)
+        {
+            if (table.Find(key) is { } record)
+                table.Set(record with { RebuildFailure = failure });
+        }
+    }
+
     private Duty? DutyOf(ReleaseKey key, VersionView view)
     {
         TrafficRecord traffic = view.TrafficOf(key.Application);

@@ -25,7 +25,14 @@ internal static class FollowOutput
         if (!result.Succeeded || Parse(line) is not { LagBytes: null or >= 0 } report)
             return Failure(ErrorOutput.FindCause(result.Output) ?? line);
         string? message = report.Message is null ? null : Printable(report.Message);
-        return new FollowRun(report with { Ready = report.Ready && !report.Stalled, Message = message }, IsReported: true);
+        return new FollowRun(
+            report with
+            {
+                Ready = report.Ready && !report.Stalled && !report.NeedsRebuild,
+                Message = message,
+            },
+            IsReported: true
+        );
     }
 
     public static FollowRun Failure(string reason) =>

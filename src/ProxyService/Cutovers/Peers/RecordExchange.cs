@@ -30,6 +30,7 @@ internal sealed class RecordExchange(
     {
         VersionView view = versions.View;
         TrafficRecord record = view.TrafficOf(application);
+        FollowRecord? follow = followers.OfActive(application);
         return new PeerTraffic(
             record.Active,
             record.IsClustered,
@@ -41,10 +42,11 @@ internal sealed class RecordExchange(
             [.. view.Running.Where(key => key.Application == application).Select(key => key.Version)],
             upgrades.All.Any(upgrade => upgrade.Key.Application == application && upgrade.IsOpen),
             store?.Info.Prefix,
-            followers.OfActive(application)?.LastLag
+            follow is { Interruption: null } ? follow.LastLag : null
         )
         {
             SupportsCopyOnly = true,
+            Interruption = follow?.Interruption,
         };
     }
 

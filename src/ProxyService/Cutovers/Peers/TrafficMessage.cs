@@ -23,6 +23,7 @@ namespace VersionManager.ProxyService.Cutovers.Peers;
 /// <param name="Fence">From a member that a pending cutover excludes: that its clients are not fenced yet.</param>
 /// <param name="Probe">In place of a phase: the cutover waits, and the receiver is to check its copy.</param>
 /// <param name="Clients">In the response to a dry run: the open connections.</param>
+/// <param name="Facts">In the response to a dry run: the lines of the plan.</param>
 internal sealed record TrafficMessage(
     int Format = TrafficMessage.CurrentFormat,
     PeerTraffic? Traffic = null,
@@ -35,7 +36,8 @@ internal sealed record TrafficMessage(
     IReadOnlyList<string>? Warnings = null,
     OpenFence? Fence = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Probe = false,
-    IReadOnlyList<PlannedClients>? Clients = null
+    IReadOnlyList<PlannedClients>? Clients = null,
+    IReadOnlyList<PlanFact>? Facts = null
 )
 {
     /// <summary>The purpose in the connection's header.</summary>

@@ -167,7 +167,8 @@ internal sealed class TrafficServer(
             return new TrafficMessage(
                 Note: report?.Note,
                 Warnings: report?.Warnings,
-                Clients: report?.Clients is [_, ..] clients ? clients : null
+                Clients: report?.Clients is [_, ..] clients ? clients : null,
+                Facts: report?.Facts is [_, ..] facts ? facts : null
             );
         }
         catch (Exception error) when (error is not OperationCanceledException)

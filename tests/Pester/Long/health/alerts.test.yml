@@ -16,6 +16,7 @@ tests:
       - { series: 'vmproxy_request_duration_seconds_bucket{le="2"}', values: '0+100x70' }
       - { series: 'vmproxy_request_duration_seconds_bucket{le="+Inf"}', values: '0+100x70' }
       - { series: 'vmproxy_clients_paused', values: '0 1 0x68' }
+      - { series: 'vmproxy_rollback_broken', values: '0 1 0x68' }
       - { series: 'vmproxy_rollout_failed', values: '0 1 0x68' }
       - { series: 'vmproxy_rollout_updated_timestamp_seconds', values: '0x70' }
       - { series: 'vmproxy_rollout_state{state="Completed"}', values: '1x70' }
@@ -38,6 +39,7 @@ tests:
       - { series: 'vmproxy_request_duration_seconds_bucket{le="2"}', values: '0+100x70' }
       - { series: 'vmproxy_request_duration_seconds_bucket{le="+Inf"}', values: '0+100x70' }
       - { series: 'vmproxy_clients_paused', values: '1x70' }
+      - { series: 'vmproxy_rollback_broken', values: '1x70' }
       - { series: 'vmproxy_rollout_failed', values: '1x70' }
       - { series: 'vmproxy_rollout_updated_timestamp_seconds', values: '0x70' }
       - { series: 'vmproxy_rollout_state{state="Paused"}', values: '1x70' }
@@ -53,5 +55,6 @@ tests:
           - { labels: '{alertname="AppErrorRateHigh"}', value: 1 }
           - { labels: '{alertname="AppLatencyHigh"}', value: 1 }
           - { labels: '{alertname="AppClientsPaused"}', value: 1 }
+          - { labels: '{alertname="AppQuickRollbackLost"}', value: 1 }
           - { labels: '{alertname="RolloutCanaryFailed"}', value: 1 }
           - { labels: '{alertname="RolloutStalled"}', value: 1 }

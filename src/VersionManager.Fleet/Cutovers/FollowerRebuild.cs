@@ -1,0 +1,19 @@
+using VersionManager.Contracts.Control;
+
+namespace VersionManager.Fleet.Cutovers;
+
+/// <summary>The work of <c>Sync-AppVersion -Data</c> on one node.</summary>
+internal static class FollowerRebuild
+{
+    /// <summary>Returns once the rebuild runs, or the node has found that none is needed.</summary>
+    public static async Task<AppTraffic> StartAsync(
+        VmNode node,
+        string application,
+        Version older,
+        CancellationToken cancellation
+    )
+    {
+        await node.Client.RequireAsync(Capability.FollowerRebuild, "Sync-AppVersion -Data", cancellation).ConfigureAwait(false);
+        return new(node.Name, await node.Client.RebuildFollowerAsync(application, older, cancellation).ConfigureAwait(false));
+    }
+}
