@@ -26,6 +26,10 @@ param(
     [ValidateRange(1, 1000)]
     [int] $Megabytes = 5,
 
+    # Empty tables that the parts copy and mariadb-copy add. They then measure one size.
+    [ValidateRange(0, 100000)]
+    [int] $Tables = 0,
+
     [ValidateRange(1, 25000)]
     [int] $Connections = 10000,
 
@@ -49,7 +53,7 @@ $unknown = @($Part | Where-Object { $_ -notin $known })
 if ($unknown.Count) { throw "There is no part '$unknown'. There are: $($known -join ', ')." }
 $null = New-Item -ItemType Directory -Path $Results -Force
 
-$options = @{ Rounds = $Rounds; Megabytes = $Megabytes; Connections = $Connections; Artifacts = $Artifacts }
+$options = @{ Rounds = $Rounds; Megabytes = $Megabytes; Tables = $Tables; Connections = $Connections; Artifacts = $Artifacts }
 $failures = @()
 $samples = foreach ($name in $Part) {
     try { Measure-BenchmarkPart -Part $name @options }
@@ -57,6 +61,7 @@ $samples = foreach ($name in $Part) {
 }
 if ($samples) {
     $command = "./build.sh bench pauses -Part $($Part -join ',') -Rounds $Rounds -Megabytes $Megabytes -Connections $Connections"
+    if ($Tables) { $command += " -Tables $Tables" }
     ConvertTo-Json @($samples) | Set-Content (Join-Path $Results 'pauses.json')
     Format-BenchmarkReport -Samples $samples -Command $command | Tee-Object (Join-Path $Results 'pauses.md')
 }

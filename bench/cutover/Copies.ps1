@@ -1,7 +1,7 @@
 # Measures physical copies and quick rollbacks, beside the program's own tools on the same server.
 
 function Measure-PostgresqlCopy {
-    param([pscustomobject] $Demo, [int] $Rounds, [int[]] $Megabytes)
+    param([pscustomobject] $Demo, [int] $Rounds, [int[]] $Megabytes, [int] $Tables)
     Start-CutoverFleet -Demo $Demo
     $on = @{ Application = $Demo.Application; Node = $Demo.VmNodes }
     $null = Set-AppSetting @on -Name POSTGRES_COPY_METHOD -Value physical
@@ -12,6 +12,10 @@ function Measure-PostgresqlCopy {
     $newer = New-AppRelease @parameters
     $programs = '1.0', '2.0' | ForEach-Object { Get-DemoProgram -Demo $Demo -Version $_ }
     $peer = "PGPASSWORD=$($Demo.Driver.Password)", (Join-Path $PSScriptRoot 'time-pg-upgrade.sh')
+    $create = "EXECUTE format('CREATE TABLE empty_%s (id int PRIMARY KEY)', n); COMMIT"
+    $null = Invoke-PostgresqlQuery -Demo $Demo -Node $Demo.Hosts[0] -Query @"
+DO `$`$ BEGIN FOR n IN 1..$Tables LOOP $create; END LOOP; END `$`$
+"@
     foreach ($size in $Megabytes) {
         $null = Set-PostgresqlData -Demo $Demo -Megabytes $size
         $queries = 'VACUUM (FREEZE, ANALYZE)', 'CHECKPOINT', 'SELECT sum(pg_database_size(oid)) FROM pg_database'
@@ -26,11 +30,14 @@ function Measure-PostgresqlCopy {
 }
 
 function Measure-MariadbCopy {
-    param([pscustomobject] $Demo, [int] $Rounds, [int[]] $Megabytes)
+    param([pscustomobject] $Demo, [int] $Rounds, [int[]] $Megabytes, [int] $Tables)
     Start-CutoverFleet -Demo $Demo
     Start-CutoverService -Demo $Demo -Release (New-CutoverRelease -Demo $Demo -Version '1.0') -Megabytes 1
     $newer, $at = (New-CutoverRelease -Demo $Demo -Version '2.0'), $Demo.Hosts[0]
     $peer = "MYSQL_PWD=$($Demo.Driver.Password)", "$PSScriptRoot/time-backup.sh", $at.Address, $at.Folder
+    if ($Tables) {
+        Invoke-MysqlQuery -Demo $Demo -Query "$(1..$Tables -replace '.+', 'CREATE TABLE shop.empty_$0 (id int KEY);')"
+    }
     foreach ($size in $Megabytes) {
         Set-MariadbData -Demo $Demo -Megabytes $size
         $bytes = Invoke-MysqlQuery -Demo $Demo -Query 'SELECT SUM(file_size) FROM information_schema.innodb_sys_tablespaces'

@@ -5,7 +5,7 @@ $script:BenchmarkPauseLimit = [timespan]::FromSeconds(120)
 
 # Runs one part of the benchmark on a testbed of its own, and returns its samples.
 function Measure-BenchmarkPart {
-    param([string] $Part, [int] $Rounds, [int] $Megabytes, [int] $Connections, [string] $Artifacts)
+    param([string] $Part, [int] $Rounds, [int] $Megabytes, [int] $Tables, [int] $Connections, [string] $Artifacts)
     $application = $Part -in 'overhead', 'connections' ? 'redis' : $Part -in 'copy', 'standbys' ? 'postgresql' : $Part
     $application, $topology = $application -split '-'
     if ($topology -in 'copy', 'imported') { $topology = $null }
@@ -15,8 +15,11 @@ function Measure-BenchmarkPart {
         switch ($Part) {
             'overhead' { Measure-Overhead -Demo $demo -Rounds $Rounds }
             'connections' { Measure-HeldConnection -Demo $demo -Rounds $Rounds -Connections $Connections }
-            'copy' { Measure-PostgresqlCopy -Demo $demo -Rounds $Rounds -Megabytes $Megabytes, (10 * $Megabytes) }
-            'mariadb-copy' { Measure-MariadbCopy -Demo $demo -Rounds $Rounds -Megabytes (10 * $Megabytes) }
+            'copy' {
+                $sizes = $Tables ? $Megabytes : ($Megabytes, (10 * $Megabytes))
+                Measure-PostgresqlCopy -Demo $demo -Rounds $Rounds -Megabytes $sizes -Tables $Tables
+            }
+            'mariadb-copy' { Measure-MariadbCopy -Demo $demo -Rounds $Rounds -Megabytes (10 * $Megabytes) -Tables $Tables }
             'standbys' { Measure-Topology -Demo $demo -Topology standbys -Rounds $Rounds -Megabytes $Megabytes }
             { $_ -like '*-imported' } { Measure-ImportedServer -Demo $demo -Rounds $Rounds }
             { $topology } {

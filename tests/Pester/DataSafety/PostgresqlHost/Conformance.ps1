@@ -30,12 +30,22 @@ It 'passes Test-VmCutover' {
     Assert-CutoverHook $machine $folders $test -Phase check, deactivate, final, activate, cleanup
 }
 
-It 'is rolled back with the writes that have arrived when the newer version is down' {
+It 'follows again after a change that replication does not carry, and a rebuild' {
     $client = @{ Command = "psql -XAtq -v ON_ERROR_STOP=1 -h $($machine.Address)" }
-    $insert = 'INSERT INTO numbered DEFAULT VALUES RETURNING id'
     Invoke-Sql $client 'CREATE TABLE numbered (id serial PRIMARY KEY)'
     $null = Switch-AppVersion conformance 2.0 -MaxPause 0:03:00 -Force @on
     $null = Wait-RollbackReady conformance
+    Invoke-Sql $client 'CREATE TABLE derived AS SELECT 7 AS n'
+
+    (Sync-AppVersion conformance 1.0 -Data @on).IsRebuilding | Should -BeTrue
+
+    (Wait-RollbackReady conformance).RollbackWarning | Should -BeNullOrEmpty
+    Invoke-Sql (Get-GuestClient conformance 1.0 5450) 'TABLE derived' | Should -Be 7
+}
+
+It 'is rolled back with the writes that have arrived when the newer version is down' {
+    $client = @{ Command = "psql -XAtq -v ON_ERROR_STOP=1 -h $($machine.Address)" }
+    $insert = 'INSERT INTO numbered DEFAULT VALUES RETURNING id'
     $last = [int](Invoke-Sql $client $insert, $insert)[-1]
     Wait-Until -TimeoutSeconds 120 -Because 'the last write arrives' {
         Invoke-Sql (Get-GuestClient conformance 1.0 5450) "SELECT id FROM numbered WHERE id = $last"
