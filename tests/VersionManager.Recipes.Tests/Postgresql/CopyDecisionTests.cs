@@ -115,10 +115,11 @@ public sealed class CopyDecisionTests
     }
 
     [Fact]
-    public void Findings_OldMinorVersion_WarnsOncePerServer()
+    public void Findings_OldMinorVersion_NamesEachServerOnce()
     {
-        Finding warning = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
-        Assert.Matches(@"^In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known.*RareReplicationBugs", $"{warning}");
+        Finding fact = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
+        Assert.Matches(@"^In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known.*RareReplicationBugs", $"{fact}");
+        Assert.Equal(Severity.Note, fact.Severity);
     }
 
     [Theory]

@@ -42,7 +42,8 @@ public sealed class PostgresqlSettingsTests
     [InlineData("work_mem", null, "system:9MB", "")]
     [InlineData("hba_file", "release:a", "release:b", "")]
     [InlineData("removed_setting", "default:1", null, "")]
-    [InlineData("ssl", "default:on", null, "DefaultsDiffer")]
+    [InlineData("ssl", "default:on", null, "SettingsDiffer")]
+    [InlineData("ssl", "default:off", "default:on", "DefaultsDiffer")]
     [InlineData("ssl", "system:on", null, "TargetLacksCertificate")]
     [InlineData("unix_socket_permissions", "release:0777", null, "HostSocketCloses")]
     [InlineData("unix_socket_permissions", "release:0777", "release:0770", "HostSocketChanges")]
@@ -84,7 +85,7 @@ public sealed class PostgresqlSettingsTests
         SettingsFacts checksums = Facts("data_checksums", "default:on", null);
         Expect("", Decide(checksums with { IsBeforePhysicalCopy = true }));
         Expect("SettingsDiffer", Decide(checksums with { IsBeforePhysicalCopy = true, StatedChecksums = false }));
-        Expect("DefaultsDiffer", Decide(checksums with { Source = checksums.Source with { Major = 18 } }));
+        Expect("SettingsDiffer", Decide(checksums with { Source = checksums.Source with { Major = 18 } }));
         SettingsFacts patroni = Facts("max_connections", "release:200", null) with { PatroniParameters = ["max_connections"] };
         Expect("", Decide(patroni));
         Says("until patronictl restart", Decide(patroni with { HasJoined = true }));

@@ -6,8 +6,15 @@ FROM pg_temp.wanted_roles WHERE name NOT IN (SELECT rolname FROM pg_roles) \gexe
 
 -- Only a superuser can own some objects, and index expressions run with their owner's privileges.
 \if :privileges
+    -- Nothing undoes a rebuild if the newer version fails, so it leaves the roles of the old copy as they are.
+    \set rebuild ''
+    \getenv rebuild VM_REBUILD
+    CREATE TEMPORARY TABLE kept_roles AS SELECT rolname::text FROM pg_roles
+    WHERE :'rebuild' <> '' AND shobj_description(oid, 'pg_authid') IS DISTINCT FROM 'vmproxy_cutover placeholder';
+
     SELECT format('ALTER ROLE %I SUPERUSER', name)
-    FROM pg_temp.wanted_roles JOIN pg_roles ON rolname = name WHERE is_superuser AND NOT rolsuper \gexec
+    FROM pg_temp.wanted_roles JOIN pg_roles ON rolname = name
+    WHERE is_superuser AND NOT rolsuper AND name NOT IN (TABLE pg_temp.kept_roles) \gexec
 
     -- New standbys connect before the swap.
     \getenv direction VM_DIRECTION
@@ -19,7 +26,10 @@ FROM pg_temp.wanted_roles WHERE name NOT IN (SELECT rolname FROM pg_roles) \gexe
     DECLARE
         command text;
     BEGIN
-        FOR command IN SELECT format('GRANT %I TO %I', unnest(groups), name) FROM pg_temp.wanted_roles LOOP
+        FOR command IN
+            SELECT format('GRANT %I TO %I', parent, name) FROM pg_temp.wanted_roles, unnest(groups) parent
+            WHERE name NOT IN (TABLE pg_temp.kept_roles) OR parent NOT IN (TABLE pg_temp.kept_roles)
+        LOOP
             BEGIN
                 EXECUTE command;
             EXCEPTION WHEN invalid_grant_operation THEN

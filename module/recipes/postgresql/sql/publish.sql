@@ -1,6 +1,9 @@
 -- Installs the recipe's schema in a database of the source, and publishes the tables. The dump takes the schema to the target.
 BEGIN;
 CREATE SCHEMA vmproxy_cutover;
+-- If a rebuild is killed, the follow hook finds its schemas by this label.
+SELECT format('COMMENT ON SCHEMA vmproxy_cutover IS %L', 'Rebuild of VersionManager, after cutover ' || :'rebuild')
+WHERE :'rebuild' <> '' \gexec
 \set schema vmproxy_cutover
 \ir tables.sql
 \ir markers.sql

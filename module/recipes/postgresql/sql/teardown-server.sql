@@ -3,7 +3,7 @@ DO $$
 BEGIN
     FOR attempt IN 1..1000 LOOP
         PERFORM pg_terminate_backend(pid) FROM pg_stat_activity
-        WHERE application_name ~ '^vmproxy_cutover (precopy|final|verifier)' AND pid <> pg_backend_pid();
+        WHERE application_name ~ '^vmproxy_cutover (precopy|final|verifier|follow rebuild)' AND pid <> pg_backend_pid();
         EXIT WHEN NOT FOUND;
         PERFORM pg_sleep(0.01), pg_stat_clear_snapshot();
     END LOOP;

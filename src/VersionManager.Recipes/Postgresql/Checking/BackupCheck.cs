@@ -59,7 +59,7 @@ internal static partial class BackupCheck
 
     public static IEnumerable<Finding> Run(ServerPair servers)
     {
-        if (servers.Cutover.IsShadow)
+        if (!servers.MovesClients)
             yield break;
         if (ObserveClient(servers) is HostClientFacts client && Decide(client) is Finding finding)
             yield return finding;

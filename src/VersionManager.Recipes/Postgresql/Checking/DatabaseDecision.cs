@@ -13,9 +13,9 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         "the pause would copy {size}, more than POSTGRES_PAUSE_COPY_MB: {tables}"
     );
     public static readonly Rule MissingExtension = Rule.Refusal("extension {name} is not installed for the target");
-    public static readonly Rule CronPauses = Rule.Warning(
-        "the pause cancels pg_cron's running jobs, and skips those that are due in it",
-        "(switch between their runs)"
+    public static readonly Rule CronPauses = Rule.Fact(
+        PlanTopic.Pause,
+        "the pause cancels pg_cron's running jobs, and skips those that are due in it"
     );
     public static readonly Rule ReplicaTrigger = Rule.Refusal(
         "trigger {name} on {table} would fire again on the target",

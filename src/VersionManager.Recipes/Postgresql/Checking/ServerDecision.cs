@@ -129,7 +129,7 @@ internal sealed partial class ServerDecision(PrimaryFacts facts)
             { IsFinished: true } => ("Completes the copy of", ""),
             { Method: CopyMethod.Followed } => ("Completes the reverse replication of", ""),
             { Method: CopyMethod.Physical } => ("Copies", " with pg_basebackup and pg_upgrade"),
-            _ => ("Copies", ""),
+            _ => ("Copies", " with a dump and restore"),
         };
         string databases = $"{_source.Copies} databases ({CopyMeter.Size(_source.Bytes)})";
         return Finding.Note($"{action} {databases} from PostgreSQL {_source.Major} to {_target.Major}{tools}");

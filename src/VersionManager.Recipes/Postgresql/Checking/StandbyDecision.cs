@@ -17,7 +17,8 @@ internal sealed record RoleFacts(ServerRole Source, ServerRole Target, int Membe
 /// <summary>Judges physical replication: the roles on this node, and the source's replicas.</summary>
 internal static class StandbyDecision
 {
-    public static readonly Rule TargetIsStandby = Rule.Warning(
+    public static readonly Rule TargetIsStandby = Rule.Fact(
+        PlanTopic.Copy,
         "Version {version} is a standby here, so its settings are compared only during the switch."
     );
     public static readonly Rule RolesDiffer = Rule.Refusal(

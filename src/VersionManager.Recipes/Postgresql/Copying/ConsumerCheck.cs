@@ -45,7 +45,7 @@ internal sealed class ConsumerCheck(ServerPair servers)
     private Finding[] Check(ConsumerSlot slot)
     {
         const string AllTables = "SELECT 1 FROM pg_publication WHERE puballtables";
-        if (servers.Cutover.IsShadow)
+        if (!servers.MovesClients)
             return ConsumerDecision.Rehearsal(servers.Request, slot, Psql(slot).With("-c", AllTables).Run().Length > 0);
         ConsumerFacts facts = Observe(slot);
         if (!facts.IsOnStandby)

@@ -7,9 +7,9 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
 {
     public static readonly Rule UnrestorableDefinition = Rule.Refusal("{objects}: {effect}");
-    public static readonly Rule RareReplicationBugs = Rule.Warning(
-        "In rare cases {release} {effect}.",
-        "The copy then fails or is repaired. Later minor versions have fewer such bugs."
+    public static readonly Rule RareReplicationBugs = Rule.Fact(
+        PlanTopic.Copy,
+        "In rare cases {release} {effect}. The copy then fails or is repaired."
     );
     public static readonly Rule CountersRepeat = Rule.Warning(
         "The target's {counters} are {lag} lower, so clients that store them will see them repeat."
@@ -133,7 +133,7 @@ internal sealed class CopyDecision(CopyFacts facts, CopyMethod method)
         foreach (var server in Forward(BugAction.Warn).Concat(Backward(BugAction.Warn)).GroupBy(found => found.Version))
         {
             string[] effects = [.. server.Select(found => found.Bug.Effect).Distinct()];
-            string further = effects.Length > 1 ? $", which is one of {effects.Length} known replication bugs" : "";
+            string further = effects.Length > 1 ? $" (one of {effects.Length} known bugs)" : "";
             yield return RareReplicationBugs.Of(Release(server.Key), effects[0] + further);
         }
     }

@@ -7,7 +7,10 @@ using VersionManager.Recipes.Postgresql.Servers;
 namespace VersionManager.Recipes.Postgresql.Copying;
 
 /// <summary>Restores a snapshot of each database beside the target's own, compares it, and starts streaming.</summary>
-internal sealed class LogicalCopy(ServerPair servers, Replication replication)
+/// <param name="servers">The source and the target.</param>
+/// <param name="replication">Their replication.</param>
+/// <param name="follower">For a rebuild, the reverse replication that the stream will become.</param>
+internal sealed class LogicalCopy(ServerPair servers, Replication replication, FollowState? follower = null)
 {
     public static string SwapFile(ServerPair servers) => Path.Join(servers.Work, "swap.sql");
 
@@ -20,12 +23,16 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
         replication.AdvanceCounters(CopyMethod.Logical);
         var roles = new Roles(servers);
         hook.Begin(0.05, "Copying roles and settings");
-        if (!File.Exists(UndoFile(servers)))
-            Files.Replace(UndoFile(servers), roles.UndoScript());
-        Files.Replace(SwapFile(servers), roles.SwapScript());
+        if (follower is null)
+        {
+            if (!File.Exists(UndoFile(servers)))
+                Files.Replace(UndoFile(servers), roles.UndoScript());
+            Files.Replace(SwapFile(servers), roles.SwapScript());
+        }
         roles.Add(withPrivileges: true);
         new Tablespaces(servers, CopyMethod.Logical).Create();
-        servers.Target.Load(Roles.SettingsScript(servers.Source));
+        if (follower is null)
+            servers.Target.Load(Roles.SettingsScript(servers.Source));
 
         CopyMeter meter = servers.Meter(databases.Sum(TableBytes), limitsRate: true);
         foreach (Database database in databases.OrderBy(database => !database.IsTemplate))
@@ -42,18 +49,20 @@ internal sealed class LogicalCopy(ServerPair servers, Replication replication)
     {
         servers.Hook.Begin(meter.Fraction, $"Waiting for open transactions before copying database {database.Name}");
         replication.Publish(database, CopyMethod.Logical);
+        string name = follower is null ? replication.SlotOf(database) : follower.SlotPrefix() + database.Oid;
         string[] slot;
         using (var session = new PsqlSession(servers.Source.Psql(database.Name).With("--dbname=replication=database")))
         {
-            slot = session
-                .Run($"CREATE_REPLICATION_SLOT {replication.SlotOf(database)} LOGICAL pgoutput EXPORT_SNAPSHOT;")
-                .Split('|');
+            slot = session.Run($"CREATE_REPLICATION_SLOT {name} LOGICAL pgoutput EXPORT_SNAPSHOT;").Split('|');
             Copy(database, slot[2], meter);
         }
         if (servers.Target.ResumesCronIn(database.Name))
             servers.Target.Loader(database.Staged()).Scripts("suspend-cron").Run();
         servers.Hook.Begin(meter.Fraction, $"Subscribing to database {database.Name}");
-        replication.Subscribe(database, database.Staged(), slot[1]);
+        if (follower is not null)
+            servers.Target.Loader(database.Staged()).Scripts("prepare-follower").Run();
+        var subscription = new Subscription(database.Name, database.Staged(), name, slot[1], StopsOnError: follower is null);
+        Replication.Subscribe(servers, servers.Source, servers.Target, subscription);
     }
 
     private void Copy(Database database, string? snapshot, CopyMeter meter)

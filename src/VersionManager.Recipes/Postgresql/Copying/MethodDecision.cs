@@ -28,7 +28,7 @@ internal static class MethodDecision
     public static Finding WayBack(string older, string? obstacle, string? bug) =>
         obstacle is not null ? Finding.Fact(PlanTopic.Rollback, $"a rollback will copy everything, because {obstacle}")
         : bug is not null ? ReverseReplicationUnsafe.Of(bug)
-        : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication");
+        : Finding.Fact(PlanTopic.Rollback, $"version {older} will follow by reverse replication, so a rollback is quick");
 
     /// <summary>Whether a rollback can use the follower. An overfull database has too many changed large objects.</summary>
     public static (bool IsUsable, Finding? Warning) Rollback(

@@ -90,6 +90,7 @@ internal sealed class Replication(ServerPair servers)
             .Source.Psql(database.Name)
             .Set("blocks_ddl", servers.Options.BlocksDdl)
             .Set("avoided", CopyDecision.Literal(new CopyDecision(Facts, method).Avoided()))
+            .Set("rebuild", servers.Cutover.IsRebuild ? servers.Cutover.Id : "")
             .Scripts("publish")
             .Run();
 

@@ -10,7 +10,8 @@ internal static class Setbacks
         "Version {version} rejects a definition in database {name}: {error}.",
         "Change or drop it in the source, and switch again."
     );
-    public static readonly Rule TrialSkipped = Rule.Warning(
+    public static readonly Rule TrialSkipped = Rule.Fact(
+        PlanTopic.Copy,
         "Version {version} holds an unfinished copy, so the check has not tried the definitions there."
     );
     public static readonly Rule TrialTimedOut = Rule.Warning(

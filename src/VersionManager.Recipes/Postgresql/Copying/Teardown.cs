@@ -56,6 +56,12 @@ internal static class Teardown
         server.Psql().Scripts("discard").Run();
     }
 
+    /// <summary>The size of an unfinished copy, which the next copy drops first.</summary>
+    public static long DiscardedBytes(Server server) =>
+        server.Value<long>(
+            "SELECT coalesce(sum(pg_database_size(oid)), 0)::bigint FROM pg_database WHERE datname ~ '^vmproxy_cutover_new_'"
+        );
+
     public static void Unsubscribe(Server server)
     {
         foreach (string database in Subscribers(server))

@@ -9,6 +9,7 @@ using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Pooling;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Settings;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Phases;
@@ -21,8 +22,8 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
     private readonly Hook _hook = servers.Hook;
     private readonly Cutover _cutover = servers.Cutover;
     private readonly Replication _replication = new(servers);
-    private readonly List<Finding> _findings = [];
     private readonly ConcurrentBag<string> _untried = [];
+    private List<Finding> _findings = [];
 
     // The copy of Switch-AppVersion -CopyOnly, which has taken its disk space already.
     private readonly CopyPlan? _finished = CopyPlan.Load(servers);
@@ -32,6 +33,8 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         servers.Options.Validate();
         using IDisposable staging = ServerPair.Lock();
         CopyMethod method = Examine();
+        if (_cutover.IsRebuild)
+            _findings = [.. CheckRebuild(), .. _findings.Select(RebuildDecision.Relax)];
         if (_findings.Texts(Severity.Refusal) is [_, ..] refusals)
         {
             // The last line is truncated for display, so the hook's output also lists the findings.
@@ -39,9 +42,11 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
                 _hook.Print($"{finding.Severity.ToString().ToLowerInvariant()}: {Hook.OneLine($"{finding}")}");
             throw new HookException($"Cannot copy version {_cutover.From} to {_cutover.To}: {string.Join("; ", refusals)}.");
         }
-        if (_finished is null && method is CopyMethod.Logical or CopyMethod.Physical)
-            new Trial(servers, isLogical: method == CopyMethod.Logical).Run(except: _untried);
-        return new(method, [.. ServerFirst(_findings)]);
+        // A rebuild tries them after it has released the lock, for which the check of a rollback waits.
+        if (_finished is null && !_cutover.IsRebuild && method is CopyMethod.Logical or CopyMethod.Physical)
+            TryDefinitions(method);
+        // Distant major versions differ in so many defaults that they would displace the plan's other lines.
+        return new(method, [.. ServerFirst(_findings).OrderBy(each => each.Id == SettingsDecision.DefaultsDiffer.Id)]);
     }
 
     /// <summary>Only the first warnings are shown, and those of many databases must not displace the server's.</summary>
@@ -53,9 +58,11 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         using IDisposable shared = servers.Sessions.Share();
         ServerDecision.Version(_cutover.From, servers.Source.Major, isNewer: !_cutover.IsForward).Require();
         ServerDecision.Version(_cutover.To, servers.Target.Major, isNewer: _cutover.IsForward).Require();
-        (List<Finding> pooling, List<PoolerConsole> poolers) = new Pooler(servers.Options).Check(servers);
+        (List<Finding> pooling, List<PoolerConsole> poolers) = _cutover.IsRebuild
+            ? ([], [])
+            : new Pooler(servers.Options).Check(servers);
 
-        if (!_cutover.IsShadow)
+        if (servers.MovesClients)
             _hook.Report(ClientListing.Of(servers.Source, poolers));
 
         CopyMethod method = servers.Source.IsStandby || servers.Target.IsStandby ? CheckStandby() : CheckPrimary();
@@ -64,7 +71,30 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         _findings.AddRange(new ConsumerCheck(servers).Run());
         _findings.AddRange(CollationCheck.Run(servers, keepsTarget: method == CopyMethod.Followed));
         _findings.AddRange(pooling);
+        _findings.InsertRange(
+            0,
+            _cutover.IsShadow ? PlanOutline.OfRehearsal() : PlanOutline.OfSwitch(servers.Request, method, poolers.Count > 0)
+        );
         return method;
+    }
+
+    private void TryDefinitions(CopyMethod method)
+    {
+        var trial = new Trial(servers, isLogical: method == CopyMethod.Logical);
+        if (Rebuild.IsRunning() || trial.TargetHasUnfinishedCopy())
+            _findings.Add(Setbacks.TrialSkipped.Of(_cutover.To));
+        else
+            trial.Run(except: _untried);
+    }
+
+    private Finding[] CheckRebuild()
+    {
+        const string IsBeingCopied = """
+            SELECT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name ~ '^vmproxy_cutover_[0-9a-f]+_[0-9]+$' AND active)
+                OR EXISTS (SELECT FROM pg_stat_activity WHERE application_name = 'vmproxy_cutover precopy' AND usename = user)
+            """;
+        bool hasOtherCopy = Rebuild.IsRunning() || servers.Source.Value<bool>(IsBeingCopied);
+        return RebuildDecision.Obstacles(_cutover.To, new ReverseReplication(servers).Obstacle(), hasOtherCopy);
     }
 
     private static T Read<T>(Server server, string script, JsonTypeInfo<T> type) =>
@@ -122,7 +152,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         {
             IsFinished = _finished is not null,
             SourceWillFollow = willFollow,
-            FreeBytes = servers.FreeBytes(target),
+            FreeBytes = servers.FreeBytes(target) + Teardown.DiscardedBytes(target),
             BytesElsewhere = tablespaces?.BytesElsewhere ?? 0,
             PauseCopyBytes = _replication.Facts.PauseCopyBytes,
             UnreachableDatabases = [.. source.UnreachableDatabases().Select(database => database.Name)],

@@ -19,4 +19,11 @@ internal sealed class CutoverSteps(ServerPair servers) : ICutoverSteps
     public void Follow() => new Follow(servers).Run();
 
     public void Unfollow() => new Follow(servers).Run();
+
+    public void RebuildFollower(CutoverPlan plan)
+    {
+        // A standby of the older version gets the new copy from its primary.
+        if (plan.Method != CopyMethod.Standby)
+            new Rebuild(servers.Options).Run();
+    }
 }

@@ -17,18 +17,19 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
     private readonly Hook _hook = servers.Hook;
     private readonly Server _target = servers.Target;
 
-    /// <param name="except">The names of databases to leave out.</param>
-    public void Run(IEnumerable<string> except)
+    /// <summary>A trial would drop such a copy.</summary>
+    public bool TargetHasUnfinishedCopy()
     {
         const string IsBusy = """
             SELECT EXISTS (SELECT FROM pg_database WHERE datname ~ '^vmproxy_cutover_(new|old)_')
                 OR EXISTS (SELECT FROM pg_subscription WHERE subname = 'vmproxy_cutover' AND $1)
             """;
-        if (_target.Value<bool>(IsBusy, servers.Cutover.IsForward))
-        {
-            _hook.Report([Setbacks.TrialSkipped.Of(_target.Version)]);
-            return;
-        }
+        return _target.Value<bool>(IsBusy, servers.Cutover.IsForward);
+    }
+
+    /// <param name="except">The names of databases to leave out.</param>
+    public void Run(IEnumerable<string> except)
+    {
         Tool discard = _target.Psql().Scripts("discard");
         discard.Run();
         try

@@ -18,6 +18,8 @@ internal sealed class ServerPair(Options options)
 
     public SwitchRequest Request => new(Cutover.From, Cutover.To, Cutover.IsForward, options.Accepted);
 
+    public bool MovesClients => !Cutover.IsShadow && !Cutover.IsRebuild;
+
     public SessionPool Sessions { get; } = new();
 
     public Server Source =>

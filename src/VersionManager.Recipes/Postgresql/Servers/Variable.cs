@@ -43,7 +43,7 @@ internal static class Variable
     public static readonly Option CopyRate = new(
         "POSTGRES_COPY_RATE_MB",
         null,
-        "megabytes per second that a copy reads; by default no limit"
+        "megabytes per second that a copy reads; by default no limit, and 32 in a rebuild"
     );
     public static readonly Option VerifyRate = new(
         "POSTGRES_VERIFY_RATE_MB",

@@ -33,7 +33,7 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         "Their WAL files have different names, but a tool that checks the system identifier needs an archive for each."
     );
     public static readonly Rule SettingsDiffer = Rule.Warning("Settings differ in version {version}: {changes}.");
-    public static readonly Rule DefaultsDiffer = Rule.Warning("Defaults differ in version {version}: {changes}.");
+    public static readonly Rule DefaultsDiffer = Rule.Fact(PlanTopic.Copy, "Defaults differ in version {version}: {changes}.");
 
     private readonly SwitchRequest _request = facts.Request;
     private readonly ServerSettings[] _servers = [facts.Source, facts.Target];
@@ -71,13 +71,16 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
             .. TargetLacksCertificate.When(lacksCertificate),
             .. RollbackWeakensSettings.When(_request.IsForward && stronger.Count > 0, stronger),
             .. Archive(),
-            .. Listed(SettingsDiffer, changes.Where(change => !change.IsDefault)),
-            .. Listed(DefaultsDiffer, changes.Where(change => change.IsDefault)),
+            .. Listed(SettingsDiffer, changes.Where(change => !IsHarmlessDefault(change)), perLine: 8),
+            .. Listed(DefaultsDiffer, changes.Where(IsHarmlessDefault), perLine: 2),
         ];
-        if (byCarried.Contains(true))
-            findings.Add(Finding.Note($"carries over {string.Join(", ", byCarried[true].Select(change => change.Name))}"));
+        foreach (string[] names in byCarried[true].Select(change => change.Name).Chunk(8))
+            findings.Add(Finding.Note($"carries over {string.Join(", ", names)}"));
         return findings;
     }
+
+    private static bool IsHarmlessDefault(SettingChange change) =>
+        change.IsDefault && change.Guard?.IsWorse(change.Old, change.New) != true;
 
     private IEnumerable<Setting> Compared(ServerSettings server) =>
         server.Settings.Where(setting =>
@@ -172,9 +175,9 @@ internal sealed partial class SettingsDecision(SettingsFacts facts)
         return (areClose ? ArchiveNamesCollide : SameArchiveCommand).When(isShared);
     }
 
-    // Several to a line, because the number of warnings is limited.
-    private IEnumerable<Finding> Listed(Rule rule, IEnumerable<SettingChange> changes) =>
-        changes.Select(change => change.Text).Chunk(8).Select(line => rule.Of(_request.To, string.Join("; ", line)));
+    // Several to a line, because the number of lines is limited.
+    private IEnumerable<Finding> Listed(Rule rule, IEnumerable<SettingChange> changes, int perLine) =>
+        changes.Select(change => change.Text).Chunk(perLine).Select(line => rule.Of(_request.To, string.Join("; ", line)));
 
     [GeneratedRegex(
         "^((config|hba|ident|external_pid)_file|unix_socket_.*|transaction_(isolation|read_only|deferrable)"

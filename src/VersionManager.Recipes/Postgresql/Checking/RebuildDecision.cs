@@ -1,0 +1,49 @@
+using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Settings;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Checking;
+
+/// <summary>Judges the rebuild of a follower, which copies like a rollback but moves no client.</summary>
+internal static class RebuildDecision
+{
+    public static readonly Rule CannotFollow = Rule.Refusal("version {version} cannot follow, because {obstacle}");
+    public static readonly Rule RebuildDuringCopy = Rule.Refusal(
+        "another copy from the active version is in progress",
+        "(wait for it, or cancel it)"
+    );
+    public static readonly Rule RebuildFailed = Rule.Refusal(
+        "The rebuild of version {version} has failed: {error}.",
+        "Run Sync-AppVersion -Data again."
+    );
+    public static readonly Rule RollbackWillBeRefused = Rule.Warning("A rollback will be refused: {cause}");
+
+    private static readonly Rule[] OfSwitchOnly =
+    [
+        AccessDecision.TargetAdmitsEverybody,
+        CopyDecision.StoredWalPositions,
+        DatabaseDecision.PauseCopyTooLarge,
+        DatabaseDecision.ViolatedCheckInPause,
+        Guard.ChangedMeaning,
+        Guard.WeakerAccess,
+        Guard.WeakerDurability,
+        ServerDecision.PreparedTransaction,
+        ServerDecision.RoleLockedOut,
+        ServerDecision.SettingNotCopied,
+        StandbyDecision.ApplyDelay,
+        StandbyDecision.PhysicalSlotLost,
+        StandbyDecision.ReplicaCannotFollow,
+    ];
+
+    public static Finding[] Obstacles(string older, string? obstacle, bool hasOtherCopy) =>
+        [.. CannotFollow.When(obstacle is not null, older, obstacle), .. RebuildDuringCopy.When(hasOtherCopy)];
+
+    /// <summary>What stops only the switch must not keep the older version from following, as it would after an upgrade.</summary>
+    public static Finding Relax(Finding finding) =>
+        OfSwitchOnly.Any(rule => rule.Id == finding.Id) ? RollbackWillBeRefused.Of(finding.Message) : finding;
+
+    /// <summary>The steps that a rebuild shares with a switch end their errors with the advice to repeat that.</summary>
+    public static Finding Failure(string older, string error) =>
+        RebuildFailed.Of(older, error.Replace(" Switch again.", "").Replace(", and switch again", "").TrimEnd('.'));
+}
