@@ -118,7 +118,7 @@ public sealed class CopyDecisionTests
     public void Findings_OldMinorVersion_NamesEachServerOnce()
     {
         Finding fact = Assert.Single(new CopyDecision(Facts(160004, 180006, Trait.LtreeIndex), CopyMethod.Logical).Findings());
-        Assert.Matches(@"^In rare cases PostgreSQL 16.4 can lose changes.* one of \d+ known.*RareReplicationBugs", $"{fact}");
+        Assert.Matches(@"^In rare cases PostgreSQL 16.4 can lose changes.*one of \d+ known.*RareReplicationBugs", $"{fact}");
         Assert.Equal(Severity.Note, fact.Severity);
     }
 
