@@ -19,8 +19,8 @@ internal sealed class PlanStore(string folder, Cutover cutover, int server)
     public CutoverPlan? Load() =>
         (Read(StartedFile) ?? Read(CheckedFile)) is { } saved && saved.Cutover == cutover.Id ? saved.Plan : null;
 
-    /// <summary>The plan of the last check between these versions, whichever cutover it was for.</summary>
-    public CutoverPlan? LoadLastChecked() => Read(CheckedFile)?.Plan;
+    /// <summary>The plan of the last check between these versions. Null after a pre-copy, whose history it would lack.</summary>
+    public CutoverPlan? LoadLastChecked() => File.Exists(StartedFile) ? null : Read(CheckedFile)?.Plan;
 
     public void SaveChecked(CutoverPlan plan) => Write(File.Exists(StartedFile) ? StartedFile : CheckedFile, plan);
 

@@ -20,6 +20,7 @@ public sealed class CutoverDriverTests : IDisposable
     [InlineData("checked", "decide")]
     [InlineData("precopy dry-run final", "decide|precopy Physical|decide|final Physical")]
     [InlineData("check precopy check precopy", "decide|precopy Physical|decide Physical|precopy Physical")]
+    [InlineData("precopy dry-run checked", "decide|precopy Physical|decide|decide Physical")]
     [InlineData("cleanup follow", "cleanup|follow")]
     [InlineData("rebuild", "decide|rebuild Logical|follow")]
     public void Phases_OnAnyPath_CopyOnlyAfterADecision(string phases, string calls)
