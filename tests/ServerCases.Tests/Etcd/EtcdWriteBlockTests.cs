@@ -31,6 +31,7 @@ public sealed class EtcdWriteBlockTests : IAsyncLifetime
 
     [Theory]
     [InlineData("2.0", "put early write", "tried to write")]
+    [InlineData("2.0", "user add early:secret", "has changed users, passwords or roles")]
     [InlineData("1.0", "role add late", "Users or roles of version 1.0 changed")]
     public async Task Verify_AfterACommandInAGuest_AbortsAndReopensOnlyTheSource(string version, string command, string reason)
     {

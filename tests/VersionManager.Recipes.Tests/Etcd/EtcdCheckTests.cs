@@ -146,6 +146,8 @@ public sealed class EtcdCheckTests
     [InlineData("cors|observed|a list", "cors|default|*", "SettingDiffers ProtectionDropped")]
     [InlineData("tls-min-version|stated|TLS1.3", "cors|default|*", "SettingDiffers ProtectionDropped")]
     [InlineData("tls-min-version|stated|TLS1.3", "", "SettingDiffers")]
+    [InlineData("logger|default|capnslog", "logger|default|zap", "DefaultsChange")]
+    [InlineData("enable-v2|default|false", "enable-v2|default|true", "SettingDiffers")]
     [InlineData("max-txn-ops|stated|512", "max-txn-ops|default|128", "SettingDiffers")]
     [InlineData("auto-compaction-mode|stated|revision", "auto-compaction-retention|default|0", "SettingDiffers")]
     [InlineData(

@@ -6,9 +6,9 @@ namespace VersionManager.Recipes.Etcd.Checks;
 internal static class KnownBugs
 {
     public static readonly Rule BugInTarget = Rule.Warning("etcd {target} {bug} ({link}).", "The fix is in {versions}.");
-    public static readonly Rule BugInSource = Rule.Warning(
-        "etcd {source} {bug} ({link}).",
-        "The switch stops if the members have different data."
+    public static readonly Rule BugInSource = Rule.Fact(
+        PlanTopic.Pause,
+        "Server {source} {bug} ({link}). The switch stops if the members have different data."
     );
 
     // Where etcd names no first version, all supported ones are assumed to have the bug.

@@ -50,13 +50,17 @@ internal sealed record ServerFacts(
         StartRecord start = releases.Target.Start!;
         return
         [
+            Finding.Note($"Copies a snapshot from etcd {Etcd} to {start.Etcd}, with keys, history, leases, users and roles."),
+            Finding.Fact(PlanTopic.Pause, $"Clients wait for a restore of {(Bytes + MiB - 1) / MiB} MiB and an election."),
+            Finding.Fact(PlanTopic.Clients, "A switch disconnects all clients. Watches can resume at their revisions."),
+            Finding.Fact(
+                PlanTopic.Rollback,
+                $"Version {releases.Source.Version} gets no later writes, so going back needs a full copy."
+            ),
             .. DecideRestore(releases.Source, releases.Target, start),
             .. SettingsComparison.Decide(releases, Settings.Parse(SourceSettings), Settings.Parse(TargetSettings)),
             .. releases.IsForward ? releases.DecideWayBack(HasAuthentication) : [],
             .. releases.IsForward ? KnownBugs.Warnings(Etcd, start.Etcd, Members, HasAuthentication) : [],
-            Finding.Note(
-                $"etcd {Etcd} to {start.Etcd}: clients wait for a restore of {(Bytes + MiB - 1) / MiB} MiB and an election."
-            ),
         ];
     }
 

@@ -10,6 +10,8 @@ internal static partial class SettingsComparison
     public static readonly Rule SettingDiffers = Rule.Warning(
         "--{flag} is {before} in version {source} and {after} in version {target}."
     );
+    public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Copy, "Defaults change: --{flag} {before} to {after}.");
+
     public static readonly Rule ProtectionDropped = Rule.Refusal(
         "The switch would weaken access or durability, or change the meaning of data.",
         "{changes}"
@@ -36,7 +38,9 @@ internal static partial class SettingsComparison
             if (SetByRecipe().IsMatch(name) || !Differs(source, target, name))
                 continue;
             Finding change = SettingDiffers.Of(name, Show(source, name), from, Show(target, name), to);
-            yield return change;
+            yield return IsHarmlessDefault(source, target, name)
+                ? DefaultsChange.Of(name, Show(source, name), Show(target, name))
+                : change;
             if (IsUnsafe(source, target, name))
             {
                 refused += target[name] is null
@@ -49,6 +53,12 @@ internal static partial class SettingsComparison
         if (refused != "")
             yield return ProtectionDropped.Of(refused[1..]);
     }
+
+    private static bool IsHarmlessDefault(Settings source, Settings target, string name) =>
+        source.OriginOf(name) == Settings.Default
+        && target.OriginOf(name) == Settings.Default
+        && !(DataProtection().IsMatch(name) || TlsRule().IsMatch(name))
+        && name.Split('-')[0] is not ("auth" or "auto" or "bcrypt" or "cors" or "enable" or "host" or "unsafe");
 
     private static bool IsLocal(Settings side, string flag) =>
         side.OriginOf(flag) == Settings.Stated

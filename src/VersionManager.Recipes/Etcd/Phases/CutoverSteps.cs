@@ -13,7 +13,7 @@ internal sealed class CutoverSteps(Options options) : ICutoverSteps, IDisposable
     public void Precopy(CutoverPlan plan)
     {
         if (options.IsShadow)
-            new ShadowCopy(_pair).Run();
+            new ShadowCopy(_pair).Precopy();
     }
 
     public void Pause() => new Pause(_pair).Begin();
@@ -21,7 +21,7 @@ internal sealed class CutoverSteps(Options options) : ICutoverSteps, IDisposable
     public void FinalCopy(CutoverPlan plan)
     {
         if (options.IsShadow)
-            new ShadowCopy(_pair).Run();
+            new ShadowCopy(_pair).RestoreSeed();
         else
             new FinalCopy(_pair).Run();
     }

@@ -18,13 +18,8 @@ internal sealed class ShadowCopy(VersionPair pair)
     private readonly Options _options = pair.Options;
     private readonly StateFolder _state = pair.OwnState;
 
-    public void Run()
+    public void Precopy()
     {
-        if (pair.Hook["VM_PHASE"] == "final")
-        {
-            RestoreSeed();
-            return;
-        }
         string coordinator = pair.Hook.Require("VM_COORDINATOR");
         bool isCoordinator = coordinator == _options.OwnAddress;
         (Catalog Before, Catalog After)? source = isCoordinator ? StartSeed() : null;
@@ -43,6 +38,16 @@ internal sealed class ShadowCopy(VersionPair pair)
         }
         findings.NotCompared.Add("the history of keys: a hash would delay the source's writes");
         findings.Conclude(pair.Hook);
+    }
+
+    public void RestoreSeed()
+    {
+        Membership members = SourceCheck.Run(pair);
+        pair.Hook.Progress(0, "restoring a snapshot");
+        // A cutover may need this snapshot during the pause, so it belongs in the estimate.
+        Snapshots.Save(pair.Source, _state["incoming.db"]);
+        _state.RemoveLeftovers();
+        Install("seed.db", members, _state.Read("seed"), pair.Target.RequireRunning);
     }
 
     /// <summary>Compares this member with the seed, which the pre-copy has compared with the source.</summary>
@@ -84,16 +89,6 @@ internal sealed class ShadowCopy(VersionPair pair)
         _state.Write("seed", fingerprint);
         _state.Write("seed.json", contents.ToJson());
         return contents;
-    }
-
-    private void RestoreSeed()
-    {
-        Membership members = SourceCheck.Run(pair);
-        pair.Hook.Progress(0, "restoring a snapshot");
-        // A cutover may need this snapshot during the pause, so it belongs in the estimate.
-        Snapshots.Save(pair.Source, _state["incoming.db"]);
-        _state.RemoveLeftovers();
-        Install("seed.db", members, _state.Read("seed"), pair.Target.RequireRunning);
     }
 
     private void Install(string snapshot, Membership members, string contents, Action probe)

@@ -16,11 +16,13 @@ internal sealed class Verify(VersionPair pair)
         using Server? next = address is null ? null : new(pair.Options, address);
         (Contents expected, Contents actual) = (null!, null!);
         (KeyDigest? neighbour, string? unreachable) = (null, null);
+        long authChanges = 0;
         // The source is read while the target elects its leader.
         Concurrently.Run(
             () =>
             {
                 Metrics metrics = WaitForQuorum();
+                authChanges = metrics.AuthChanges;
                 Concurrently.Run(
                     () => actual = Contents.Read(_target, metrics),
                     () => unreachable = next is null ? null : Attempt.Failure(() => neighbour = ReadNeighbour(next))
@@ -31,6 +33,9 @@ internal sealed class Verify(VersionPair pair)
         RequireUnchangedSource(expected);
 
         Findings findings = Contents.Compare(_source, expected, _target, actual);
+        // etcd reveals no passwords, and its older versions not even that one has changed.
+        if (authChanges > 0)
+            findings.Differences.Add($"a command in the guest of version {pair.To} has changed users, passwords or roles");
         if (unreachable is not null)
             findings.NotCompared.Add($"this member with {address}: {unreachable}");
         else if (neighbour is not null && findings.Differences.Count == 0)
