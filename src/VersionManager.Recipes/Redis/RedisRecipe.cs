@@ -23,8 +23,11 @@ internal sealed class RedisRecipe : Recipe
 
     protected override IExport NewExport(Hook hook) => new Export(hook);
 
-    protected override IReadOnlyList<ICutoverSteps> NewCutover(Hook hook) =>
-        [.. Options.OfAllServers(hook).Select(options => new CutoverSteps(options))];
+    protected override IReadOnlyList<ICutoverSteps> NewCutover(Hook hook)
+    {
+        List<Options> all = Options.OfAllServers(hook);
+        return [.. all.Select(options => new CutoverSteps(options, isOnlyServer: all.Count == 1))];
+    }
 
     protected override int RunInstanceCommand(Hook hook, string command, string[] arguments)
     {

@@ -13,6 +13,18 @@ public static class RedisReleases
             .WithPassword(Password)
             .WithLines("redis.conf", config);
 
+    /// <summary>The further servers listen on the ports after 6379.</summary>
+    public static Release WithServers(this Release release, int count)
+    {
+        for (int index = 1; index < count; index++)
+            release = release.WithLines($"redis.{index}.conf", "include redis.conf", $"port {6379 + index}") with
+            {
+                State = [.. release.State, $"{StateFolder} {index}"],
+                Ports = [.. release.Ports, $"tcp/{6379 + index}"],
+            };
+        return release;
+    }
+
     public static Release WithPassword(this Release release, string password) => release.WithVariable("REDIS_PASSWORD", password);
 
     public static Release WithoutPassword(this Release release) => release.WithPassword("");

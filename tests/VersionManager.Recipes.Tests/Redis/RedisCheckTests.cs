@@ -165,9 +165,28 @@ public sealed class RedisCheckTests
             ("SettingChanges", memory with { IsUpgrade = false, Before = memory.Before.Stating("maxmemory") }),
             ("SettingCopiedUntilRestart", changed with { IsUpgrade = false, Before = changed.Before.Stating("maxmemory") }),
             ("SettingDropped", changed with { After = Same.After with { Values = [] } }),
+            ("SettingChanges", Same.With("acl-pubsub-default", "resetchannels", "allchannels")),
             ("DefaultsChange", Same.With("repl-diskless-sync", "no", "yes"))
         );
     }
+
+    [Theory]
+    [InlineData("on #1 ~a -@all +get +@hash", "on #1 ~a resetchannels -@all +@hash +get", true)]
+    [InlineData("on -@all (alldbs ~a +get)", "on -@all (~a +get)", true)]
+    [InlineData("on #1 -@all", "on #1 #2 -@all", false)]
+    [InlineData("on -@all", "on &* -@all", false)]
+    [InlineData("on ~a +get (~b +set)", "on ~b +get (~a +set)", false)]
+    [InlineData("", "off -@all", false)]
+    public void CopiedUser_MayDifferOnlyInSpelling(string given, string shown, bool isSame) =>
+        Assert.Equal(isSame, UserCopy.ShowsRules(given, shown));
+
+    [Theory]
+    [InlineData("protected-mode", false, true)]
+    [InlineData("tls-cert-file", true, false)]
+    [InlineData("maxmemory", false, false)]
+    [InlineData("maxmemory", true, true)]
+    public void SettingChangedInTarget_IsUndoneUnlessAnOperatorNeedsIt(string name, bool isCopy, bool isUndone) =>
+        Assert.Equal(isUndone, Same.With(name, "1", "2").Stating(name).Unwanted([name], isCopy).Any());
 
     [Fact]
     public void Upgrade_NamesWhatLimitsARollback()

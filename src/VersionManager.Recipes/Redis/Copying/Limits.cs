@@ -24,9 +24,9 @@ internal sealed class Limits(ServerPair servers, bool isLogical)
     public static readonly Rule TooLittleMemory = Rule.Refusal(
         "The data needs {used} bytes, but {target} has 'maxmemory {limit}' and would evict keys or reject writes."
     );
-    public static readonly Rule TypesPartlyChecked = Rule.Warning(
-        "The types of only some keys were checked.",
-        "The pre-copy checks all of them before it starts."
+    public static readonly Rule TypesPartlyChecked = Rule.Fact(
+        PlanTopic.Copy,
+        "The types of only some keys were checked. The pre-copy checks all of them before it starts."
     );
 
     private readonly Server _source = servers.Source;
@@ -76,11 +76,11 @@ internal sealed class Limits(ServerPair servers, bool isLogical)
         }
     }
 
-    /// <summary>Scans the keys, if the source knows more than the six classic types.</summary>
-    public void CheckTypes(TimeSpan limit)
+    /// <summary>Scans the keys, if the source knows more than the six classic types. False if the time ran out.</summary>
+    public bool CheckTypes(TimeSpan limit)
     {
         if (!isLogical || (!_source.Info.Modules.Any() && (_source.Info.IsValkey || _source.Info.Series < 800)))
-            return;
+            return true;
         var clock = Stopwatch.StartNew();
         foreach ((int number, _) in _source.Refresh().Databases)
         foreach (List<string> keys in _source.Scan(number))
@@ -88,11 +88,9 @@ internal sealed class Limits(ServerPair servers, bool isLogical)
             List<List<string>> types = _source.CallAll(number, keys.Select(key => new[] { "TYPE", key }));
             JudgeTypes(keys.Zip(types.Select(type => type[0])), number, _target.Label).Require();
             if (limit != Timeout.InfiniteTimeSpan && clock.Elapsed > limit)
-            {
-                servers.Hook.Report([TypesPartlyChecked.Of()]);
-                return;
-            }
+                return false;
         }
+        return true;
     }
 
     /// <summary>Compares the target's limit with the memory that the data takes in one of the servers.</summary>

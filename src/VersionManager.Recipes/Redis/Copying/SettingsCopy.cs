@@ -36,6 +36,13 @@ internal sealed class SettingsCopy(ServerPair servers)
         _target.AwaitRewrite();
     }
 
+    /// <summary>Gives the target a value that it had before.</summary>
+    public void Restore(string name, string value)
+    {
+        Set(name, value);
+        _target.AwaitRewrite();
+    }
+
     private void Set(string name, string value)
     {
         // As plain commands, a rewritten append-only file omits the pending ids of deleted stream entries.
@@ -47,5 +54,8 @@ internal sealed class SettingsCopy(ServerPair servers)
             throw new HookException(
                 $"The value of '{name}' cannot be copied to {_target.Label}. Change it with CONFIG SET, or state another: {error}"
             );
+        // A server may silently limit a number. Other values it accepts or rejects, but versions spell them differently.
+        else if (Words.Number(_target[name]) is var actual && long.TryParse(value, out long wanted) && actual != wanted)
+            throw new HookException($"The setting '{name}' is {actual} in {_target.Label} instead of {wanted}. State its value.");
     }
 }

@@ -68,6 +68,17 @@ internal sealed partial record SettingsFacts(
         return Before.Initial.Count > 0 ? Before.Stated.ContainsKey(name) : !ChangedDefaults().IsMatch(name);
     }
 
+    /// <summary>
+    /// Of the settings that were changed in the target while it was not active, those to undo. An operator may change both
+    /// versions, renew a certificate, or adapt a stale version's limits to the data that it is to take.
+    /// </summary>
+    public IEnumerable<string> Unwanted(IEnumerable<string> changed, bool isCopy) =>
+        from name in Compared(changed.Where(After.Values.ContainsKey))
+        where !(Before.Values.GetValueOrDefault(name) == After.Values[name] && Before.WasChanged(name))
+        where name.Split('-') is not (["tls", .., "file"] or ["tls", .., "pass"])
+        where isCopy || name is not ("maxmemory" or "proto-max-bulk-len" or "client-query-buffer-limit") || IsCarried(name)
+        select name;
+
     /// <summary>appendonly comes before save.</summary>
     public IEnumerable<string> Compared(IEnumerable<string> names) =>
         names

@@ -17,10 +17,52 @@ internal sealed class UserCopy(ServerPair servers)
     private readonly Options _options = servers.Options;
     private readonly Server _target = servers.Target;
 
+    // The target's users as the hooks left them. A logical copy restricts them in memory, and an operator can change them.
+    private string OwnUsersFile => _options.Work($"users-{_target.Info["run_id"]}");
+
+    /// <summary>
+    /// Whether a server shows the flags, passwords, patterns and selectors that it was given. Redis 7.0 derives the command
+    /// rules that it shows from their effect, so their text proves nothing.
+    /// </summary>
+    public static bool ShowsRules(string given, string shown)
+    {
+        return Parts(given).SetEquals(Parts(shown));
+
+        static HashSet<(int, string)> Parts(string rules) =>
+            [
+                .. from selector in rules.Split(" (").Index()
+                from rule in selector.Item.Split(' ')
+                where rule.TrimEnd(')') is not (['+' or '-', ..] or "resetchannels" or "alldbs" or "skip-sanitize-payload")
+                select (selector.Index, rule),
+            ];
+    }
+
+    /// <summary>Tells which users the target had before it was changed, unless this cutover knows that already.</summary>
+    public void KeepOwnUsers(Dictionary<string, string> users)
+    {
+        if (!File.Exists(OwnUsersFile))
+            StateFolder.WritePairs(OwnUsersFile, users, isDurable: false);
+    }
+
+    /// <summary>The users that the target does not have as it should, with their right rules.</summary>
+    public List<(string Name, string Rules)> Pending()
+    {
+        (Dictionary<string, string> actual, Dictionary<string, string> wanted) = (_target.Users(), OwnUsers());
+        foreach ((string name, string rules, _) in Differences().Where(user => IsCarried(user.Name, user.Before, user.After)))
+            wanted[name] = rules;
+        return
+        [
+            .. from name in wanted.Keys.Union(actual.Keys)
+            let rules = wanted.GetValueOrDefault(name, "")
+            where rules != actual.GetValueOrDefault(name, "")
+            select (name, rules),
+        ];
+    }
+
     /// <summary>The rules in the source and in the target, which are empty for a missing user.</summary>
     public IEnumerable<(string Name, string Before, string After)> Differences()
     {
-        (Dictionary<string, string> source, Dictionary<string, string> target) = (servers.Source.Users(), _target.Users());
+        (Dictionary<string, string> source, Dictionary<string, string> target) = (servers.Source.Users(), OwnUsers());
         return from name in source.Keys.Union(target.Keys)
             let before = source.GetValueOrDefault(name, "")
             let after = target.GetValueOrDefault(name, "")
@@ -44,7 +86,8 @@ internal sealed class UserCopy(ServerPair servers)
     public void Run()
     {
         string unsaved = _options.Work("unsaved-users");
-        foreach ((string name, string rules, _) in Differences().Where(user => IsCarried(user.Name, user.Before, user.After)))
+        List<(string Name, string Rules)> pending = Pending();
+        foreach ((string name, string rules) in pending)
         {
             if (BarsHooks(name, rules))
                 throw new HookException($"{StalePassword.Of(name, _target.Label)}");
@@ -54,6 +97,10 @@ internal sealed class UserCopy(ServerPair servers)
             else if (_target.Try(["ACL", "SETUSER", name, "reset", .. rules.Split(' ')]).Error is string error)
                 throw new HookException($"The ACL user '{name}' cannot be copied to {_target.Label}: {error}");
         }
+        Dictionary<string, string> copied = _target.Users();
+        if (pending.Find(user => !ShowsRules(user.Rules, copied.GetValueOrDefault(user.Name, ""))).Name is string different)
+            throw new HookException($"The ACL user '{different}' has other rules in {_target.Label} than it was given.");
+        StateFolder.WritePairs(OwnUsersFile, copied, isDurable: false);
         // An aborted cutover may have left users that are equal but not saved.
         if ((!File.Exists(unsaved) && _options.Hook["VM_PHASE"] != "precopy") || _target["aclfile"].Length == 0)
             return;
@@ -65,6 +112,18 @@ internal sealed class UserCopy(ServerPair servers)
         if (!_target.State.HasPartialCopy)
             Files.SyncFileSystem(Libc.IsReadable(_target.State.Folder) ? _target.State.Folder : _options.Own.Folder);
         File.Delete(unsaved);
+    }
+
+    private Dictionary<string, string> OwnUsers()
+    {
+        Dictionary<string, string> actual = _target.Users();
+        if (StateFolder.ReadPairs(OwnUsersFile) is not { Count: > 0 } users)
+            return actual;
+        // The hooks' password may have been replaced since.
+        (string before, string now) = (users.GetValueOrDefault(_options.User, ""), actual.GetValueOrDefault(_options.User, ""));
+        if (before != now && BarsHooks(_options.User, before))
+            users[_options.User] = now;
+        return users;
     }
 
     // A hash of what a release declares for a user, and the rules that this resulted in. Either is empty if it is unknown.

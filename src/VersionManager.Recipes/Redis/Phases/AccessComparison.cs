@@ -61,14 +61,15 @@ internal sealed record AccessComparison(
     public static readonly Rule UserChanges = Rule.Warning(
         "The ACL user '{user}' changes from '{old}' to '{new}', with the passwords of {target}."
     );
-    public static readonly Rule UserReplaced = Rule.Warning(
+    public static readonly Rule UserReplaced = Rule.Fact(
+        PlanTopic.Copy,
         "The ACL user '{user}' differs in {target}, and becomes as in {source}."
     );
     public static readonly Rule UserReplacedUntilRestart = Rule.Warning(
         "The ACL user '{user}' becomes as in {source}.",
         "If the release of {target} declares that user, its next restart restores the earlier password and rules."
     );
-    public static readonly Rule UsersCopied = Rule.Warning("These ACL users are copied: {users}");
+    public static readonly Rule UsersCopied = Rule.Fact(PlanTopic.Copy, "These ACL users are copied: {users}");
     public static readonly Rule CommandShown = Rule.Warning("The command {command} is no longer hidden.");
     public static readonly Rule CommandHidden = Rule.Warning("rename-command hides {command} in {target}.");
 

@@ -3,6 +3,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -34,6 +35,7 @@ internal sealed class Activation(Options options)
             _state.Send(Request.Revert);
         // No cleanup may revert the data of an active version.
         Files.Delete(_state.CopyId);
+        InactiveChanges.Forget(options, isOwn: true);
         if (File.Exists(_state.Isolated))
             _state.Send(Request.Rejoin);
         using Server server = Open();

@@ -18,9 +18,9 @@ internal sealed class Check(ServerPair servers)
     private readonly Server _target = servers.Target;
     private readonly Topology _topology = new(servers);
 
-    public Decision Run()
+    public Decision Run(CopyHistory history)
     {
-        bool isLogical = servers.NeedsLogicalCopy(_topology.IsReplicated);
+        bool isLogical = history.SetbackOf(CopyMethod.Physical) is not null || servers.NeedsLogicalCopy(_topology.IsReplicated);
         var method = new MethodCheck(
             CheckedServer.Observe(_source),
             CheckedServer.Observe(_target),
@@ -38,13 +38,15 @@ internal sealed class Check(ServerPair servers)
         var limits = new Limits(servers, isLogical && !_topology.IsReplica);
         limits.CheckDatabases();
         limits.CheckMemory(_source);
-        limits.CheckTypes(TimeSpan.FromMinutes(1));
+        bool areTypesChecked = limits.CheckTypes(TimeSpan.FromMinutes(1));
         _ = Keyspace.BytesPerSecond(_hook);
         List<Finding> findings =
         [
-            Finding.Note(Describe(isLogical)),
+            .. Describe(isLogical),
             .. Compare(method, AccessComparison.Observe(servers, method.Source, method.Target)),
         ];
+        if (!areTypesChecked)
+            findings.Add(Limits.TypesPartlyChecked.Of());
         if (_target["aclfile"].Length == 0 && _source.Users().Count > 1)
             findings.Add(Finding.Note("Without an aclfile, ACL users last until a restart."));
         if (_source.Info.Has("number_of_cached_scripts"))
@@ -74,9 +76,26 @@ internal sealed class Check(ServerPair servers)
         ];
     }
 
-    private string Describe(bool isLogical) =>
-        _topology.IsReplica ? $"Makes {_target.Label} a replica of {_topology.Primary.Host}:{_topology.Primary.Port}."
-        : !isLogical ? $"Replicates to {_target.Label}."
-        : $"Logical copy to {_target.Label}{(_topology.Followers > 0 ? " and its replicas" : "")}: expect a longer pause, "
-            + $"up to about {_source.Info.CopyMilliseconds / 1000 + 1} s if it cannot be incremental.";
+    private IEnumerable<Finding> Describe(bool isLogical)
+    {
+        yield return Finding.Note(
+            _topology.IsReplica ? $"Makes {_target.Label} a replica of {_topology.Primary.Host}:{_topology.Primary.Port}."
+            : isLogical ? $"Logical copy to {_target.Label}{(_topology.Followers > 0 ? " and its replicas" : "")}."
+            : $"Replicates to {_target.Label}."
+        );
+        yield return Finding.Note("Copies keys, functions, ACL users and settings.");
+        yield return Finding.Fact(PlanTopic.Pause, "Copies and compares the last changes.");
+        if (isLogical && !_topology.IsReplica)
+            yield return Finding.Fact(
+                PlanTopic.Pause,
+                $"Takes up to about {_source.Info.CopyMilliseconds / 1000 + 1} s if the copy cannot be incremental."
+            );
+        if (servers.IsShadow)
+            yield break;
+        yield return Finding.Fact(PlanTopic.Clients, "All clients are disconnected, and subscribers must subscribe again.");
+        yield return Finding.Fact(
+            PlanTopic.Rollback,
+            $"Version {_options.Cutover.From} gets no later writes, so going back needs a full copy."
+        );
+    }
 }

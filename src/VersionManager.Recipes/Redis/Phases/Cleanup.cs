@@ -2,6 +2,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
@@ -29,6 +30,14 @@ internal sealed class Cleanup(Options options)
         if (!_cutover.IsShadow && _cutover.RunsInTarget == _cutover.IsForward)
             Clean(isOwn: false, isTarget: !_cutover.RunsInTarget);
         Files.DeleteFolder(options.Work());
+        if (_cutover.IsCommitted)
+        {
+            InactiveChanges.Forget(options, isOwn: true);
+            InactiveChanges.Forget(options, isOwn: false);
+        }
+        if (_cutover.IsShadow || !_cutover.RunsInNewer || (options.Hook["VM_MIGRATE_FROM"] ?? _cutover.To) == _cutover.To)
+            return;
+        InactiveChanges.WatchStale(options, isOwn: _isAborted == _cutover.RunsInTarget, _isAborted ? _cutover.To : _cutover.From);
     }
 
     private void Clean(bool isOwn, bool isTarget)

@@ -16,6 +16,7 @@ internal sealed class Copy
     private readonly TopologyCopy _place;
     private readonly Limits _limits;
     private readonly ICopyMethod _method;
+    private readonly InactiveChanges _changes;
 
     public Copy(Options options, CutoverPlan plan)
     {
@@ -26,6 +27,7 @@ internal sealed class Copy
         bool isLogical = plan.Method == CopyMethod.Logical;
         _limits = new Limits(_servers, isLogical);
         _method = isLogical ? new LogicalCopy(_servers, _topology) : new Replication(_servers);
+        _changes = new InactiveChanges(_target, options.Cutover.To);
         Directory.CreateDirectory(options.Work());
     }
 
@@ -34,17 +36,22 @@ internal sealed class Copy
 
     public void Precopy()
     {
+        if (_method is Replication && _topology.IsReplicated)
+            throw new SetbackException($"Replication was set up for {_source.Label} after the check. Switch again.");
+        _changes.Collect(_servers, includesData: true);
         CheckLimits();
         _topology.Record();
         // The target may also have been a replica before the source lost all of its own.
         if (_topology.IsRebuilt || (!_target.Info.IsPrimary && !_target.IsAttached))
             _place.Run();
         new Verifier(_servers, _topology, _method).CopyAndCompare();
+        _changes.RecordCopy();
     }
 
     public void Final()
     {
         _topology.AssertAsRecorded();
+        _changes.Collect(_servers, includesData: false);
         CheckLimits();
         if (_topology.IsRebuilt)
             _place.AssertKept();
@@ -54,6 +61,7 @@ internal sealed class Copy
             FinishAndCompare();
         new SettingsCopy(_servers).Run();
         new UserCopy(_servers).Run();
+        GuestEvidence.Complete(_servers.Options, _changes.Found());
         if (_topology.IsRebuilt)
             _place.Finish();
 

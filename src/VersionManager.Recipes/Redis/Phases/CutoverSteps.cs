@@ -1,13 +1,26 @@
 using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Servers;
 using VersionManager.Recipes.Redis.Verifying;
 
 namespace VersionManager.Recipes.Redis.Phases;
 
-internal sealed class CutoverSteps(Options options) : ICutoverSteps
+internal sealed class CutoverSteps(Options options, bool isOnlyServer) : ICutoverSteps
 {
-    public Decision Decide(CopyHistory history) => new Check(ServerPair.Connect(options)).Run();
+    private const string NeverFollows = "Redis does not replicate to the older version. A rollback copies and compares all data.";
+
+    public Decision Decide(CopyHistory history)
+    {
+        if (options.Cutover.IsRebuild)
+            throw new HookException($"There is no follower to rebuild. {NeverFollows}");
+        Decision decision = new Check(ServerPair.Connect(options)).Run(history);
+        string prefix = isOnlyServer ? "" : $"Port {options.Port}: ";
+        return decision with
+        {
+            Findings = [.. decision.Findings.Select(found => found with { Message = prefix + found.Message })],
+        };
+    }
 
     public void Precopy(CutoverPlan plan) => new Copy(options, plan).Precopy();
 
@@ -23,9 +36,11 @@ internal sealed class CutoverSteps(Options options) : ICutoverSteps
         options.Hook.Readiness(true, "The copy is checked only by its switch, or by Compare-AppVersion -Data.");
     }
 
-    public void Follow() =>
-        options.Hook.Readiness(false, "Redis does not replicate to the older version. A rollback copies and compares all data.");
+    public void Follow()
+    {
+        InactiveChanges.WatchStale(options, isOwn: false, options.Cutover.To);
+        options.Hook.Readiness(false, NeverFollows);
+    }
 
-    // There is no replication to remove.
-    public void Unfollow() { }
+    public void Unfollow() => InactiveChanges.Forget(options, isOwn: false);
 }

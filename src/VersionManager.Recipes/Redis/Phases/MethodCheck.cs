@@ -60,7 +60,7 @@ internal sealed record MethodCheck(CheckedServer Source, CheckedServer Target, b
         if (!Target.Info.Has("aof_enabled"))
             yield return saving >= maxPause
                 ? SaveExceedsPause.Of(Target.Label, saving)
-                : Finding.Note("With 'appendonly no', the pause includes a SAVE.");
+                : Finding.Fact(PlanTopic.Pause, "With 'appendonly no', the pause includes a SAVE.");
     }
 
     /// <summary>Names what the verifier will miss, given its obstacle and the source's command statistics.</summary>

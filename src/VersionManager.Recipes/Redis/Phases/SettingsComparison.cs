@@ -18,21 +18,22 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
     public static readonly Rule SettingDropped = Rule.Warning(
         "{setting} {old} is dropped, because {target} has no such setting."
     );
-    public static readonly Rule SettingCopied = Rule.Warning(
-        "{setting} stays {old}, although {target} has {new}.",
-        "The value is copied{where}."
+    public static readonly Rule SettingCopied = Rule.Fact(
+        PlanTopic.Copy,
+        "The setting {setting} stays {old}{where}, although {target} has {new}."
     );
     public static readonly Rule SettingCopiedUntilRestart = Rule.Warning(
         "{setting} stays {old}, but only until {target} restarts with {new}: its release cannot keep copied settings."
     );
     public static readonly Rule SettingChanges = Rule.Warning("{setting} changes from {old} to {new}.");
-    public static readonly Rule DefaultsChange = Rule.Warning("Defaults change: {settings}.");
+    public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Copy, "Defaults change: {settings}.");
 
     public List<Finding> Check()
     {
         List<string> defaults = [];
         List<Finding> findings = [.. settings.Names.Select(name => Compare(name, defaults)).OfType<Finding>()];
-        return defaults is [] ? findings : [.. findings, DefaultsChange.Of(string.Join("; ", defaults))];
+        // A plan shortens long lines, and omits a topic's last ones if there are many.
+        return [.. defaults.Chunk(3).Select(some => DefaultsChange.Of(string.Join("; ", some))), .. findings];
     }
 
     private static string Show(string name, string value) => Secret().IsMatch(name) ? "(hidden)" : Words.Quote(value);
@@ -51,12 +52,15 @@ internal sealed partial class SettingsComparison(SettingsFacts settings, string 
         string next = Show(name, value);
         if (settings.IsCarried(name))
             return settings.IsSupervised
-                ? SettingCopied.Of(name, old, target, next, member is null ? "" : $" at {member}")
+                ? SettingCopied.Of(name, old, member is null ? "" : $" at {member}", target, next)
                 : SettingCopiedUntilRestart.Of(name, old, target, next);
         // Going back is not refused for what the older release configures.
         if (settings.IsUpgrade && !after.Stated.ContainsKey(name) && IsWeaker(name, before.Values[name], value))
             return SettingWeakened.Of(name, old, next, target);
         if (!SettingsFacts.ChangedDefaults().IsMatch(name) || before.Stated.ContainsKey(name) || after.Stated.ContainsKey(name))
+            return SettingChanges.Of(name, old, next);
+        // This default decides what new users may access.
+        if (name == "acl-pubsub-default")
             return SettingChanges.Of(name, old, next);
         defaults.Add($"{name} {old} to {next}");
         return null;

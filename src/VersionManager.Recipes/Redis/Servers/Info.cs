@@ -40,6 +40,13 @@ internal sealed record Info(string Text)
 
     public bool Has(string name) => Number(name) != 0;
 
+    /// <summary>For the section commandstats.</summary>
+    public long SuccessfulCalls(string command)
+    {
+        Info counts = Parts(this[$"cmdstat_{command}"]);
+        return counts.Number("calls") - counts.Number("failed_calls");
+    }
+
     private static Info Parts(string line) => new(line.Replace(",", "\r\n").Replace('=', ':'));
 
     private IEnumerable<(int Number, Info Parts)> Numbered(string prefix) =>

@@ -39,7 +39,7 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
         // A key can expire between the two reads.
         for (int round = 0; round < 2 && _findings.Mismatches.Count > 0; round++)
             CompareAgain();
-        List<string> libraries = _obstacle is null ? _keyspace.CompareFunctions() : [];
+        List<string> libraries = _keyspace.CompareFunctions();
         List<string> found = Describe(libraries);
         List<string> failure = [];
         if (
@@ -77,9 +77,7 @@ internal sealed class FinalComparison(ServerPair servers, Topology topology) : I
         CompareOpen(mayScan: false);
         for (; ; Thread.Sleep(1))
         {
-            List<string> left = Describe(
-                _findings.Mismatches.Count == 0 && _obstacle is null ? _keyspace.CompareFunctions() : []
-            );
+            List<string> left = Describe(_findings.Mismatches.Count == 0 ? _keyspace.CompareFunctions() : []);
             if (left.Count == 0 && CompareCounts() is string counts)
                 left.Add(counts);
             if (left.Count == 0 || IsOverdue)

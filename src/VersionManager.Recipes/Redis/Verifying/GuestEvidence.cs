@@ -18,6 +18,17 @@ internal static class GuestEvidence
         }
     }
 
+    /// <summary>Completes a server's report on its keys, once its users and settings are copied and compared too.</summary>
+    public static void Complete(Options options, IEnumerable<string> repaired)
+    {
+        lock (Reporting)
+        {
+            Evidence keys = ByPort[options.Port];
+            string method = keys.Method == "nothing" ? "users and settings" : $"{keys.Method}; functions, users and settings";
+            Report(options, keys with { Method = method, Repaired = [.. repaired.Union(keys.Repaired)] });
+        }
+    }
+
     /// <summary>The coverage is the lowest, since a server without a comparison has no known size.</summary>
     public static Evidence Merge(IReadOnlyDictionary<int, Evidence> byPort)
     {

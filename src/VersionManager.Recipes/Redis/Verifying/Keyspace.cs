@@ -18,7 +18,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
 
     public Changes TargetChanges { get; } = new(servers.Target);
 
-    public string LedgerFile => servers.Options.Work($"ledger-{servers.Options.Cutover.Id}");
+    public string LedgerFile => LedgerOf(servers.Options);
 
     /// <summary>How many small elements of large keys the pause may read. That takes about a twentieth of its limit.</summary>
     public long Allowance => AllowanceOf(servers);
@@ -34,6 +34,15 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
         : new[] { servers.Source, servers.Target }.FirstOrDefault(server => !server.Try("SCAN", "0", "COUNT", "1").IsOk)
             is Server refusing
             ? $"{refusing.Label} refuses SCAN"
+        : null;
+
+    public static string LedgerOf(Options options) => options.Work($"ledger-{options.Cutover.Id}");
+
+    /// <summary>Null if the server refuses to list them.</summary>
+    public static List<(string Name, string? Code)>? Libraries(Server server) =>
+        server.Info.Series < 700 ? []
+        : server.Query(0, [(["FUNCTION", "LIST", "WITHCODE"], Verbatim.None)]) is [{ Error: null } list]
+            ? [.. list.Items.Select(library => (library["library_name"].Text ?? "", library["library_code"].Text))]
         : null;
 
     public static long AllowanceOf(ServerPair servers) => AllowancePerMillisecond * servers.MaxPause;
@@ -103,12 +112,6 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
             return [];
         }
         return [.. source.Except(target).Concat(target.Except(source)).Select(library => library.Name).Distinct()];
-
-        static List<(string Name, string? Code)>? Libraries(Server server) =>
-            server.Info.Series < 700 ? []
-            : server.Query(0, [(["FUNCTION", "LIST", "WITHCODE"], Verbatim.None)]) is [{ Error: null } list]
-                ? [.. list.Items.Select(library => (library["library_name"].Text ?? "", library["library_code"].Text))]
-            : null;
     }
 
     /// <summary>Compares the numbers of the keys that cannot expire. Returns null if they agree.</summary>
@@ -135,6 +138,7 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     {
         if (KeyComparer.HasRelativeTimes(servers))
             _notes.Add($"expiry times within {KeyComparer.ToleranceSeconds(servers)} s: Redis 6.2 replicates relative TTLs");
+        _notes.UnionWith(ModuleObjects(_source).Concat(ModuleObjects(_target)));
         GuestEvidence.Report(servers.Options, evidence with { NotCompared = [.. _notes, .. evidence.NotCompared] });
         if (evidence.Differences.Count > 0)
             throw new HookException(
@@ -148,6 +152,21 @@ internal sealed class Keyspace(ServerPair servers) : IDisposable
     {
         SourceChanges.Dispose();
         TargetChanges.Dispose();
+    }
+
+    // Modules can keep data outside of keys. Of those that come with Redis, only search does.
+    private static IEnumerable<string> ModuleObjects(Server server)
+    {
+        foreach (string module in server.Info.Modules)
+        {
+            if (module == "search" && server.Try("FT._LIST") is { IsOk: true } indexes)
+            {
+                foreach (string index in indexes.Values)
+                    yield return $"search index {Words.Key(index)}: only its keys are compared";
+            }
+            else if (module == "search" || !(module == "vectorset" || Info.BundledModules.Contains(module)))
+                yield return $"module {module}: its data outside of keys cannot be read";
+        }
     }
 
     private bool CanTrack()

@@ -64,7 +64,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
     }
 
     /// <summary>Reports the results, and leaves the open keys for the pause, which also repairs what it can.</summary>
-    public void Conclude()
+    public void Conclude(params IEnumerable<string> otherDifferences)
     {
         bool stops =
             IsConclusive
@@ -85,6 +85,7 @@ internal sealed class LiveComparison(ServerPair servers, ICopyMethod? method, bo
                     [
                         .. Differences.Select(entry => $"{entry.Key}: {entry.Value.Outcome.Detail}"),
                         .. IsConclusive ? DifferentFunctions() : [],
+                        .. otherDifferences,
                     ],
                 }
                 : evidence

@@ -89,7 +89,7 @@ internal sealed class Verifier(ServerPair servers, Topology topology, ICopyMetho
         using var comparison = new LiveComparison(servers, replication, isPostponed: false);
         if (!comparison.TryCompareAll(() => false))
             throw new HookException("A flush, SWAPDB, restart or burst of writes has interrupted the comparison. Try again.");
-        comparison.Conclude();
+        comparison.Conclude(new InactiveChanges(servers.Target, servers.Options.Cutover.To).FindInCopy(servers));
     }
 
     private void AssertPauseSuffices()
