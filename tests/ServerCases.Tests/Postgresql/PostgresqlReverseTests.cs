@@ -36,6 +36,10 @@ public sealed class PostgresqlReverseTests(ReverseStory story) : IClassFixture<R
         story.AssertLines("dropped", "public.lists.value");
 
     [Fact]
+    public void Migration_ReplacesTableByUncarriedDdl_StopsTheFollowerBeforeTheDrop() =>
+        story.AssertLines("replaced", "CREATE TABLE AS");
+
+    [Fact]
     public void Guard_RenamesAndVacuumOfCatalog_LetsThemThrough() => story.AssertLines("renamed");
 
     [Fact]
@@ -83,12 +87,19 @@ public sealed class ReverseStory : PostgresqlStory
         ["ALTER TABLE lists ADD r float DEFAULT random()"] = "public.lists (it rewrites the rows)",
         ["ALTER TABLE lists RENAME seen TO noticed"] = "(column seen was changed)",
         ["ALTER TABLE lists ENABLE ROW LEVEL SECURITY"] = "public.lists (table was changed)",
-        ["ALTER TABLE lists OWNER TO shop"] = "public.lists (owner was changed)",
+        ["REASSIGN OWNED BY shop TO readers"] = "object owners",
         ["ALTER TABLE payloads ADD id int DEFAULT 1 PRIMARY KEY"] = "(its rows were not replicated)",
-        ["CREATE TABLE parted (n int) PARTITION BY LIST (n)"] = "public.parted (not a plain table)",
+        ["CREATE TABLE heir () INHERITS (lists)"] = "public.heir (not a plain table)",
+        ["ALTER INDEX by_source RENAME TO other"] = "(index by_source was changed)",
+        ["ALTER TABLE lists ALTER key TYPE varchar"] = "ALTER TABLE",
+        ["CREATE TYPE pair AS (n int)"] = "CREATE TYPE public.pair",
+        ["GRANT SELECT ON pg_authid TO shop"] = "(a system catalog)",
+        ["GRANT USAGE ON LANGUAGE sql TO shop"] = "GRANT",
         ["SET ROLE shop; CREATE TABLE t (q text CHECK (query_to_xml(q, true, true, q) IS NULL))"] = "t_q_check",
         ["DROP SCHEMA public CASCADE; PERFORM FROM pg_publication_tables"] = "DROP SCHEMA public",
     };
+
+    private static string Migrations => Psql.Include("migrations.sql") + Psql.Include("partitions.sql");
 
     protected override async Task PlayAsync()
     {
@@ -116,7 +127,7 @@ public sealed class ReverseStory : PostgresqlStory
         await RecordSqlAsync("statistics", "SELECT count(*) > 0 FROM pg_stats WHERE tablename = 'twins'");
         await RecordSqlAsync("settings", "SHOW app.region; SHOW max_connections; SHOW cluster_name");
 
-        await Active.SqlAsync(Psql.Include("migrations.sql"), "site");
+        await Active.SqlAsync(Migrations, "site");
         await Application.FollowUntilAsync();
         await TryDdlAsync();
         await PlanRollbacksAsync();
@@ -161,6 +172,10 @@ public sealed class ReverseStory : PostgresqlStory
         await TryAsync(
             "dropped",
             "ALTER TABLE lists DROP value CASCADE; SELECT object FROM vmproxy_cutover.migrations WHERE statement ~ 'RAISE';"
+        );
+        await TryAsync(
+            "replaced",
+            "DROP TABLE events; CREATE TABLE events AS SELECT; SELECT object FROM vmproxy_cutover.migrations WHERE statement ~ 'RAISE';"
         );
 
         // The guard's transaction must hold back no cleanup.
@@ -207,7 +222,7 @@ public sealed class ReverseStory : PostgresqlStory
             CopyMethod.Followed,
             "\\connect site\nINSERT INTO events VALUES ('c', 4); UPDATE accounts SET level = 3"
         );
-        await Active.SqlAsync(CreateSite("reference") + Psql.Include("migrations.sql"));
+        await Active.SqlAsync(CreateSite("reference") + Migrations);
         Record("reference dump", await Active.DumpAsync("pg_dump", "--schema-only", "reference"));
         Record("site dump", await Active.DumpAsync("pg_dump", "--schema-only", "site"));
         await Active.SqlAsync("DROP DATABASE reference; DROP DATABASE site");

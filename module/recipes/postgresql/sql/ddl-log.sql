@@ -5,8 +5,13 @@ CREATE TABLE vmproxy_cutover.ddl_log (command text, object text, logged timestam
 -- Has a row while the event trigger runs DDL of its own. The row is never committed. Unlike a setting, no client can fake it.
 CREATE UNLOGGED TABLE vmproxy_cutover.nested ();
 
--- The tables and sequences that migrations have added.
-CREATE TABLE vmproxy_cutover.created (id oid PRIMARY KEY, owner oid);
+CREATE VIEW vmproxy_cutover.owners AS
+SELECT classid, objid, refobjid FROM pg_shdepend
+WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
+    AND classid <> 'pg_largeobject'::regclass;
+
+-- In reverse replication, the owners that the older server has. Otherwise it is empty.
+CREATE TABLE vmproxy_cutover.known_owners (classid oid, objid oid, refobjid oid, PRIMARY KEY (objid, classid));
 
 CREATE FUNCTION vmproxy_cutover.log_ddl() RETURNS event_trigger LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
@@ -24,12 +29,12 @@ BEGIN
         RETURN;
     END IF;
     carries := (SELECT carries_ddl FROM vmproxy_cutover.baseline);
+    GET DIAGNOSTICS callers = PG_CONTEXT;
     IF tg_event = 'ddl_command_start' THEN
         -- These commands commit several times, so an error at their end would not undo them.
         is_change := current_query() ~* '[[:<:]]concurrently[[:>:]]'
             AND (tg_tag <> 'ALTER TABLE' OR current_query() ~* '[[:<:]]detach[[:>:]]');
         -- A published table cannot become unlogged. The call stack has the statements of functions, except those in plain SQL.
-        GET DIAGNOSTICS callers = PG_CONTEXT;
         IF tg_tag = 'ALTER TABLE' AND NOT (SELECT blocks_ddl FROM vmproxy_cutover.baseline) AND concat_ws(' ',
             current_query(), callers,
             (SELECT string_agg(prosrc, ' ') FROM pg_proc
@@ -44,18 +49,14 @@ BEGIN
         INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, oid::regclass || ' (it rewrites the rows)' FROM pg_class
         WHERE oid = pg_event_trigger_table_rewrite_oid() AND relpersistence <> 't' AND pg_relation_size(oid) > 0;
     ELSIF tg_event = 'sql_drop' THEN
-        INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, object_identity FROM pg_event_trigger_dropped_objects()
-        WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.' AND NOT (carries AND (
-            object_type = 'default value' OR (object_type = 'table constraint' AND address_names[3] ~ '_not_null\d*$')));
-        is_change := FOUND;
-        IF carries AND is_change THEN
-            CALL vmproxy_cutover.forget_dropped();
-        END IF;
-        -- The older server would fill the column of later rows, by running its default as a superuser. So it stops here.
         IF carries THEN
-            INSERT INTO vmproxy_cutover.migrations SELECT object_identity, $stop$DO 'BEGIN RAISE ''it was dropped''; END'$stop$
-            FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table column' AND NOT is_temporary;
+            IF vmproxy_cutover.carry_drop(tg_tag) THEN
+                RETURN;
+            END IF;
         END IF;
+        INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, object_identity FROM pg_event_trigger_dropped_objects()
+        WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.';
+        is_change := FOUND;
     ELSE
         -- A table that has just lost its key must leave the publication to stay writable.
         FOR altered IN
@@ -64,11 +65,19 @@ BEGIN
         LOOP
             -- An identity that a user has stated must outlast the teardown.
             DELETE FROM vmproxy_cutover.identities
-            WHERE relation = altered AND current_query() ~* 'replica[[:space:]]+identity';
+            WHERE relation = altered AND tg_tag = 'ALTER TABLE' AND relation IN (SELECT objid FROM pg_event_trigger_ddl_commands())
+                AND concat(current_query(), callers) ~* 'replica[[:space:]]+identity';
             obstacle := coalesce(vmproxy_cutover.replication_obstacle(altered),
                 CASE WHEN vmproxy_cutover.lacks_identity(altered) THEN 'no replica identity' END);
             CONTINUE WHEN obstacle IS NULL;
             CALL vmproxy_cutover.unpublish(altered);
+            IF carries AND tg_tag = 'ALTER TABLE' AND obstacle = 'no replica identity' THEN
+                INSERT INTO vmproxy_cutover.nested DEFAULT VALUES;
+                CALL vmproxy_cutover.publish(altered);
+                CALL vmproxy_cutover.hide(altered);
+                DELETE FROM vmproxy_cutover.nested;
+                CONTINUE;
+            END IF;
             -- The pause of a rollback can copy a small table.
             INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, format('%s (%s)', altered, obstacle)
             WHERE carries AND pg_table_size(altered) > 1 << 20;
@@ -84,6 +93,10 @@ BEGIN
         SELECT tg_tag, concat_ws(' ', object_identity, CASE WHEN carries THEN '(' || nullif(obstacle, '') || ')' END)
         FROM pg_event_trigger_ddl_commands() WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.';
         is_change := FOUND AND tg_tag <> 'REFRESH MATERIALIZED VIEW';
+        -- The older server must not drop an object without getting what replaces it.
+        IF carries AND is_change AND current_setting('vmproxy_cutover.has_dropped', true) = 'on' THEN
+            CALL vmproxy_cutover.stop_follower(tg_tag);
+        END IF;
     END IF;
     IF is_change AND (SELECT blocks_ddl FROM vmproxy_cutover.baseline) THEN
         RAISE object_not_in_prerequisite_state USING
@@ -107,11 +120,10 @@ CREATE FUNCTION vmproxy_cutover.catalog_checksum(carries_ddl boolean) RETURNS te
         (SELECT sum(indexrelid::bigint) FROM pg_index JOIN pg_class ON oid = indexrelid
         -- REINDEX CONCURRENTLY gives these names to its temporary indexes.
         WHERE NOT indisvalid AND NOT carries_ddl AND relname !~ '_cc(new|old)[0-9]*$'), '/',
-        (SELECT sum(id::bigint) FROM vmproxy_cutover.created JOIN pg_class ON oid = id WHERE relowner <> owner), '/',
-        (SELECT sum(hashtextextended((classid, objid, refobjid)::text, 0)) FROM pg_shdepend
-        WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = current_database())
-            AND classid <> 'pg_largeobject'::regclass AND objid NOT IN (SELECT id FROM vmproxy_cutover.created)
-            AND (pg_identify_object(classid, objid, 0)).identity !~ '\m(pg_temp(_\d+)?|vmproxy_cutover)\M'))
+        (SELECT sum(hashtextextended((classid, objid, refobjid)::text, 0))
+        FROM vmproxy_cutover.owners o FULL JOIN vmproxy_cutover.known_owners k USING (classid, objid, refobjid)
+        WHERE CASE WHEN o.objid IS NULL OR k.objid IS NULL
+            THEN (pg_identify_object(classid, objid, 0)).identity !~ '\m(pg_temp(_\d+)?|vmproxy_cutover)\M' END))
 $$;
 
 CREATE TABLE vmproxy_cutover.baseline AS
@@ -128,6 +140,8 @@ CREATE PROCEDURE vmproxy_cutover.restart_baseline(cutover text) LANGUAGE plpgsql
 BEGIN
     EXECUTE format('COMMENT ON SCHEMA vmproxy_cutover IS %L', 'Reverse replication of VersionManager, after cutover ' || cutover);
     DELETE FROM vmproxy_cutover.ddl_log;
+    DELETE FROM vmproxy_cutover.known_owners;
+    INSERT INTO vmproxy_cutover.known_owners TABLE vmproxy_cutover.owners;
     UPDATE vmproxy_cutover.baseline SET catalog_checksum = vmproxy_cutover.catalog_checksum(true), blocks_ddl = false,
         carries_ddl = true, oldest_transaction = (txid_snapshot_xmin(txid_current_snapshot()) % 4294967296)::text::xid;
 END $$;

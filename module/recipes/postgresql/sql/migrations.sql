@@ -1,4 +1,4 @@
--- Carries additive DDL to the older server. The event trigger compares the parts of each relation that a command has touched with
+-- Carries common DDL to the older server. The event trigger compares the parts of each relation that a command has touched with
 -- those that it knows, and writes the statements for the difference into a replicated table. See apply-migrations.sql.
 
 -- A superuser runs these statements, so only one may write them, whatever privileges other roles have.
@@ -8,50 +8,68 @@ CREATE TABLE vmproxy_cutover.migrations (
 );
 ALTER PUBLICATION vmproxy_cutover ADD TABLE vmproxy_cutover.migrations;
 
-CREATE TABLE vmproxy_cutover.known (id oid, part text, checksum bytea, PRIMARY KEY (id, part));
+CREATE TABLE vmproxy_cutover.known (id oid, part text, step int, checksum bytea, PRIMARY KEY (id, part, step));
 
 CREATE FUNCTION vmproxy_cutover.checksum(definition text, statement text) RETURNS bytea LANGUAGE sql
 AS 'SELECT sha256(textsend(coalesce(definition, statement)))';
 
 INSERT INTO vmproxy_cutover.known
-SELECT relation, part, vmproxy_cutover.checksum(definition, statement)
-FROM vmproxy_cutover.user_relations, vmproxy_cutover.parts(relation) WHERE relkind IN ('r', 'p', 'S', 'v', 'm', 'f');
-ANALYZE vmproxy_cutover.known;
+SELECT relation, part, step, vmproxy_cutover.checksum(definition, statement)
+FROM vmproxy_cutover.user_relations, vmproxy_cutover.parts(relation, false) WHERE relkind IN ('r', 'p', 'S', 'v', 'm', 'f');
 
--- The relations that the current command may have changed.
-CREATE FUNCTION vmproxy_cutover.touched(tag text) RETURNS regclass[] LANGUAGE plpgsql AS $$
-DECLARE
-    command record;
-    found_ids oid[] := '{}';
+CREATE VIEW vmproxy_cutover.names (classid, objid, kind, namespace, name, parent) AS
+SELECT c.tableoid, oid, 'TABLE IF EXISTS', relnamespace, relname, inhparent
+FROM pg_class c LEFT JOIN pg_inherits ON inhrelid = oid AND relispartition WHERE relkind IN ('r', 'p', 'S', 'f') AND oid >= 16384
+UNION ALL
+SELECT tableoid, oid, 'TYPE', typnamespace, typname, NULL FROM pg_type WHERE typtype = 'e'
+UNION ALL
+SELECT tableoid, oid, 'SCHEMA', NULL, nspname, NULL FROM pg_namespace;
+
+-- What the older server has, and whether a migration has added it.
+CREATE TABLE vmproxy_cutover.known_names AS SELECT *, false AS is_added FROM vmproxy_cutover.names;
+ALTER TABLE vmproxy_cutover.known_names ADD PRIMARY KEY (objid, classid);
+ANALYZE vmproxy_cutover.known, vmproxy_cutover.known_names;
+
+\ir carry-objects.sql
+
+-- Renames, moves or detaches an object. One command does only one of these. A sequence may have moved with its table.
+CREATE PROCEDURE vmproxy_cutover.carry_name(catalog regclass, id oid) LANGUAGE plpgsql AS $$
 BEGIN
-    FOR command IN
-        SELECT object_type, c.oid AS id, relkind = 'S'
-            OR (relkind = 'r' AND NOT EXISTS (SELECT FROM pg_inherits WHERE c.oid IN (inhrelid, inhparent))) AS is_plain
-        FROM pg_event_trigger_ddl_commands() LEFT JOIN pg_class c ON c.oid = CASE classid
-            WHEN 'pg_constraint'::regclass THEN (SELECT conrelid FROM pg_constraint WHERE oid = objid)
-            WHEN 'pg_class'::regclass THEN coalesce(
-                (SELECT indrelid FROM pg_index WHERE indexrelid = objid AND command_tag <> 'ALTER TABLE'), objid)
-        END
-        WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.'
-    LOOP
-        IF tag IN ('GRANT', 'REVOKE') AND command.object_type IN ('TABLE', 'SEQUENCE') THEN
-            -- These commands do not name their objects. No row of this transaction has a positive age.
-            found_ids := found_ids || ARRAY(
-                SELECT oid FROM pg_class WHERE age(xmin) <= 0 UNION SELECT attrelid FROM pg_attribute WHERE age(xmin) <= 0);
-        ELSIF command.is_plain OR (tag = 'COMMENT' AND command.id IS NOT NULL) THEN
-            found_ids := found_ids || command.id || ARRAY(
-                SELECT objid FROM pg_depend JOIN pg_sequence ON seqrelid = objid
-                WHERE (classid, refclassid, refobjid) = ('pg_class'::regclass, 'pg_class'::regclass, command.id));
-        ELSE
-            RAISE '%', CASE WHEN command.id IS NULL THEN '' ELSE 'not a plain table' END;
-        END IF;
-    END LOOP;
-    IF EXISTS (SELECT FROM pg_class WHERE oid = ANY (found_ids) AND oid < 16384 AND age(xmin) BETWEEN -1000000 AND 0) THEN
-        RAISE 'a system catalog';
+    INSERT INTO vmproxy_cutover.migrations SELECT old_name, statement
+    FROM vmproxy_cutover.known_names k JOIN vmproxy_cutover.names n USING (classid, objid, kind),
+        concat_ws('.', k.namespace::regnamespace, quote_ident(k.name)) old_name, LATERAL (SELECT CASE
+            WHEN n.name <> k.name THEN format('ALTER %s %s RENAME TO %I', kind, old_name, n.name)
+            WHEN n.namespace <> k.namespace THEN format('ALTER %s %s SET SCHEMA %s', kind, old_name, n.namespace::regnamespace)
+            WHEN n.parent IS NULL THEN 'ALTER TABLE ' || k.parent::regclass || ' DETACH PARTITION ' || old_name
+        END) s (statement)
+    WHERE (classid, objid) = (catalog, id) AND statement IS NOT NULL;
+    INSERT INTO vmproxy_cutover.known_names
+    SELECT n.*, true FROM vmproxy_cutover.names n LEFT JOIN vmproxy_cutover.known_names k USING (classid, objid)
+    WHERE (classid, objid) = (catalog, id) AND (n.namespace, n.name, n.parent) IS DISTINCT FROM (k.namespace, k.name, k.parent)
+    ON CONFLICT (objid, classid) DO UPDATE SET namespace = excluded.namespace, name = excluded.name, parent = excluded.parent;
+END $$;
+
+-- The relations that a command on a table may have changed.
+CREATE FUNCTION vmproxy_cutover.affected(root oid) RETURNS oid[] LANGUAGE plpgsql AS $$
+DECLARE
+    tables oid[] := ARRAY[root];
+BEGIN
+    IF (SELECT relkind = 'p' FROM pg_class WHERE oid = root) THEN
+        -- ATTACH and DETACH name only the parent, and leave its other partitions alone.
+        WITH RECURSIVE moved AS (
+            SELECT id FROM (
+                SELECT inhrelid FROM pg_inherits WHERE inhparent = root
+                UNION ALL SELECT objid FROM vmproxy_cutover.known_names WHERE parent = root
+            ) partitions (id) GROUP BY id HAVING count(*) = 1
+        ), tree AS (
+            SELECT coalesce(id, root) AS id FROM (SELECT) one LEFT JOIN moved ON true
+            UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id
+        )
+        SELECT root || array_agg(id) INTO tables FROM tree WHERE id IN (SELECT relation FROM pg_locks WHERE pid = pg_backend_pid());
     END IF;
-    RETURN ARRAY(
-        SELECT relation FROM vmproxy_cutover.user_relations
-        WHERE relation = ANY (found_ids) AND relkind IN ('r', 'p', 'S', 'v', 'm', 'f'));
+    RETURN tables || ARRAY(
+        SELECT objid FROM pg_depend JOIN pg_sequence ON seqrelid = objid
+        WHERE (classid, refclassid) = ('pg_class'::regclass, 'pg_class'::regclass) AND refobjid = ANY (tables));
 END $$;
 
 -- Publishes a table that is new, or that has got a key.
@@ -66,7 +84,8 @@ BEGIN
         END IF;
     -- An older table without a key may be left out for a bug whose condition only the older server's catalog shows.
     ELSIF vmproxy_cutover.replication_obstacle(id) IS NULL
-        AND (id::oid IN (SELECT c.id FROM vmproxy_cutover.created c) OR pg_get_replica_identity_index(id) IS NOT NULL)
+        AND (pg_get_replica_identity_index(id) IS NOT NULL
+            OR (SELECT is_added FROM vmproxy_cutover.known_names WHERE (classid, objid) = ('pg_class'::regclass, id)))
     THEN
         EXECUTE format('LOCK ONLY %s', id);
         IF pg_relation_size(id) > 0 THEN
@@ -78,62 +97,180 @@ BEGIN
     END IF;
 END $$;
 
--- Returns null if the current command is carried. Otherwise it changes nothing, and returns a reason, which may be empty.
-CREATE FUNCTION vmproxy_cutover.carry(tag text) RETURNS text LANGUAGE plpgsql SET lock_timeout = '200ms' SET jit = off AS $$
+CREATE PROCEDURE vmproxy_cutover.carry_relations(relations oid[], tag text) LANGUAGE plpgsql AS $$
 DECLARE
-    relations regclass[];
-    added regclass[];
+    attach_table CONSTANT int := 5002;
+    attach_index CONSTANT int := 5003;
+    added oid[] := ARRAY(SELECT r FROM unnest(relations) r WHERE NOT EXISTS (SELECT FROM vmproxy_cutover.known WHERE id = r));
     altered regclass;
     change record;
 BEGIN
-    IF tag !~ '^((CREATE|ALTER) (TABLE|SEQUENCE)|CREATE INDEX|COMMENT|GRANT|REVOKE)$'
-        OR EXISTS (SELECT FROM vmproxy_cutover.ddl_log WHERE command !~ '^REFRESH')
-    THEN
-        RETURN '';
-    END IF;
-    relations := vmproxy_cutover.touched(tag);
-    IF relations = '{}' THEN
-        RETURN NULL;
-    ELSIF current_setting('transaction_isolation') !~ '^read ' THEN
-        RETURN 'an isolation level that can hide changes of the catalog';
-    END IF;
-    added := ARRAY(SELECT r FROM unnest(relations) r WHERE NOT EXISTS (SELECT FROM vmproxy_cutover.known WHERE id = r));
-
+    FOR altered IN SELECT oid FROM pg_class WHERE oid = ANY (relations) ORDER BY relkind = 'S' LOOP
+        CALL vmproxy_cutover.carry_name('pg_class', altered);
+    END LOOP;
     FOR change IN
-        SELECT id::regclass, part, statement, sum, step IS NULL OR (definition IS NOT NULL AND k.id IS NOT NULL) AS is_altered
+        SELECT id::regclass, part, step, statement, sum, parts.id IS NULL AS is_gone,
+            parts.id IS NULL OR (definition IS NOT NULL AND k.id IS NOT NULL) AS is_altered
         FROM (
-            SELECT r::oid AS id, p.*, vmproxy_cutover.checksum(definition, statement) AS sum
-            FROM unnest(relations) r, vmproxy_cutover.parts(r) p
-        ) parts FULL JOIN (SELECT * FROM vmproxy_cutover.known WHERE id = ANY (relations::oid[])) k USING (id, part)
-        -- A setting that cannot be carried has no checksum, so it may have changed.
-        WHERE sum IS DISTINCT FROM k.checksum OR (sum IS NULL AND (k.id IS NULL OR tag IN ('GRANT', 'REVOKE')))
-        ORDER BY is_altered DESC, step, id, part
+            SELECT r AS id, p.*, vmproxy_cutover.checksum(definition, statement) AS sum, depth
+            FROM (SELECT DISTINCT unnest(relations)) ids (r), LATERAL (SELECT count(*) FROM pg_partition_ancestors(r)) a (depth),
+                vmproxy_cutover.parts(r, r = ANY (added)) p
+        ) parts FULL JOIN (SELECT * FROM vmproxy_cutover.known WHERE id = ANY (relations)) k USING (id, part, step)
+        WHERE sum IS DISTINCT FROM k.checksum
+        -- Parents come first, because their statements recurse. But an index is valid only once its own partitions are attached.
+        ORDER BY is_altered DESC, CASE step WHEN attach_index THEN attach_table ELSE step END,
+            CASE WHEN step IN (attach_table, attach_index) THEN -depth ELSE depth END, step, id, part
     LOOP
-        IF change.is_altered THEN
+        IF change.is_gone AND change.step IN (attach_table, attach_index) THEN
+            DELETE FROM vmproxy_cutover.known WHERE (id, part, step) = (change.id, change.part, change.step);
+            CONTINUE;
+        ELSIF change.is_altered THEN
             RAISE '% was changed', change.part;
         ELSIF change.statement IS NULL THEN
             RAISE '% has an option or function that is not carried', change.part;
         ELSIF change.part = 'owner' THEN
-            IF change.id <> ALL (added) AND change.id NOT IN (SELECT id FROM vmproxy_cutover.created) THEN
-                RAISE 'owner was changed';
-            END IF;
-            INSERT INTO vmproxy_cutover.created SELECT oid, relowner FROM pg_class WHERE oid = change.id
-            ON CONFLICT (id) DO UPDATE SET owner = excluded.owner;
+            CALL vmproxy_cutover.record_owner('pg_class', change.id);
         END IF;
         INSERT INTO vmproxy_cutover.migrations
         SELECT format('%s (%s)', change.id, change.part), change.statement WHERE change.statement <> '';
-        INSERT INTO vmproxy_cutover.known VALUES (change.id, change.part, change.sum)
-        ON CONFLICT (id, part) DO UPDATE SET checksum = excluded.checksum;
+        INSERT INTO vmproxy_cutover.known VALUES (change.id, change.part, change.step, change.sum)
+        ON CONFLICT (id, part, step) DO UPDATE SET checksum = excluded.checksum;
     END LOOP;
 
     INSERT INTO vmproxy_cutover.nested DEFAULT VALUES;
-    FOR altered IN SELECT oid FROM pg_class WHERE oid = ANY (relations) AND relkind = 'r' AND tag ~ 'TABLE' LOOP
+    FOR altered IN SELECT oid FROM pg_class WHERE oid = ANY (relations) AND relkind = 'r' AND tag ~ 'TABLE|SCHEMA' LOOP
         CALL vmproxy_cutover.start_publishing(altered, altered = ANY (added));
     END LOOP;
     DELETE FROM vmproxy_cutover.nested;
+END $$;
+
+-- Returns null if the current command is carried. Otherwise it changes nothing, and returns a reason, which may be empty.
+CREATE FUNCTION vmproxy_cutover.carry(tag text) RETURNS text LANGUAGE plpgsql
+SET lock_timeout = '200ms' SET jit = off SET quote_all_identifiers = off AS $$
+DECLARE
+    command record;
+    relations oid[] := '{}';
+    others oid[] := '{}';
+    has_grant boolean := false;
+BEGIN
+    IF tag !~ '^((CREATE|ALTER) (TABLE|SEQUENCE|INDEX|TYPE|SCHEMA|DEFAULT PRIVILEGES)|COMMENT|GRANT|REVOKE|DROP OWNED)$'
+        OR EXISTS (SELECT FROM vmproxy_cutover.ddl_log l WHERE l.command !~ '^REFRESH')
+    THEN
+        RETURN '';
+    END IF;
+    FOR command IN
+        SELECT classid, objid, object_type, c.oid AS relation, relkind IN ('S', 'p') OR (relkind = 'r'
+            AND (relispartition OR NOT EXISTS (SELECT FROM pg_inherits WHERE c.oid IN (inhrelid, inhparent)))) AS is_plain
+        FROM pg_event_trigger_ddl_commands() WITH ORDINALITY LEFT JOIN pg_class c ON c.oid = CASE classid
+            WHEN 'pg_constraint'::regclass THEN (SELECT conrelid FROM pg_constraint WHERE oid = objid)
+            WHEN 'pg_class'::regclass THEN coalesce((SELECT indrelid FROM pg_index WHERE indexrelid = objid), objid)
+        END
+        WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.' AND schema_name IS DISTINCT FROM 'vmproxy_cutover'
+        ORDER BY ordinality
+    LOOP
+        IF current_setting('transaction_isolation') !~ '^read ' THEN
+            RAISE 'an isolation level that can hide changes of the catalog';
+        ELSIF command.object_type ~ '^(TABLE|SEQUENCE|SCHEMA|FUNCTION|PROCEDURE|ROUTINE|TYPE|DOMAIN)S?$' THEN
+            has_grant := true;
+        ELSIF command.relation < 16384 THEN
+            RAISE 'a system catalog';
+        ELSIF command.is_plain OR (tag = 'COMMENT' AND command.relation IS NOT NULL) THEN
+            relations := relations || vmproxy_cutover.affected(command.relation);
+        ELSIF command.object_type = 'type' AND (SELECT typtype = 'e' FROM pg_type WHERE oid = command.objid) THEN
+            CALL vmproxy_cutover.carry_enum(command.objid, tag);
+            others := others || command.objid;
+        ELSIF command.object_type = 'schema' THEN
+            INSERT INTO vmproxy_cutover.migrations
+            SELECT name, 'CREATE SCHEMA ' || name FROM CAST(command.objid AS regnamespace) name WHERE tag = 'CREATE SCHEMA';
+            -- The final copy finds refreshed views by the names in the log.
+            IF EXISTS (SELECT FROM vmproxy_cutover.known_names JOIN pg_namespace n ON (n.tableoid, n.oid) = (classid, objid)
+                WHERE objid = command.objid AND name <> nspname)
+            THEN
+                RAISE 'it was renamed';
+            END IF;
+            CALL vmproxy_cutover.carry_name('pg_namespace', command.objid);
+            CALL vmproxy_cutover.carry_owner('pg_namespace', command.objid);
+            others := others || command.objid;
+        ELSE
+            RAISE '%', CASE WHEN command.relation IS NULL THEN '' ELSE 'not a plain table' END;
+        END IF;
+    END LOOP;
+    IF relations <> '{}' THEN
+        CALL vmproxy_cutover.carry_relations(relations, tag);
+    END IF;
+    IF has_grant OR tag = 'DROP OWNED' THEN
+        CALL vmproxy_cutover.carry_privileges(NULL);
+    ELSIF relations || others <> '{}' THEN
+        CALL vmproxy_cutover.carry_privileges(relations || others);
+    END IF;
     RETURN NULL;
 EXCEPTION WHEN OTHERS THEN
     RETURN SQLERRM;
+END $$;
+
+-- Makes the older server reject the current transaction, and so all later ones.
+CREATE PROCEDURE vmproxy_cutover.stop_follower(object text) LANGUAGE sql AS $$
+    INSERT INTO vmproxy_cutover.migrations VALUES (object, $stop$DO 'BEGIN RAISE ''it is not carried''; END'$stop$)
+$$;
+
+-- Returns whether the older server also drops what the current command has dropped.
+CREATE FUNCTION vmproxy_cutover.carry_drop(tag text) RETURNS boolean LANGUAGE plpgsql
+SET jit = off SET quote_all_identifiers = off AS $$
+DECLARE
+    dropped record;
+    statement text;
+BEGIN
+    IF EXISTS (SELECT FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table' AND NOT is_temporary) THEN
+        CALL vmproxy_cutover.forget_dropped();
+    END IF;
+    -- The older server would fill the column of later rows, by running its default as a superuser.
+    FOR dropped IN SELECT * FROM pg_event_trigger_dropped_objects() WHERE object_type = 'table column' AND NOT is_temporary LOOP
+        CALL vmproxy_cutover.stop_follower(dropped.object_identity);
+    END LOOP;
+    IF FOUND OR current_setting('transaction_isolation') !~ '^read '
+        OR EXISTS (SELECT FROM vmproxy_cutover.ddl_log l WHERE l.command !~ '^REFRESH')
+    THEN
+        RETURN false;
+    END IF;
+    BEGIN
+        FOR dropped IN
+            SELECT * FROM pg_event_trigger_dropped_objects() WHERE NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.'
+            ORDER BY original DESC
+        LOOP
+            statement := NULL;
+            IF dropped.object_type IN ('materialized view', 'extension') OR dropped.schema_name = 'vmproxy_cutover' THEN
+                RAISE feature_not_supported;
+            ELSIF dropped.object_type = 'table constraint' THEN
+                DELETE FROM vmproxy_cutover.known WHERE part = 'constraint ' || quote_ident(dropped.address_names[3])
+                    AND id = to_regclass(format('%I.%I', VARIADIC dropped.address_names));
+                -- The others are NOT NULL, or the server's own copies of a foreign key for the referenced partitions.
+                statement := CASE WHEN FOUND THEN format('CALL vmproxy_cutover.drop_constraint(%L, %L)',
+                    format('%I.%I', VARIADIC dropped.address_names), dropped.address_names[3]) END;
+            ELSIF dropped.object_type = 'default acl' THEN
+                statement := vmproxy_cutover.default_privileges(dropped.address_names, dropped.address_args, NULL);
+            ELSIF dropped.original AND tag ~ '^DROP' AND dropped.object_type IN ('table', 'index', 'sequence', 'type') THEN
+                statement := format('DROP %s IF EXISTS %s CASCADE', dropped.object_type, dropped.object_identity);
+            -- A detached partition loses its parent's triggers on both servers.
+            ELSIF dropped.original AND NOT (tag = 'ALTER TABLE' AND dropped.object_type IN ('default value', 'trigger')) THEN
+                RAISE feature_not_supported;
+            END IF;
+            IF statement IS NOT NULL THEN
+                INSERT INTO vmproxy_cutover.migrations VALUES (dropped.object_identity, statement);
+                PERFORM set_config('vmproxy_cutover.has_dropped', 'on', true);
+            END IF;
+            IF dropped.object_type = 'index' AND tag <> 'DROP TABLE' THEN
+                DELETE FROM vmproxy_cutover.known USING pg_class c WHERE c.oid = id
+                    AND part = 'index ' || quote_ident(dropped.object_name)
+                    AND relnamespace = to_regnamespace(quote_ident(dropped.schema_name));
+            END IF;
+            DELETE FROM vmproxy_cutover.known WHERE ('pg_class'::regclass, id) = (dropped.classid, dropped.objid);
+            DELETE FROM vmproxy_cutover.known_names WHERE (classid, objid) = (dropped.classid, dropped.objid);
+            DELETE FROM vmproxy_cutover.known_owners WHERE (classid, objid) = (dropped.classid, dropped.objid);
+        END LOOP;
+        RETURN true;
+    EXCEPTION WHEN OTHERS THEN
+        RETURN false;
+    END;
 END $$;
 
 CREATE EVENT TRIGGER vmproxy_cutover_rewrite ON table_rewrite EXECUTE FUNCTION vmproxy_cutover.log_ddl();

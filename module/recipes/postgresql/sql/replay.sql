@@ -127,7 +127,8 @@ BEGIN
     END LOOP;
     RAISE query_canceled;
 EXCEPTION
-    WHEN query_canceled OR lock_not_available OR deadlock_detected THEN
+    -- The worker commits a new label of an enum before it uses it.
+    WHEN query_canceled OR lock_not_available OR deadlock_detected OR unsafe_new_enum_value_usage THEN
         object := first;
         is_permanent := false;
     WHEN OTHERS OR assert_failure THEN

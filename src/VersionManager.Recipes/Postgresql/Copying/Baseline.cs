@@ -13,12 +13,23 @@ namespace VersionManager.Recipes.Postgresql.Copying;
 /// <param name="Templates">The template databases.</param>
 internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Templates)
 {
+    /// <summary>Whether <see cref="RoleReplication"/> takes care of its objects, so that they may change.</summary>
+    public bool CarriesRoles { get; init; }
+
     /// <summary>The baseline omits what cannot be copied at all, so that such an object counts as a change.</summary>
-    public static List<string> Survey(Server server, Session session, bool isBaseline)
+    public static List<string> Survey(Server server, Session session, bool isBaseline) =>
+        Describe(server, session, isBaseline).ConvertAll(each => each.Line);
+
+    /// <summary>The lines of a survey, with the definitions of carried objects as raw text. Those hold password hashes.</summary>
+    public static List<(string Line, string Definition)> Describe(Server server, Session session, bool isBaseline)
     {
         const string Privileges = "SELECT 'privileges on ' || parname, paracl::text, true FROM pg_parameter_acl UNION ALL";
         string sql = File.ReadAllText(Options.SqlFile("survey")).Replace("/* since 15 */", server.Major >= 15 ? Privileges : "");
-        return session.Query(sql, row => $"{row.GetString(0)} {Session.Name(row, 1)}", isBaseline);
+        return session.Query(
+            sql,
+            row => ($"{row.GetString(0)} {Session.Name(row, 1)}", RawText.Encoding.GetString(row.GetFieldValue<byte[]>(2))),
+            isBaseline
+        );
     }
 
     /// <summary>Reads a template, which may have another name for now.</summary>
@@ -33,6 +44,7 @@ internal sealed record Baseline(List<string> Shared, List<Baseline.Template> Tem
     {
         HashSet<string> changed = [.. Survey(server, session, isBaseline: false)];
         changed.SymmetricExceptWith(Shared);
+        changed.RemoveWhere(line => CarriesRoles && CarriedObject.Of(line) is not null);
         if (changed.Count > 0)
             throw new ChangeException(string.Join(", ", changed.Select(line => line.Split(' ', 2)[1]).Distinct().Order()));
         Dictionary<string, Sessions> counts = CountSessions(server, session);

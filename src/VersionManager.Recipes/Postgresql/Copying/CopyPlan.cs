@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
@@ -44,6 +45,9 @@ internal sealed record FollowState(string Cutover, List<Database> Streamed, Base
 
     /// <summary>The newer server's WAL position after the final copy, and before any client's write.</summary>
     public string? Start { get; init; }
+
+    /// <summary>See <see cref="CarriedObject.Version"/>.</summary>
+    public string Salt { get; set; } = RandomNumberGenerator.GetHexString(32);
 
     public bool IsSubscribed { get; init; }
 

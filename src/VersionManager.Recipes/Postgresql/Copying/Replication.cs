@@ -38,18 +38,8 @@ internal sealed class Replication(ServerPair servers)
                     + "WHERE name IN ('lc_monetary', 'extra_float_digits', 'bytea_output')"
             )
             .Run();
-        string connection = ConnectionInfo.Format([
-            ("host", servers.AddressOf(from.Version)),
-            ("port", $"{servers.Options.Port}"),
-            ("user", servers.Options.Superuser),
-            ("dbname", subscription.Database),
-            ("password", from.Password),
-            ("connect_timeout", "10"),
-            // Only since 15 does a subscriber ask for all of these. Other styles can exchange days and months, or round numbers.
-            ("options", "-c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=3 -c search_path="),
-        ]);
         to.Loader(subscription.Copy)
-            .WithVariable("SOURCE_CONNECTION", connection)
+            .WithVariable("SOURCE_CONNECTION", ConnectionTo(servers, from, subscription.Database, from.Password))
             .Set("slot", subscription.Slot)
             .Set("position", subscription.Position)
             .Set("stops_on_error", subscription.StopsOnError)
@@ -57,6 +47,18 @@ internal sealed class Replication(ServerPair servers)
             .Scripts("subscribe")
             .Run();
     }
+
+    public static string ConnectionTo(ServerPair servers, Server from, string database, string password) =>
+        ConnectionInfo.Format([
+            ("host", servers.AddressOf(from.Version)),
+            ("port", $"{servers.Options.Port}"),
+            ("user", servers.Options.Superuser),
+            ("dbname", database),
+            ("password", password),
+            ("connect_timeout", "10"),
+            // Only since 15 does a subscriber ask for all of these. Other styles can exchange days and months, or round numbers.
+            ("options", "-c datestyle=ISO -c intervalstyle=postgres -c extra_float_digits=3 -c search_path="),
+        ]);
 
     /// <exception cref="ChangeException">A database has had DDL.</exception>
     public static void AssertUnchanged(Server server, List<Database> streamed)

@@ -100,6 +100,9 @@ internal sealed class ReverseReplication(ServerPair servers)
             WHERE NOT EXISTS (SELECT FROM pg_replication_slots WHERE slot_name = '{FollowerSlot}')
             """
         );
+        using (Session session = Older.Open())
+            RoleReplication.Start(session, state);
+        FollowerPassword.Save(Older.Password);
         foreach (Database database in state.Streamed)
         {
             var subscription = new Subscription(
@@ -126,7 +129,7 @@ internal sealed class ReverseReplication(ServerPair servers)
         try
         {
             using Session session = Newer.Open();
-            Baseline baseline = state.Baseline.AssertUnchanged(Newer, session);
+            Baseline baseline = (state.Baseline with { CarriesRoles = true }).AssertUnchanged(Newer, session);
             long slots = session.Value<long>(
                 """
                 SELECT count(*) FROM pg_get_replication_slots() s

@@ -30,6 +30,7 @@ internal sealed class FinalCopy : IDisposable
     private readonly Session _source;
     private readonly Session _target;
     private readonly PsqlSession? _swap;
+    private readonly RoleReplication? _roles;
     private readonly Verifier? _verifier;
     private readonly Keeper? _keeper;
     private bool _isKilled;
@@ -43,6 +44,7 @@ internal sealed class FinalCopy : IDisposable
             // Not in a template, where a session would make CREATE DATABASE fail.
             _source = Keep(servers.Source.Open(plan.Streamed.FirstOrDefault()?.Name));
             _target = Keep(servers.Target.Open());
+            _roles = RoleReplication.Of(servers, plan) is { } roles ? Keep(roles) : null;
             _swap = plan.Method == CopyMethod.Logical ? Keep(new PsqlSession(servers.Target.Loader())) : null;
             foreach (Database database in warmsUp ? plan.Streamed.Take(Concurrency) : [])
                 _prepared[database] = Connect(database);
@@ -126,7 +128,10 @@ internal sealed class FinalCopy : IDisposable
         {
             // A write to the inactive version waits in its commit, and becomes visible when its session ends.
             _target.Execute(endSessions);
+            // A new large object needs its owner.
+            _roles?.Carry(_source);
             Concurrently.ForEach(_plan.Streamed, Concurrency, Complete);
+            _roles?.Finish(_source);
             _plan.Baseline.AssertUnchanged(_servers.Source, _source);
             AssertPatroniUnchanged();
             _keeper?.Dispose();

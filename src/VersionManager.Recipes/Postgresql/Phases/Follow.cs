@@ -15,10 +15,25 @@ internal sealed class Follow(ServerPair servers)
     private static readonly TimeSpan SubscribeLimit = TimeSpan.FromMinutes(1);
     private readonly ReverseReplication _reverse = new(servers);
     private readonly Hook _hook = servers.Hook;
+    private string? _loginError;
 
     private Server Older => servers.Cutover.RunsInTarget ? servers.Source : servers.Target;
 
     public void Run()
+    {
+        try
+        {
+            MaintainAndReport();
+        }
+        // The removal of an ended replication can fail or wait for a server, and operators must learn of the end meanwhile.
+        catch (HookException error) when (_hook["VM_PHASE"] == "follow" && _reverse.State is { Ended: not null } ended)
+        {
+            _hook.Print(error.Message);
+            ReportEnd(ended);
+        }
+    }
+
+    private void MaintainAndReport()
     {
         using IDisposable staging = ServerPair.Lock();
         ReverseReplication.LimitWal(servers.Options);
@@ -102,7 +117,7 @@ internal sealed class Follow(ServerPair servers)
         }
         catch (HookException error)
         {
-            _hook.Print(error.Message);
+            _hook.Print(_loginError = error.Message);
             return false;
         }
     }
@@ -110,18 +125,64 @@ internal sealed class Follow(ServerPair servers)
     private void ReportWithoutState()
     {
         if (!servers.Source.IsStandby)
-            _hook.Readiness(
-                false,
-                $"There is no reverse replication{(_reverse.Obstacle() is string why ? $", because {why}" : " on this node")}."
-            );
+        {
+            string? obstacle = _reverse.Obstacle();
+            string why = obstacle is null ? " on this node" : $", because {obstacle}";
+            _hook.Readiness(false, $"There is no reverse replication{why}.", needsRebuild: obstacle is null);
+        }
         else if (Older.IsStandby && Standby.IsStreaming(Older))
             _hook.Readiness(true, $"The standby of version {Older.Version} streams from its primary.");
         else
             _hook.Readiness(false, $"Version {Older.Version} is not a streaming standby on this node.");
     }
 
+    // Returns false while migrations that are on their way keep the older server from having the same roles.
+    private bool CarryRoles(FollowState state)
+    {
+        const int LockTimeoutSeconds = 2;
+        using Session newer = servers.Source.Open();
+        using var roles = new RoleReplication(servers, state);
+        try
+        {
+            List<string> kept = roles.Carry(newer, LockTimeoutSeconds);
+            if (IsOlderUp())
+                roles.RenewLogin();
+            if (kept.Count == 0)
+                return true;
+            string position = newer.Value<string>("SELECT pg_current_wal_insert_lsn()::text");
+            if (!Arrives(newer, state, position))
+                return false;
+            List<string> stillKept = roles.Carry(newer, LockTimeoutSeconds);
+            return stillKept.Find(kept.Contains) is string role ? throw RoleReplication.Undroppable(role) : stillKept.Count == 0;
+        }
+        catch (SqlException error) when (error.State == ServerDigest.LockNotAvailable)
+        {
+            return false;
+        }
+    }
+
+    private static bool Arrives(Session newer, FollowState state, string position)
+    {
+        for (int attempt = 0; attempt < 20; attempt++, Thread.Sleep(100))
+        {
+            if (state.Streamed.All(database => ApplyFailure.HasReached(newer, state.SlotPrefix() + database.Oid, position)))
+                return true;
+        }
+        return false;
+    }
+
     private void Report(FollowState state, IDisposable staging)
     {
+        bool hasRoles;
+        try
+        {
+            hasRoles = IsOlderUp() && CarryRoles(state);
+        }
+        catch (ChangeException error)
+        {
+            ReportEnd(Maintain(state with { Ended = error.Change }));
+            return;
+        }
         (long lag, bool isStreaming, string position) = (0, false, "");
         // Workers connect a moment after their subscription is created.
         for (int attempt = 0; attempt < 20 && !isStreaming; attempt++)
@@ -157,10 +218,11 @@ internal sealed class Follow(ServerPair servers)
         bool isStalled = failure?.Kind == StallKind.Rejected || (isFailing && stall == state.Stall);
         Remember(state with { Stall = stall });
 
-        if (!isOlderUp || !isStreaming || failure is not null)
+        if (!isOlderUp || !isStreaming || !hasRoles || failure is not null)
         {
-            string status = !isOlderUp ? "is not reachable" : failure?.Reason ?? "is catching up";
-            _hook.Readiness(false, $"Version {older} {status}.", lag, isStalled);
+            string status = !isOlderUp ? $"is not reachable. {_loginError}" : $"{failure?.Reason ?? "is catching up"}.";
+            // A lag of 0 would suggest that the next write arrives too.
+            _hook.Readiness(false, $"Version {older} {status}", lag > 0 ? lag : null, isStalled);
             return;
         }
         CopySequences(state);
@@ -181,7 +243,6 @@ internal sealed class Follow(ServerPair servers)
     // They are not replicated, and a rollback with -AcceptDataLoss has no final copy.
     private void CopySequences(FollowState state)
     {
-        const string UndefinedTable = "42P01";
         foreach (Database database in state.Streamed)
         {
             using Session source = servers.Source.Open(database.Name);
@@ -190,7 +251,7 @@ internal sealed class Follow(ServerPair servers)
             {
                 Replication.CopySequences(source, target);
             }
-            catch (SqlException error) when (error.State == UndefinedTable)
+            catch (SqlException error) when (ServerDigest.IsTransient(error))
             {
                 // The migration that adds the sequence is on its way.
                 _hook.Print(error.Message);

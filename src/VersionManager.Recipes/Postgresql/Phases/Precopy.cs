@@ -162,6 +162,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
 
     private void CatchUp(CopyPlan plan)
     {
+        CarryRoles(plan);
         foreach (Database database in plan.Streamed)
         {
             using Session source = servers.Source.Open(database.Name);
@@ -170,6 +171,17 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
             _replication.StartWatching();
             _replication.CatchUp(source, target);
         }
+        CarryRoles(plan);
+    }
+
+    private void CarryRoles(CopyPlan plan)
+    {
+        using RoleReplication? roles = RoleReplication.Of(servers, plan);
+        if (roles is null)
+            return;
+        using Session source = servers.Source.Open();
+        roles.Carry(source);
+        roles.RenewLogin();
     }
 
     private Baseline CompareTemplates(Baseline baseline)

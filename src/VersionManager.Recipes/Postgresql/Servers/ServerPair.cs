@@ -32,7 +32,11 @@ internal sealed class ServerPair(Options options)
                 options,
                 Cutover.To,
                 HostOf(isOwn: Cutover.RunsInTarget),
-                Variable.PreviousPassword.Text(Hook) is string previous ? [options.Password, previous] : [options.Password]
+                [
+                    .. new[] { options.Password, FollowerPassword.Load(), Variable.PreviousPassword.Text(Hook) }
+                        .OfType<string>()
+                        .Distinct(),
+                ]
             )
             .With(Sessions);
 

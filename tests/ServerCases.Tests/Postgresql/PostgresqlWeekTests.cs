@@ -1,0 +1,161 @@
+namespace VersionManager.ServerCases.Postgresql;
+
+/// <summary>After an ordinary week, a quick rollback gives what a server that was never switched has.</summary>
+public sealed class PostgresqlWeekTests : IAsyncDisposable
+{
+    private const int SeedsPerServer = 20;
+
+    private readonly Application _switched = new();
+    private readonly Application _control = new();
+    private int _heartbeat;
+
+    public static TheoryData<int, int> Batches =>
+        [.. SeedRange.Of(3).Chunk(SeedsPerServer).Select(seeds => (seeds[0], seeds.Length))];
+
+    private Guest Older => _switched["1.0"];
+
+    [Theory]
+    [MemberData(nameof(Batches))]
+    public async Task Rollback_AfterOrdinaryWeek_GivesTheControlsDump(int firstSeed, int count)
+    {
+        WeekScripts[] weeks = [.. Enumerable.Range(firstSeed, count).Select(seed => new WeekScripts(seed))];
+        var random = new Random(firstSeed);
+        (int rotation, int restore) = (random.Next(WeekScripts.Steps - 1), random.Next(WeekScripts.Steps - 1));
+        await UpgradeAsync(weeks, firstSeed / SeedsPerServer % 2 == 0 ? "logical" : "physical");
+
+        for (int step = 0; step < WeekScripts.Steps - 1; step++)
+        {
+            if (step == rotation)
+                await RotateSuperusersPasswordAsync();
+            if (step == restore)
+                await RestoreViewAndRebuildAsync();
+            await RunOnBothAsync(string.Concat(weeks.Select(week => week.Next())));
+            await AssertFollowsAsync();
+        }
+        // No follow hook sees the last step. Half of the applications take it during the rollback.
+        await RunOnBothAsync(string.Concat(weeks[..(count / 2)].Select(week => week.Next())) + "CREATE ROLE early;");
+        string late = "CREATE ROLE late LOGIN; GRANT SELECT ON heartbeats TO late; DROP ROLE early;";
+        Cutover rollback = await _switched.SwitchAsync(
+            "1.0",
+            () => RunOnBothAsync(late + string.Concat(weeks[(count / 2)..].Select(week => week.Next())))
+        );
+
+        Assert.True(rollback.Method() == CopyMethod.Followed, rollback["check"].Text + rollback["precopy"].Text);
+        Assert.Empty(rollback.Verifications.SelectMany(verification => verification.Repaired));
+        await AssertSameDumpAsync(_ => true, "pg_dumpall");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _switched.DisposeAsync();
+        await _control.DisposeAsync();
+    }
+
+    // The order of a table's rows is not defined.
+    private static List<string> SortRows(IEnumerable<string> dump)
+    {
+        List<string> lines = [];
+        int first = 0;
+        foreach (string line in dump)
+        {
+            if (line == "\\.")
+                lines.Sort(first, lines.Count - first, StringComparer.Ordinal);
+            lines.Add(line);
+            if (line.StartsWith("COPY ", StringComparison.Ordinal))
+                first = lines.Count;
+        }
+        return lines;
+    }
+
+    private async Task UpgradeAsync(WeekScripts[] weeks, string method)
+    {
+        // Without its background worker, pg_partman is plain SQL, so the newer server can use the files of Debian's.
+        string debian = Path.GetDirectoryName(Servers.DebianPostgresql)!.Replace("/lib/", "/share/");
+        Release older = Psql.Release("1.0", Servers.DebianPostgresql);
+        Release newer = Psql.Release("2.0", Servers.FromConda("postgresql=18"))
+            .WithLines("postgresql.conf", $"extension_control_path = '$system:{debian}'");
+        _switched.Settings["POSTGRES_COPY_METHOD"] = method;
+        await Task.WhenAll(_switched.StartWithQuickLoginAsync(older, newer), _control.StartWithQuickLoginAsync(older));
+        await RunOnBothAsync(
+            $"""
+            CREATE SCHEMA partman; CREATE EXTENSION pg_partman SCHEMA partman;
+            CREATE TABLE heartbeats (n int PRIMARY KEY);
+            CREATE SCHEMA imported; CREATE TYPE imported.size AS ENUM ('S', 'M');
+            CREATE TABLE imported.items (id serial PRIMARY KEY, size imported.size) PARTITION BY RANGE (id);
+            CREATE TABLE imported.rest PARTITION OF imported.items DEFAULT; CREATE INDEX ON imported.items (size);
+            INSERT INTO imported.items (size) VALUES ('S'), ('M'); GRANT SELECT ON imported.items TO PUBLIC;
+            CREATE SCHEMA reported; CREATE VIEW reported.sizes AS SELECT size FROM imported.items;
+            {string.Concat(weeks.Select(week => week.Setup()))}
+            """
+        );
+        await _switched.SwitchAsync("2.0");
+        foreach (Guest guest in (Guest[])[_switched.Active, _control.Active])
+        {
+            await guest.DumpAsync("pg_dump", "--schema=imported", "--no-publications", "--file=/tmp/imported.sql");
+            await guest.DumpAsync("pg_dump", "--schema=reported", "--clean", "--file=/tmp/reported.sql");
+        }
+    }
+
+    private async Task RunOnBothAsync(string script) =>
+        await Task.WhenAll(_switched.Active.SqlAsync(script), _control.Active.SqlAsync(script));
+
+    private async Task RotateSuperusersPasswordAsync()
+    {
+        await RunOnBothAsync($"ALTER ROLE postgres PASSWORD '{Psql.QuickSecret("rotated")}'");
+        _switched.Settings["POSTGRES_PASSWORD"] = "rotated";
+        // The subscription has to log in again.
+        await _switched.Active.SqlAsync("SELECT pg_terminate_backend(pid) FROM pg_stat_replication");
+        await AwaitReadyAsync();
+    }
+
+    private async Task RestoreViewAndRebuildAsync()
+    {
+        await RunOnBothAsync("\\include /tmp/reported.sql");
+        Readiness report = Readiness.Of(await _switched.FollowAsync());
+        Assert.True(report is { Ready: false, NeedsRebuild: true, LagBytes: null }, $"{report}");
+        Assert.Contains("DROP VIEW reported.sizes", report.Message);
+        (await _switched.FollowAsync(rebuilds: true)).Require("rebuild");
+    }
+
+    private async Task AwaitReadyAsync()
+    {
+        Readiness report = await _switched.FollowUntilAsync(each => each.Ready || each.Stalled || each.NeedsRebuild);
+        Assert.True(report.Ready, report.Message);
+    }
+
+    // The last report said "ready", so writes must arrive without a further hook. After the next one, everything must be there.
+    private async Task AssertFollowsAsync()
+    {
+        await RunOnBothAsync($"INSERT INTO heartbeats VALUES ({++_heartbeat})");
+        try
+        {
+            await Older.WaitForRowAsync($"SELECT n FROM heartbeats WHERE n = {_heartbeat}");
+        }
+        finally
+        {
+            // The report explains a missing row.
+            await AwaitReadyAsync();
+        }
+        // A rebuild gives tables without a key this identity until the rollback.
+        await AssertSameDumpAsync(
+            line => !line.Contains("REPLICA IDENTITY FULL"),
+            "pg_dump",
+            "--schema=week*",
+            "--no-publications"
+        );
+        await AssertSameDumpAsync(line => !line.Contains("vmproxy_cutover_apply"), "pg_dumpall", "--roles-only");
+    }
+
+    private async Task AssertSameDumpAsync(Func<string, bool> isCompared, string program, params string[] arguments)
+    {
+        string[][] dumps = await Task.WhenAll(_control.Active.DumpAsync(program, arguments), Older.DumpAsync(program, arguments));
+        (List<string> expected, List<string> actual) = (
+            SortRows(dumps[0].Where(isCompared)),
+            SortRows(dumps[1].Where(isCompared))
+        );
+        Assert.True(
+            expected.SequenceEqual(actual),
+            $"Missing: {string.Join('\n', expected.Except(actual))}\nUnexpected: {string.Join('\n', actual.Except(expected))}"
+        );
+    }
+}
