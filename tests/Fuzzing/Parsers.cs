@@ -60,6 +60,7 @@ public static class Parsers
             ["mysql-gtids"] = MysqlParsers.ReadGtids,
             ["mysql-host"] = MysqlParsers.ReadHostOutput,
             ["mysql-options"] = MysqlParsers.ReadOptions,
+            ["mysql-printed"] = MysqlParsers.ReadPrinted,
             ["redis-log"] = RedisParsers.ReadLog,
             ["redis-response"] = RedisParsers.ReadResponses,
             ["redis-text"] = RedisParsers.ReadText,

@@ -25,20 +25,29 @@ internal sealed class Settings(ServerPair servers)
         return [.. source.Rows($"{source.Dialect.GlobalVariables} AND {Words}").Select(row => $"--{row[0]}={row[1]}")];
     }
 
-    /// <summary>Carries the variables only if the source's have changed since the last call in this cutover.</summary>
+    /// <summary>Carries the variables only if either server's have changed since the last call in this cutover.</summary>
     public static void CarryChanges(ServerPair servers)
     {
         string file = Options.Temporary("vmproxy-carried");
-        IEnumerable<string[]> rows = servers
-            .Source.Rows(servers.Dialect.GlobalVariables)
-            .ExceptBy(Own, row => row[0])
-            .Concat(servers.Source.Persisted.Select(pair => (string[])[pair.Key, pair.Value]));
-        string present = string.Join('\0', rows.SelectMany(row => row).Prepend(servers.Cutover.Id));
-        if (File.Exists(file) && File.ReadAllText(file) == present)
+        if (File.Exists(file) && File.ReadAllText(file) == Present())
             return;
         File.Delete(file);
+        string source = Describe(servers.Source);
         new Settings(servers).Carry();
-        File.WriteAllText(file, present);
+        File.WriteAllText(file, source + Describe(servers.Target));
+
+        string Present()
+        {
+            string[] both = ["", ""];
+            Concurrently.Run(() => both[0] = Describe(servers.Source), () => both[1] = Describe(servers.Target));
+            return string.Concat(both);
+        }
+
+        string Describe(Session server)
+        {
+            var variables = server.Pairs(server.Dialect.GlobalVariables).ExceptBy(Own, pair => pair.Key).Concat(server.Persisted);
+            return servers.Cutover.Id + string.Join('\0', variables);
+        }
     }
 
     /// <summary>Returns the variables that take effect only when the target restarts.</summary>

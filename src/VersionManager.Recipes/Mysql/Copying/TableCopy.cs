@@ -62,9 +62,22 @@ internal sealed class TableCopy(Session source, Session target, string schema, s
 
     public void Verify(UInt128 digest)
     {
-        if (Scan(target, _ => { }) != digest)
-            throw new HookException($"The copy of {_name} has other rows than the original.");
+        if (Scan(target, _ => { }) == digest)
+            return;
+        IEnumerable<string> sums = Columns.Select(column => $"SUM(CRC32(CAST({column.Exact} AS BINARY)))");
+        string query = $"SELECT {string.Join(", ", sums)} FROM {Rows}";
+        (string[] original, string[] copy) = (source.Rows(query)[0], target.Rows(query)[0]);
+        string[] changed = [.. Columns.Where((_, at) => original[at] != copy[at]).Select(DescribeChanged)];
+        throw new HookException(
+            $"The copy of {_name} has other values than the original{(changed is [] ? "" : $" in {Names.List(changed)}")}."
+        );
     }
+
+    // The series differ in the latest TIMESTAMP.
+    private string DescribeChanged(Column column) =>
+        column.Type == "timestamp"
+            ? $"{column.Name}, whose latest is {source.Value($"SELECT CAST(MAX({column.Exact}) AS CHAR) FROM {Rows}")} UTC"
+            : column.Name;
 
     /// <summary>Passes on the statements that insert the rows, and returns their digest.</summary>
     public UInt128 Read(Action<int> onRow, Action<string> onStatement)

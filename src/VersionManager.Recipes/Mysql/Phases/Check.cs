@@ -33,7 +33,9 @@ internal sealed class Check(ServerPair servers)
             .. RoleFacts.Observe(servers.Source, servers.Cutover.Members).Check(),
         ]);
         hook.Report(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
-        string? reason = Precopy.FindReasonToCopy(servers) ?? Verifier.Describe(Ledger.Load(servers).Differences);
+        string? reason = Precopy.FindReasonToCopy(servers) ?? Ledger.Load(servers).DescribeDifferences();
+        if (reason is not null)
+            hook.Report(LateTimestamps.Check(servers.Target.Name, LateTimestamps.Find(servers)));
         var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.For(servers).FindObstacle());
         CopyMethod full = copy.Copy?.Obstacle is null ? CopyMethod.Physical : CopyMethod.Logical;
         return new(

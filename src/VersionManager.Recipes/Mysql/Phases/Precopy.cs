@@ -43,7 +43,7 @@ internal sealed class Precopy(ServerPair servers)
                 throw new HookException(reason);
             _hook.Print(reason);
             repaired = Ledger.Load(servers).Differences;
-            new UnloggedWrites(servers).Reset(Rebuild);
+            new Rewordings(servers).ExpectFrom(() => new UnloggedWrites(servers).Reset(Rebuild));
             Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
             if ((servers.FindGap() ?? Synchronize(comparesEverything: true)) is string problem)
                 throw new HookException(problem);

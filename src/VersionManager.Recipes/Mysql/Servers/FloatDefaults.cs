@@ -6,24 +6,16 @@ internal static class FloatDefaults
     private const string Columns = """
         SELECT table_schema, table_name, column_name FROM information_schema.columns
             JOIN information_schema.tables USING (table_schema, table_name)
-        WHERE data_type = ? AND column_default NOT IN ('0', '0000-00-00 00:00:00') AND extra NOT LIKE '%GENERATED%'
+        WHERE data_type = 'float' AND column_default <> '0' AND extra NOT LIKE '%GENERATED%'
             AND table_type <> 'VIEW'
         """;
 
     /// <summary>Returns the exact defaults of one table, given as schema and name, or of all.</summary>
-    public static List<(string Schema, string Table, string Column, string Value)> Read(Session server, params string[] table) =>
-        ReadOfType(server, "float", table);
-
-    /// <summary>The same for any type whose values convert to numbers.</summary>
-    public static List<(string Schema, string Table, string Column, string Value)> ReadOfType(
-        Session server,
-        string type,
-        params string[] table
-    )
+    public static List<(string Schema, string Table, string Column, string Value)> Read(Session server, params string[] table)
     {
         string query = $"{Columns} AND {server.Dialect.HasConstantDefault}";
         query = table is [] ? query : $"{query} AND table_schema = ? AND table_name = ?";
-        return Evaluate(server, server.Rows(query, [type, .. table]), value => $"CAST(CAST({value} AS DOUBLE) AS CHAR)");
+        return Evaluate(server, server.Rows(query, table), value => $"CAST(CAST({value} AS DOUBLE) AS CHAR)");
     }
 
     /// <summary>Selects a function of each column's default. A column is given as schema, table and name.</summary>

@@ -28,8 +28,6 @@ internal sealed class Session : IDisposable
     // The default serves the errors of the login.
     public Dialect Dialect { get; } = Dialect.Mysql;
 
-    public bool IsMariaDb => Dialect == Dialect.MariaDb;
-
     /// <summary>The values of SET PERSIST.</summary>
     public Dictionary<string, string> Persisted => Dialect.Persisted(this);
 

@@ -122,7 +122,9 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
         reader.Skip(2);
         string Name() => Encoding.UTF8.GetString(reader.Take(reader.ReadByte() + 1).AsSpan(..^1));
         _mapped.Remove(id);
-        if (tables(Session.Identifier(Name(), Name())) is Table table)
+        (string schema, string name) = (Name(), Name());
+        changes.AddTable(schema, name);
+        if (tables(Session.Identifier(schema, name)) is Table table)
             _mapped[id] = (table, new RowFormat(reader));
     }
 

@@ -48,6 +48,10 @@ internal sealed class Changes(Action<Changes>? onFull = null)
 
     public void AddUnreadable() => _isUnreadable = HidesRows = MayChangeCatalog = true;
 
+    /// <summary>Notes a table whose rows change. Time zones, for one, are loaded with INSERT.</summary>
+    public void AddTable(string schema, string name) =>
+        MayChangeCatalog |= schema == "mysql" && Definitions.Sources.Contains($"mysql.{name}");
+
     public void AddStatement(string text, string defaultSchema)
     {
         // The rows of an XA transaction are logged when it is prepared.

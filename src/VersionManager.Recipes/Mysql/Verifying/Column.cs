@@ -14,6 +14,21 @@ internal sealed record Column(string Name, string Type, bool IsUnsigned = false,
     /// <summary>The type of the column that ends a row's period in a system-versioned table.</summary>
     public const string RowEnd = "row end";
 
+    private static readonly string[] Secrets =
+    [
+        "pass",
+        "pwd",
+        "secret",
+        "token",
+        "hash",
+        "key",
+        "session",
+        "pin",
+        "otp",
+        "card",
+        "ssn",
+    ];
+
     private bool IsNumber => Type is "tinyint" or "smallint" or "mediumint" or "int" or "bigint" or "decimal" or "year";
 
     private bool IsTime => Type is "date" or "datetime" or "timestamp";
@@ -44,6 +59,21 @@ internal sealed record Column(string Name, string Type, bool IsUnsigned = false,
             _ => IsShort ? Counted : Text(Name),
         };
 
+    /// <summary>An expression for messages: a time, a number or a key's short text, unless the name suggests a secret.</summary>
+    public string Shown(bool isKey)
+    {
+        if (IsTime || Type == "time")
+            return Text(Name, "NULL");
+        if (Secrets.Any(word => Name.Contains(word, StringComparison.OrdinalIgnoreCase)))
+            return "''";
+        if (IsNumber || Type is "float" or "double")
+            return Text(Type == "float" ? $"CAST({Name} AS DOUBLE)" : Name, "NULL");
+        string text = $"CONVERT({Name} USING utf8mb4)";
+        return isKey && Charset != ""
+            ? $"IF(LENGTH({text}) < 16 AND {text} NOT RLIKE '[^-. 0-9A-Za-z_]', QUOTE({text}), '')"
+            : "''";
+    }
+
     /// <summary>An expression for about the bytes of a value, or null if those are few.</summary>
     public string? Size() =>
         Type == "json" ? $"IFNULL(JSON_STORAGE_SIZE({Name}), 0)"
@@ -61,5 +91,5 @@ internal sealed record Column(string Name, string Type, bool IsUnsigned = false,
 
     private string Counted => $"IFNULL(LENGTH({Name}), 'N'), CAST({Name} AS BINARY)";
 
-    private static string Text(string value) => $"IFNULL(CAST({value} AS BINARY), 'N')";
+    private static string Text(string value, string ofNull = "N") => $"IFNULL(CAST({value} AS BINARY), '{ofNull}')";
 }

@@ -1,27 +1,24 @@
+using MySqlConnector;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Verifying;
 
-/// <summary>Compares two catalogs. A dump can change the text of views and expressions, so that is left out.</summary>
-internal static class Definitions
+/// <summary>One server's objects, by kind and name. It holds password hashes, so only names may leave it.</summary>
+internal sealed class Definitions
 {
-    private const string Clients = $"user <> '{Server.Account}'";
-    private const string Custom = "definer NOT IN ('mysql.sys@localhost', 'mariadb.sys@localhost')";
-    private const string Access = "CAST(JSON_VALUE(priv, '$.access') AS UNSIGNED)";
-
-    // MariaDB 11.8 shows these defaults in hexadecimal, and 10.11 as text that can lose bytes. So their values are compared.
-    private const string IsBinary = "(data_type LIKE '%binary' OR collation_name <=> 'binary')";
-    private const string BinaryDefaults = $"""
-        SELECT table_schema, table_name, column_name FROM information_schema.columns
-        WHERE {IsBinary} AND column_default RLIKE '^x?''' AND (table_schema, table_name) IN ({Catalog.UserTables})
+    // Logs, help, statistics and the state of replication belong to one server.
+    private const string SystemTables = """
+        SELECT table_schema, table_name FROM information_schema.tables WHERE table_schema = ? AND table_type <> 'VIEW'
+            AND table_name NOT RLIKE '^(help|innodb|slave|replication|ndb|gtid)_|^(column|index|table)_stats$'
+            AND table_name NOT IN ('general_log', 'slow_log', 'transaction_registry', 'sys_config')
         """;
 
-    // Every other column is compared. These hold times, statistics, or a state that the final copy sets.
+    // Every other column of t.* is compared. These hold times, a state that the final copy sets, or another column's content.
     private static readonly HashSet<string> Ignored = new(StringComparer.OrdinalIgnoreCase)
     {
         "created",
+        "modified",
         "last_altered",
         "last_executed",
         "status",
@@ -30,157 +27,134 @@ internal static class Definitions
         "grantor",
         "show_create_routine_priv",
         "password_last_changed",
+        "body_utf8",
     };
 
     // A program that was created in a batch of statements keeps its semicolon, and its copy does not.
-    private static readonly string[] Bodies = ["ROUTINE_DEFINITION", "ACTION_STATEMENT", "EVENT_DEFINITION"];
+    private static readonly string[] Bodies = ["ROUTINE_DEFINITION", "ACTION_STATEMENT", "EVENT_DEFINITION", "body"];
 
-    private static readonly (string Kind, string Name, string Columns, string From)[] OfBoth =
-    [
-        ("grant", "user, host, db", "t.*", "mysql.db t"),
-        ("grant", "user, host, db, table_name", "t.*", "mysql.tables_priv t"),
-        ("grant", "user, host, db, table_name", "t.*", "mysql.columns_priv t"),
-        ("proxy grant", "user, host", "t.*", "mysql.proxies_priv t"),
-        ("installed plugin", "name", "dl", "mysql.plugin"),
-        ("loadable function", "name", "t.*", "mysql.func t"),
-        ("schema", "schema_name", "t.*", $"information_schema.schemata t WHERE schema_name {Catalog.OfUsers}"),
-        (
-            "table",
-            "table_schema, table_name",
-            "table_type, engine, table_collation",
-            $"information_schema.tables WHERE table_schema {Catalog.OfUsers}"
-        ),
-        (
-            "constraint",
-            "table_schema, table_name, constraint_name",
-            "t.*",
-            $"information_schema.table_constraints t WHERE table_schema {Catalog.OfUsers}"
-        ),
-        (
-            "foreign key",
-            "constraint_schema, table_name, constraint_name",
-            "referenced_table_name, update_rule, delete_rule",
-            "information_schema.referential_constraints"
-        ),
-        (
-            "partition",
-            "table_schema, table_name, partition_name",
-            "partition_method, partition_ordinal_position",
-            "information_schema.partitions WHERE partition_name IS NOT NULL"
-        ),
-        ("view", "table_schema, table_name", "definer, security_type, check_option", $"information_schema.views WHERE {Custom}"),
-        ("routine", "routine_schema, routine_name", "t.*", $"information_schema.routines t WHERE {Custom}"),
-        ("trigger", "trigger_schema, trigger_name", "t.*", $"information_schema.triggers t WHERE {Custom}"),
-        ("event", "event_schema, event_name", "t.*", "information_schema.events t"),
-    ];
+    private readonly Dictionary<string, List<(string Exact, string[] Printed)>> _objects = [];
+    private readonly Dictionary<(string Schema, string Name), string> _tableTypes = [];
+    private readonly List<(string[] Column, string Type)> _inexactDefaults = [];
 
-    private static readonly (string Kind, string Name, string Columns, string From)[] OfMysql =
-    [
-        ("account", "user, host", "t.*", $"mysql.user t WHERE {Clients}"),
-        ("grant", "user, host, priv", "t.*", $"mysql.global_grants t WHERE {Clients} AND priv NOT IN ({Privileges.OfOneSeries})"),
-        (
-            "definer privilege of",
-            "user, host",
-            "1",
-            $"mysql.global_grants WHERE {Clients} AND priv IN ('SET_USER_ID', 'SET_ANY_DEFINER')"
-        ),
-        ("grant", "user, host, db, routine_name", "t.*", "mysql.procs_priv t"),
-        ("role of", "to_user, to_host", "t.*", "mysql.role_edges t"),
-        ("default role of", "user, host", "t.*", "mysql.default_roles t"),
-        ("component", "component_urn", "1", "mysql.component"),
-        (
-            "column",
-            "table_schema, table_name, column_name",
-            "ordinal_position, data_type, character_maximum_length, numeric_precision, numeric_scale, "
-                + "is_nullable, collation_name, datetime_precision, srs_id, column_type LIKE '%unsigned%', "
-                // DROP DEFAULT leaves this word behind.
-                + "TRIM(REPLACE(extra, 'DEFAULT_GENERATED', '')), ISNULL(column_default), "
-                // A TIMESTAMP's default is shown in the time zone of the session that last altered the table.
-                + "IF(extra LIKE '%GENERATED%' OR data_type = 'timestamp', '', HEX(column_default))",
-            $"information_schema.columns WHERE (table_schema, table_name) IN ({Catalog.UserTables})"
-        ),
-        (
-            "index",
-            "table_schema, table_name, index_name",
-            "non_unique, seq_in_index, column_name, sub_part, index_type, is_visible",
-            $"information_schema.statistics WHERE table_schema {Catalog.OfUsers}"
-        ),
-        (
-            "spatial reference system",
-            "srs_id",
-            "t.*",
-            "information_schema.st_spatial_reference_systems t WHERE NOT organization <=> 'EPSG' AND srs_id > 0"
-        ),
-    ];
+    /// <summary>What the server has that no query here describes, each as "OBJECT: REASON".</summary>
+    public List<string> Unknown { get; } = [];
 
-    private static readonly (string Kind, string Name, string Columns, string From)[] OfMariaDb =
-    [
-        (
-            "account",
-            "user, host",
-            "JSON_NORMALIZE(JSON_REMOVE(priv, '$.access', '$.version_id', '$.password_last_changed')), "
-                // 10.11 has 39 privileges, and its SUPER includes those from the 31st on.
-                + $"{Access} & (1 << IF({Access} & 1 << 15, 30, 39)) - 1",
-            $"mysql.global_priv WHERE {Clients}"
-        ),
-        ("grant", "user, host, db, routine_name", "routine_type, proc_priv & 7", "mysql.procs_priv"),
-        ("role of", "user, host", "t.*", "mysql.roles_mapping t"),
-        (
-            "column",
-            "table_schema, table_name, column_name",
-            "ordinal_position, column_type, is_nullable, collation_name, extra, "
-                + $"IF(column_default RLIKE '^[-0-9'']' AND NOT {IsBinary}, HEX(column_default), ISNULL(column_default))",
-            $"information_schema.columns WHERE (table_schema, table_name) IN ({Catalog.UserTables})"
-        ),
-        (
-            "index",
-            "table_schema, table_name, index_name",
-            "non_unique, seq_in_index, column_name, sub_part, index_type, ignored",
-            $"information_schema.statistics WHERE table_schema {Catalog.OfUsers}"
-        ),
-    ];
+    /// <summary>The tables, with their schemas, whose rows are part of the catalog.</summary>
+    public static HashSet<string> Sources { get; } =
+    ["mysql.event", .. ObjectKind.OfMysql.Concat(ObjectKind.OfMariaDb).Select(kind => kind.Source)];
 
-    /// <summary>The names of the objects that differ, or that only one server has.</summary>
-    public static List<string> Compare(Session source, Session target)
+    public static Definitions Read(Session server)
     {
-        HashSet<(string Name, string Definition)> objects = [],
-            others = [];
-        Concurrently.Run(() => objects = Describe(source), () => others = Describe(target));
-        objects.SymmetricExceptWith(others);
-        return [.. objects.Select(item => item.Name).Distinct()];
+        var definitions = new Definitions();
+        foreach (ObjectKind kind in VerifierDialect.Of(server).Kinds)
+            definitions.ReadKind(server, kind);
+        definitions.ReadDefaults(server);
+        definitions.ReadOtherTables(server);
+        return definitions;
     }
 
-    private static HashSet<(string, string)> Describe(Session server)
+    public void Add(string name, string exact, params string[] printed) =>
+        (_objects.GetValueOrDefault(name) ?? (_objects[name] = [])).Add((exact, printed));
+
+    /// <summary>The objects that differ. Those that differ only in printed text have both texts, in sorted order.</summary>
+    public IEnumerable<(string Name, string? Wordings)> Differences(Definitions other)
     {
-        List<string[]> binary = server.IsMariaDb ? server.Rows(BinaryDefaults) : [];
-        HashSet<(string, string)> objects =
-        [
-            .. FloatDefaults
-                .Read(server)
-                .Concat(FloatDefaults.ReadOfType(server, "timestamp"))
-                .Concat(FloatDefaults.Evaluate(server, binary, value => $"CONCAT('0x', HEX(CAST({value} AS BINARY)))"))
-                .Select(one => ($"column {one.Schema}.{one.Table}.{one.Column}", one.Value)),
-        ];
-        foreach (
-            (string kind, string name, string columns, string table) in OfBoth.Concat(server.IsMariaDb ? OfMariaDb : OfMysql)
-        )
+        foreach (string name in _objects.Keys.Union(other._objects.Keys))
         {
-            string parts = string.Join(", ", name.Split(", ").Select(part => $"CAST({part} AS CHAR)"));
-            server.Read(
-                $"SELECT CONCAT_WS('.', {parts}), {columns} FROM {table}",
-                row =>
-                {
-                    IEnumerable<object> values =
-                        from index in Enumerable.Range(1, row.FieldCount - 1)
-                        where !Ignored.Contains(row.GetName(index))
-                        let text = Session.Text(row[index])
-                        select Bodies.Contains(row.GetName(index)) ? text.TrimEnd(';', ' ', '\t', '\r', '\n') : text;
-                    objects.Add(($"{kind} {row[0]}", string.Join('\0', values)));
-                }
-            );
+            if (Describe(name, text => text) == other.Describe(name, text => text))
+                continue;
+            string[] texts = [Describe(name, PrintedSql.Normalize), other.Describe(name, PrintedSql.Normalize)];
+            if (Describe(name, _ => "") != other.Describe(name, _ => ""))
+                yield return (name, null);
+            else if (texts[0] != texts[1])
+                yield return (name, string.Join('\n', texts.Order(StringComparer.Ordinal)));
         }
-        // MariaDB's upgrade replaces these, whoever has defined them.
-        objects.RemoveWhere(one => server.IsMariaDb && one.Item1.Split('.')[0] is "view sys" or "routine sys" or "view mysql");
-        return objects;
+    }
+
+    private string Describe(string name, Func<string, string> print) =>
+        string.Join(
+            '\n',
+            (_objects.GetValueOrDefault(name) ?? [])
+                .Select(row => string.Join('\0', row.Printed.Select(print).Prepend(row.Exact)))
+                .Distinct()
+                .Order(StringComparer.Ordinal)
+        );
+
+    private void ReadKind(Session server, ObjectKind kind)
+    {
+        int names = kind.Name.Split(',').Length;
+        int first = names + kind.Printed.Length;
+        (int At, bool IsBody)[]? compared = null;
+        server.Read($"SELECT {string.Join(", ", [kind.Name, .. kind.Printed, kind.Exact])} FROM {kind.From}", AddRow);
+
+        void AddRow(MySqlDataReader row)
+        {
+            compared ??=
+            [
+                .. from at in Enumerable.Range(first, row.FieldCount - first)
+                where !Ignored.Contains(row.GetName(at)) && !kind.Printed.Contains(row.GetName(at))
+                select (at, Bodies.Contains(row.GetName(at))),
+            ];
+            string[] head = [.. Enumerable.Range(0, first).Select(at => Session.Text(row[at]))];
+            if (kind.Source == "information_schema.tables")
+                _tableTypes[(head[0], head[1])] = Session.Text(row["table_type"]);
+            // The series derive other types for a view's columns from the same text.
+            if (kind.Noun == "column" && _tableTypes.GetValueOrDefault((head[0], head[1])) == "VIEW")
+                return;
+            if (kind.Noun == "column" && Session.Text(row[ObjectKind.DefaultAs]) is [_, ..] type)
+                _inexactDefaults.Add((head[..names], type));
+            IEnumerable<string> exact =
+                from field in compared
+                let text = Session.Text(row[field.At])
+                select field.IsBody ? text.TrimEnd(';', ' ', '\t', '\r', '\n') : text;
+            Add($"{kind.Noun} {string.Join('.', head[..names])}", string.Join('\0', head[..names].Concat(exact)), head[names..]);
+        }
+    }
+
+    private void ReadDefaults(Session server)
+    {
+        foreach (IGrouping<string, string[]> columns in _inexactDefaults.GroupBy(one => one.Type, one => one.Column))
+        {
+            string Format(string value) => $"CONCAT('0x', HEX(CAST(CAST({value} AS {columns.Key}) AS BINARY)))";
+            foreach (
+                (string schema, string table, string column, string value) in FloatDefaults.Evaluate(server, columns, Format)
+            )
+                Add($"column {schema}.{table}.{column}", value);
+        }
+    }
+
+    private void ReadOtherTables(Session server)
+    {
+        const string Options = "CONCAT_WS(',', minimum_value, maximum_value, start_value, increment, cache_size, cycle_option)";
+        foreach (((string schema, string name), string type) in _tableTypes)
+        {
+            if (type == "SEQUENCE")
+                Add(
+                    $"sequence {schema}.{name}",
+                    server.ValueUnlessAltered($"SELECT {Options} FROM {Session.Identifier(schema, name)}")
+                );
+            else if (type is not ("BASE TABLE" or "SYSTEM VERSIONED" or "VIEW" or "TEMPORARY"))
+                Unknown.Add($"{schema}.{name}: the content of a table of the unknown type {type}");
+        }
+        foreach (string[] table in server.Rows($"{SystemTables}; {SystemTables}", "mysql", "sys"))
+        {
+            string name = string.Join('.', table);
+            if (!Sources.Contains(name) && MayHaveRows(server, table))
+                Unknown.Add($"{name}: the rows of an unknown table in a system schema");
+        }
+    }
+
+    private static bool MayHaveRows(Session server, string[] table)
+    {
+        try
+        {
+            return server.ValueUnlessAltered($"SELECT 1 FROM {Session.Identifier(table)} LIMIT 1") != "";
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
+        {
+            // Earlier series can leave tables behind that this one cannot open.
+            return true;
+        }
     }
 }

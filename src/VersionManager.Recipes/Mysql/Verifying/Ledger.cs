@@ -30,6 +30,14 @@ internal sealed class Ledger
 
     public bool IsCatalogCompared { get; set; }
 
+    /// <summary>The servers' statements on their catalogs, as of the last round.</summary>
+    public CatalogCounters? SourceCounters { get; set; }
+
+    public CatalogCounters? TargetCounters { get; set; }
+
+    /// <summary>What the last comparison of the catalogs has left out, each as "OBJECT: REASON".</summary>
+    public List<string> CatalogGaps { get; set; } = [];
+
     /// <summary>By quoted name.</summary>
     public Dictionary<string, TableState> Tables { get; set; } = [];
 
@@ -102,6 +110,15 @@ internal sealed class Ledger
         }
     }
 
+    /// <summary>Names what differs, with one of the rows, or returns null.</summary>
+    public string? DescribeDifferences()
+    {
+        string? example = Tables.Values.FirstOrDefault(state => state.Example is not null && IsDifferent(state))?.Example;
+        return Differences.Count == 0
+            ? null
+            : $"These differ between the versions: {Names.List(Differences)}. {example}".TrimEnd();
+    }
+
     public bool IsDifferent(TableState state) => Differences.Contains($"{state.Table}");
 
     /// <summary>Whether every table was found equal. Doubts about later writes may remain.</summary>
@@ -135,6 +152,7 @@ internal sealed class Ledger
             Differences = [.. Differences],
             NotCompared =
             [
+                .. CatalogGaps,
                 .. from table in Tables.Values
                 where !IsDifferent(table)
                 from gap in Gaps(table, whyUnchecked).OfType<string>()

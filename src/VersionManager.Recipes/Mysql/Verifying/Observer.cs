@@ -3,6 +3,11 @@ using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Verifying;
 
+/// <summary>Counts of statements on the catalog, even those that are not logged, prepared or in a routine.</summary>
+/// <param name="OnTables">Includes those on temporary tables, which some applications run all the time.</param>
+/// <param name="OnOthers">For all other objects.</param>
+internal sealed record CatalogCounters(long OnTables, long OnOthers);
+
 /// <summary>Asks one server how far it has got, and who has written to it.</summary>
 internal sealed class Observer(Session server, StateFolder state)
 {
@@ -26,19 +31,48 @@ internal sealed class Observer(Session server, StateFolder state)
         WHERE name RLIKE '^statement/(sql|abstract)/' AND enabled = 'NO'
         """;
 
+    // The final copy's own statements must not make the pause compare the catalogs, so they are subtracted.
+    private const string CatalogStatements = $"""
+        SHOW GLOBAL STATUS WHERE variable_name RLIKE '^Com_(create|alter|drop|rename|grant|revoke|(un)?install|set_password)';
+        SELECT event_name, -CAST(count_star AS SIGNED) FROM performance_schema.events_statements_summary_by_user_by_event_name
+        WHERE user = '{Server.Account}' AND event_name IN ('statement/sql/alter_table', 'statement/sql/alter_event')
+        """;
+
+    private readonly VerifierDialect _dialect = VerifierDialect.Of(server);
+
     public Version Version => server.Version;
 
     public Seal Seal() => new(File.GetLastWriteTimeUtc(state.Started).Ticks, server.Value(ClientWrites));
 
+    public CatalogCounters Counters()
+    {
+        ILookup<bool, long> counts = server
+            .Rows($"{CatalogStatements}; {_dialect.UncountedChanges}")
+            .ToLookup(
+                row => row[0].Split('_')[^1] is "table" or "index",
+                row => long.Parse(row[1], CultureInfo.InvariantCulture)
+            );
+        return new(counts[true].Sum(), counts[false].Sum());
+    }
+
+    /// <summary>Whether a statement may be changing the catalog. MariaDB shows such changes before it logs them.</summary>
+    public bool MayBeDefining()
+    {
+        string[] verbs = ["CREATE ", "ALTER ", "DROP ", "RENAME ", "GRANT ", "REVOKE ", "SET PASSWORD ", "SET DEFAULT "];
+        return server
+            .Column("SELECT LEFT(info, 500) FROM information_schema.processlist WHERE info IS NOT NULL")
+            .Any(text => verbs.Any(verb => text.Contains(verb, StringComparison.OrdinalIgnoreCase)));
+    }
+
     public LogPosition Position() => Parse(server.LogStatus[0]);
 
     /// <summary>What queries see once <see cref="Committing"/> has ended. The session must have no snapshot.</summary>
-    public LogPosition Committed() => server.IsMariaDb ? Parse(server.Committed()) : Position();
+    public LogPosition Committed() => Parse(_dialect.Committed(server));
 
     /// <summary>The GTIDs of transactions that may be in the binary log, although queries do not see them yet.</summary>
     public string[] Committing() =>
         [
-            .. from origin in (server.IsMariaDb ? "" : server.Global("gtid_owned")).Split(',', StringSplitOptions.TrimEntries)
+            .. from origin in _dialect.Committing(server).Split(',', StringSplitOptions.TrimEntries)
             let parts = origin.Split(':')
             from part in parts
             where part.Contains('#')

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Verifying;
@@ -36,6 +37,7 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
         if (!Reach(timeout))
             return null;
         ReadStatements(end, isLimited: timeout != TimeSpan.MaxValue);
+        ReadCounters();
         if (!ledger.IsCatalogCompared)
             CompareCatalog(end);
         var snapshots = new Snapshots(servers, withRows => ReadSince(end, withRows));
@@ -116,14 +118,42 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
         ledger.IsCatalogCompared &= !statements.MayChangeCatalog;
     }
 
+    // The log lacks CREATE SERVER and INSTALL PLUGIN, and whatever a client does to the target.
+    private void ReadCounters()
+    {
+        (CatalogCounters source, CatalogCounters target) = (null!, null!);
+        Concurrently.Run(() => source = Source.Counters(), () => target = Target.Counters());
+        if (target != ledger.TargetCounters || source.OnOthers != ledger.SourceCounters?.OnOthers)
+            ledger.IsCatalogCompared = false;
+        else if (ledger.IsCatalogCompared && source != ledger.SourceCounters)
+            ledger.IsCatalogCompared = new UnloggedWrites(servers).Find() is null;
+        (ledger.SourceCounters, ledger.TargetCounters) = (source, target);
+    }
+
     private void CompareCatalog(LogPosition end)
     {
+        bool IsChanging() => Source.MayBeDefining() || ReadSince(end, withRows: false).MayChangeCatalog;
+        AutomaticGrants.Align(servers, IsChanging);
+        ledger.TargetCounters = Target.Counters();
+        (Definitions source, Definitions target) = (null!, null!);
+        Concurrently.Run(() => source = Definitions.Read(servers.Source), () => target = Definitions.Read(servers.Target));
         ledger.Update(Structures.Read(servers.Source, Options.ConvertJson.Text(servers.Hook) == "yes"));
-        List<string> different = Definitions.Compare(servers.Source, servers.Target);
+        List<(string Name, string? Wordings)> found = [.. source.Differences(target)];
+        List<string> reworded = new Rewordings(servers).Among(found);
+        List<string> different = [.. found.Select(one => one.Name).Except(reworded)];
         // An object that a client is changing differs for a moment.
-        ledger.IsCatalogCompared = different.Count == 0 || !ReadSince(end, withRows: false).MayChangeCatalog;
+        ledger.IsCatalogCompared = different.Count == 0 || !IsChanging();
+        ledger.CatalogGaps =
+        [
+            .. source.Unknown.Union(target.Unknown),
+            .. reworded.Select(name => $"{name}: its text, which the server has reworded in the copy"),
+        ];
         if (ledger.IsCatalogCompared)
             ledger.Differences = [.. ledger.Differences.Union(different)];
+        else
+            ledger.CatalogGaps.AddRange(
+                different.Select(name => $"{name}: the catalog was changing, and will be compared again")
+            );
     }
 
     private void CompareChanges(Snapshots snapshots, LogPosition end, Dictionary<string, long> writes)

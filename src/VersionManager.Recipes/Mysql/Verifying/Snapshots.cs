@@ -22,6 +22,7 @@ internal sealed class Snapshots : IDisposable
     // The table, a column or an index is missing, corrupt or newer than the snapshot, or a literal no longer fits its column.
     private static readonly int[] OfStructure = [1034, 1049, 1054, 1146, 1176, 1267, 1300, 1412, 1525, 1712, 1812, 1814, 1877];
     private const int MostPending = 5000;
+    private const int MostExplained = 50_000;
 
     private readonly ServerPair _servers;
     private readonly Func<bool, Changes> _readLog;
@@ -34,11 +35,7 @@ internal sealed class Snapshots : IDisposable
         try
         {
             string begin =
-                (
-                    servers.Source.IsMariaDb
-                        ? "SET optimizer_max_sel_arg_weight = 0, optimizer_max_sel_args = 1000000"
-                        : "SET range_optimizer_max_mem_size = 0"
-                ) + "; START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s";
+                $"{VerifierDialect.Of(servers.Source).AllowManyRanges}; START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s";
             servers.Source.Execute(begin);
             servers.Target.Execute(begin);
             _busy = readLog(true);
@@ -57,7 +54,7 @@ internal sealed class Snapshots : IDisposable
     public Verdict Compare(TableState state, string rows, out Digest digest)
     {
         Digest found = default;
-        Verdict verdict = Guard(state.Table, () => Judge(state, rows, out found));
+        Verdict verdict = Guard(state.Table, () => JudgeAndExplain(state, rows, out found));
         digest = found;
         return verdict;
     }
@@ -72,7 +69,7 @@ internal sealed class Snapshots : IDisposable
             {
                 string[]? bound =
                     table.Ordered == 0 ? null : Query(_servers.Source, table.BoundAfter(state.Cursor, rows)).FirstOrDefault();
-                Verdict result = Judge(state, table.Between(state.Cursor, bound), out found);
+                Verdict result = JudgeAndExplain(state, table.Between(state.Cursor, bound), out found);
                 if (result == Verdict.Equal)
                     state.Advance(found, bound, DateTimeOffset.UtcNow);
                 return result;
@@ -114,6 +111,44 @@ internal sealed class Snapshots : IDisposable
         }
         // A snapshot does not protect against later statements such as TRUNCATE.
         return verdict == Verdict.Different && _readLog(false).MayAlter(table) ? Verdict.Unknown : verdict;
+    }
+
+    private Verdict JudgeAndExplain(TableState state, string rows, out Digest digest)
+    {
+        Verdict verdict = Judge(state, rows, out digest);
+        // This can be in the pause, so it must not read a large table again.
+        if (verdict == Verdict.Different && digest.Rows < MostExplained && digest.Bytes < 16 << 20)
+            state.Example = Explain(state.Table, rows);
+        return verdict;
+    }
+
+    // Describes one row that differs although no client is changing it.
+    private string? Explain(Table table, string rows)
+    {
+        if ((table.IsVolatile ? _readLog(true) : _busy).Rows.TryGetValue(table.Id(), out HashSet<string>? busy))
+            rows = $"({rows}) AND NOT ({string.Join(" OR ", busy)})";
+        string key =
+            table.Index == ""
+                ? "''"
+                : $"SHA1(CONCAT_WS(',', {string.Join(", ", table.Key.Select(at => table.Columns[at].Hex()))}))";
+        string list = $"SELECT {table.Hash()}, {key} {table.From(rows)} LIMIT {MostExplained}";
+        (var source, var target) = Both(server => Query(server, list).ConvertAll(row => (Hash: row[0], Key: row[1])));
+        (var lost, var added) = (source.Except(target).ToList(), target.Except(source).ToList());
+        if (target.Count == MostExplained || lost.Concat(added).FirstOrDefault().Key is not string first)
+            return null;
+        string[]? Read(Session server, string? hash) =>
+            hash is null
+                ? null
+                : Query(
+                        server,
+                        $"SELECT {RowDifference.Values(table)} {table.From($"({rows}) AND {table.Hash()} = {hash}")} LIMIT 1"
+                    )
+                    .FirstOrDefault();
+        string[]? original = Read(_servers.Source, lost.Find(row => row.Key == first).Hash);
+        string[]? copy = Read(_servers.Target, added.Find(row => row.Key == first).Hash);
+        return (original ?? copy) is null
+            ? null
+            : RowDifference.Describe(table, (_servers.Cutover.From, original), (_servers.Cutover.To, copy));
     }
 
     private Verdict Judge(TableState state, string rows, out Digest digest)

@@ -37,10 +37,7 @@ internal static class Structures
     public static List<(Table Table, long Size)> Read(Session server, bool convertsJson)
     {
         ILookup<string, string[]> ByTable(string query) => server.Rows(query).ToLookup(row => Session.Identifier(row[..2]));
-        // MariaDB cannot look rows up in a long UNIQUE index, which is the only kind of hash that has a collation.
-        string isUsable = server.IsMariaDb
-            ? "ignored = 'NO' AND (index_type <> 'HASH' OR collation IS NULL)"
-            : "is_visible = 'YES'";
+        string isUsable = VerifierDialect.Of(server).IsUsableIndex;
         (var columns, var indexes, var children) = (ByTable(Columns), ByTable(Indexes(isUsable)), ByTable(ForeignKeys));
         List<(Table, long)> tables = [];
         foreach (string[] row in server.Rows(Sizes))

@@ -97,7 +97,7 @@ internal sealed record Table(string Schema, string Name, Column[] Columns, strin
     private IEnumerable<Column> Stored() => Columns.Where(column => !column.IsVirtual);
 
     // SHA-1 is the quickest hash that a server in FIPS mode has.
-    private string Hash()
+    public string Hash()
     {
         IEnumerable<string> values = Stored()
             .Select(column =>
@@ -107,7 +107,7 @@ internal sealed record Table(string Schema, string Name, Column[] Columns, strin
         return $"CAST(CONV(LEFT(SHA1({row}), 16), 16, 10) AS UNSIGNED)";
     }
 
-    private string From(string rows) =>
+    public string From(string rows) =>
         $"FROM {Id()} {(Kind == "SYSTEM VERSIONED" ? "FOR SYSTEM_TIME ALL " : "")}"
         + $"{(Index == "" ? "USE INDEX ()" : $"FORCE INDEX ({Session.Identifier(Index)})")} WHERE {rows}";
 }

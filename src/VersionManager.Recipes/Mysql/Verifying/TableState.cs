@@ -52,6 +52,9 @@ internal sealed class TableState
     /// <summary>The version in which the secondary indexes were last found intact.</summary>
     public string? IndexesCheckedIn { get; set; }
 
+    /// <summary>A sentence about one row that differs.</summary>
+    public string? Example { get; set; }
+
     public bool FitsBackground() => Table.Ordered > 0 || Size < LargestStep;
 
     public void Suspect(Doubt doubt) =>

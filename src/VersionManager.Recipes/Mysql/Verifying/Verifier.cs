@@ -35,7 +35,7 @@ internal sealed class Verifier : IDisposable
     public Ledger Ledger { get; }
 
     /// <summary>Names what differs, or is null.</summary>
-    public string? Problem => Describe(Ledger.Differences);
+    public string? Problem => Ledger.DescribeDifferences();
 
     /// <summary>All that is known, from this run and earlier ones.</summary>
     public Evidence Evidence =>
@@ -49,9 +49,6 @@ internal sealed class Verifier : IDisposable
 
     // A quarter of the pause, at 50 MB/s.
     private long PauseBudget => _servers.MaxPauseMilliseconds * 50L * Megabyte / 4000;
-
-    public static string? Describe(List<string> differences) =>
-        differences.Count == 0 ? null : $"These differ between the versions: {Names.List(differences)}.";
 
     /// <summary>CHECK TABLE also calls a table corrupt if its schema has just been dropped.</summary>
     public static string ResultOfCheck(List<string[]> rows) =>

@@ -1,0 +1,83 @@
+using VersionManager.Recipes.Mysql.Checking;
+using VersionManager.Recipes.Mysql.Verifying;
+
+namespace VersionManager.Recipes.Tests.Mysql;
+
+public sealed class MysqlCatalogTests
+{
+    [Theory]
+    [InlineData("from (`a` left join `b` on(1)) join `c`", "from ((`a` left join `b` on(1)) join `c`)", true)]
+    [InlineData(@"concat(_latin1\' \',`l`)", @"concat(_utf8mb4\' \',convert(`l` using utf8mb4))", true)]
+    [InlineData(@"_latin1\'é\'", @"_utf8mb4\'Ã©\'", true)]
+    [InlineData("(`a` + 1) * 2", "`a` + 1 * 2", false)]
+    [InlineData("'a b'", "'a  b'", false)]
+    [InlineData(@"\'it\\\'s a\'", @"\'it\\\'s  a\'", false)]
+    [InlineData("'(a join b)'", "'a join b'", false)]
+    [InlineData("'é'", "'è'", false)]
+    [InlineData("_binary'a'", "'a'", false)]
+    [InlineData("convert(`l` using ascii)", "`l`", false)]
+    public void Normalize_TwoTexts_AreEqualOnlyIfReworded(string one, string other, bool isEqual) =>
+        Assert.Equal(isEqual, PrintedSql.Normalize(one) == PrintedSql.Normalize(other));
+
+    [Fact]
+    public void Differences_OnlyPrintedText_HasWordings()
+    {
+        (Definitions source, Definitions target) = (new(), new());
+        source.Add("missing", "root", "select 1");
+        source.Add("owner", "root", "select 1");
+        target.Add("owner", "app", "select 2");
+        source.Add("text", "root", "select 1");
+        target.Add("text", "root", "select 2");
+
+        Assert.Equal(
+            [("missing", false), ("owner", false), ("text", true)],
+            source.Differences(target).Select(one => (one.Name, one.Wordings is not null))
+        );
+        Assert.Equal(source.Differences(target).Order(), target.Differences(source).Order());
+    }
+
+    [Fact]
+    public void Plan_RoutineGrants_AlignsOnlyAutomaticOnes()
+    {
+        static RoutineGrant To(string account) => new("Execute", "PROCEDURE p", account);
+
+        List<string> statements = AutomaticGrants.Plan(
+            new()
+            {
+                [To("creator")] = true,
+                [To("both")] = false,
+                [To("lost")] = false,
+            },
+            new()
+            {
+                [To("definer")] = true,
+                [To("both")] = true,
+                [To("planted")] = false,
+            }
+        );
+
+        Assert.Equal(["GRANT Execute ON PROCEDURE p TO creator", "REVOKE Execute ON PROCEDURE p FROM definer"], statements);
+    }
+
+    [Theory]
+    [InlineData("mysql", "time_zone_name", true)]
+    [InlineData("mysql", "heartbeat", false)]
+    [InlineData("app", "user", false)]
+    public void AddTable_OfTheCatalog_MayChangeIt(string schema, string table, bool expected)
+    {
+        var changes = new Changes();
+        changes.AddTable(schema, table);
+        Assert.Equal(expected, changes.MayChangeCatalog);
+    }
+
+    [Fact]
+    public void Describe_MissingRow_NamesItsKey() =>
+        Assert.Equal(
+            "Version 2.0 lacks the row of a.t with id = 7.",
+            RowDifference.Describe(new("a", "t", [new("id", "int")], "PRIMARY", [0], 1), ("1.0", ["hash", "7"]), ("2.0", null))
+        );
+
+    [Fact]
+    public void Check_LateTimestamp_Refuses() =>
+        Assert.Equal("TimestampOutOfRange", Assert.Single(LateTimestamps.Check("Version 1.0", ["`at` is 2040-01-01"])).Id);
+}
