@@ -38,7 +38,7 @@ public abstract class CatalogStory(string server) : MysqlStory
         await New.SqlAsync("DROP TABLE mysql.filled, mysql.unused");
         await CompareWithoutPlantingAsync();
         await LiveWeeksAsync();
-        await Application.SwitchAsync("2.0");
+        await UpgradeWithoutPlantingAsync();
         await RollBackWithPlantingsAsync();
     }
 
@@ -81,6 +81,23 @@ public abstract class CatalogStory(string server) : MysqlStory
         await RepairAsync("forward", "2.0");
     }
 
+    // The final copy alters the table in the target, to raise its counter.
+    private async Task UpgradeWithoutPlantingAsync()
+    {
+        const string Reads = """
+            SELECT SUM(count_star) FROM performance_schema.events_statements_summary_by_digest
+            WHERE LOWER(digest_text) LIKE 'select%check_clause%'
+            """;
+        await Old.SqlAsync("CREATE TABLE forms.counted (id serial)");
+        Cutover cutover = Application.BeginCutover("2.0");
+        await cutover.RunAsync("check", "precopy");
+        await Old.SqlAsync("BEGIN; INSERT forms.counted () VALUES (); ROLLBACK; CREATE TEMPORARY TABLE forms.scratch (a int)");
+        Record("catalog reads before", await Old.SqlAsync(Reads));
+        await cutover.RunAsync("deactivate", "final", "verify");
+        Record("catalog reads after", await Old.SqlAsync(Reads));
+        await cutover.CommitAsync();
+    }
+
     private async Task RepairAsync(string direction, string to)
     {
         const string Setting = "SELECT @@GLOBAL.div_precision_increment";
@@ -100,6 +117,8 @@ public abstract class CatalogStory(string server) : MysqlStory
     {
         await FollowToVerdictAsync();
         await RunAsAsync(New, "creator", "", "CREATE PROCEDURE plant.own() DO 1");
+        await New.SqlAsync("DROP SCHEMA forms");
+        await New.LoadAsync("expressions.sql");
         List<Readiness> reports = [];
         foreach (int seed in Seeds)
         {

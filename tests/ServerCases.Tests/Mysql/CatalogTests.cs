@@ -1,9 +1,17 @@
 namespace VersionManager.ServerCases.Mysql;
 
-public sealed class MysqlCatalogTests(MysqlCatalogStory story) : CatalogTests(story), IClassFixture<MysqlCatalogStory>;
+public sealed class MysqlCatalogTests(MysqlCatalogStory story) : CatalogTests(story), IClassFixture<MysqlCatalogStory>
+{
+    [Fact]
+    public void LogicalCopy_UnknownRewording_IsNotCompared() =>
+        Assert.StartsWith("view forms.pairs: its text", Assert.Single(GapsOfRollback));
+}
 
 public sealed class MariadbCatalogTests(MariadbCatalogStory story) : CatalogTests(story), IClassFixture<MariadbCatalogStory>
 {
+    [Fact]
+    public void LogicalCopy_RewordedExpressions_AreCompared() => Assert.Empty(GapsOfRollback);
+
     [Fact]
     public void Follow_TimestampIn2040_NamesTheColumn() =>
         Assert.Matches(@"plant\.people.*seen", Story.Get<Readiness>("status in 2040").Message);
@@ -21,6 +29,9 @@ public abstract class CatalogTests(CatalogStory story)
     public static TheoryData<string> Directions => ["forward", "back"];
 
     protected CatalogStory Story => story;
+
+    protected IEnumerable<string> GapsOfRollback =>
+        Gaps(story.Get<ComparedSwitch>("repair back").Cutover["verify"].Verification!);
 
     [Fact]
     public void Precopy_UnknownSystemTable_IsNotComparedIfItHasRows() =>
@@ -60,8 +71,11 @@ public abstract class CatalogTests(CatalogStory story)
     public void Switch_SettingChangedInTheCopy_IsRestored(string direction) => Assert.Equal("4", story[$"setting {direction}"]);
 
     [Fact]
-    public void LogicalCopy_RewordedExpressions_AreCompared() =>
-        Assert.Empty(Gaps(story.Get<ComparedSwitch>("repair back").Cutover["verify"].Verification!));
+    public void Verify_NoChangeOfTheCatalog_DoesNotReadIt()
+    {
+        Assert.NotEqual("NULL", story["catalog reads before"]);
+        Assert.Equal(story["catalog reads before"], story["catalog reads after"]);
+    }
 
     [Fact]
     public void Follow_WithoutPlanting_RaisesNoAlarm() =>

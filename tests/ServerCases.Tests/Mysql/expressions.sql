@@ -20,6 +20,10 @@ CREATE VIEW v15 AS SELECT * FROM v4 NATURAL JOIN v14 ORDER BY total;
 CREATE VIEW v16 AS SELECT (SELECT MAX(a) FROM t), CONCAT('a long expression without a name, ', 'which the server must invent');
 CREATE VIEW v17 AS SELECT a x, a + 1 y FROM t WHERE d > '2020-01-01' AND f = a AND TRUE GROUP BY x, y HAVING y > 1 ORDER BY x;
 CREATE VIEW v18 AS SELECT table_name FROM information_schema.tables;
+CREATE VIEW truth AS SELECT LOCALTIMESTAMP l, SESSION_USER() s FROM t LEFT JOIN t u ON u.a WHERE t.a;
+CREATE VIEW falsehood AS SELECT a FROM t WHERE NOT a HAVING a;
+-- The comparison does not know how MySQL rewords this one.
+CREATE VIEW pairs AS SELECT (a, f) IN ((1, 2)) x FROM t;
 CREATE TABLE computed (
     id int(5) KEY COMMENT 'é 😀', s varchar(40) DEFAULT (CONCAT('é', 'it''s')), l varchar(9) CHARSET latin1 DEFAULT 'é',
     a int DEFAULT (1 + 1), b bit(3) DEFAULT b'1', j json, e enum('é', 'b''c'), y year, z int(3) zerofill, o bool,

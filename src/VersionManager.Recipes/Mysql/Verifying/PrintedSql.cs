@@ -9,9 +9,9 @@ internal static class PrintedSql
     /// <summary>The result is only for comparing, and need not be valid SQL.</summary>
     public static string Normalize(string text)
     {
-        List<string> tokens = [.. Split(Unescape(text))];
+        List<string> tokens = ["", .. Split(Unescape(text))];
         Stack<(int Start, bool HasJoin)> open = [];
-        for (int at = 0; at < tokens.Count; at++)
+        for (int at = 1; at < tokens.Count; at++)
         {
             if (tokens[at] == "(")
                 open.Push((at, false));
@@ -22,14 +22,27 @@ internal static class PrintedSql
             // A literal gets the character set of the session that last altered the table.
             else if (tokens[at] is ['_', ..] and not "_binary" && tokens.ElementAtOrDefault(at + 1) is ['\'', ..])
                 tokens[at] = "";
+            else
+                (tokens[at - 1], tokens[at]) = AsInMariaDb10(tokens[at - 1], tokens[at]);
         }
         return string.Join(' ', tokens.Where(token => token != ""));
     }
 
+    // MariaDB 11.8 prints the same statement in other words, such as WHERE with only a column.
+    private static (string, string) AsInMariaDb10(string first, string second) =>
+        (first, second) switch
+        {
+            ("is", "true") => ("< >", "0"),
+            ("is", "false") => ("=", "0"),
+            (_, "localtimestamp") => (first, "current_timestamp"),
+            (_, "session_user") => (first, "user"),
+            _ => (first, second),
+        };
+
     // The server spells out implicit conversions to Unicode, and the nesting of joins, which the places of ON already determine.
     private static void Unwrap(List<string> tokens, int start, int end, bool hasJoin)
     {
-        if (start > 0 && (tokens[start - 1], tokens[end - 2], tokens[end - 1]) is ("convert", "using", "utf8mb4" or "utf8mb3"))
+        if ((tokens[start - 1], tokens[end - 2], tokens[end - 1]) is ("convert", "using", "utf8mb4" or "utf8mb3"))
             tokens[start - 1] = tokens[start] = tokens[end - 2] = tokens[end - 1] = tokens[end] = "";
         else if (hasJoin && tokens[start + 1] is not ("select" or "with"))
             tokens[start] = tokens[end] = "";
