@@ -1,4 +1,5 @@
 using System.Globalization;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Handovers;
@@ -14,7 +15,10 @@ namespace VersionManager.Recipes.Mysql;
 /// <summary>The guest's main process. It runs the server, replaces its data, and keeps connections open for the pause.</summary>
 internal sealed class InstanceManager(Options options, Launcher launcher)
 {
-    public static readonly Rule DataReplaced = Rule.Warning("The previous data of version {version} is in {folder}.");
+    public static readonly Rule DataReplaced = Rule.Warning(
+        "The previous data of version {version} is in {folder}.",
+        "Delete it when you no longer need it."
+    );
 
     private readonly Supervisor _supervisor = new(launcher.Start);
     private readonly StateFolder _state = options.State;
@@ -125,15 +129,16 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         {
             using var output = new StreamWriter(_state.Progress) { AutoFlush = true };
             var progress = new Hook(request.Variables, output) { Activity = "Copying the data" };
-            if (request["VM_DIRECTION"] != "forward" || PhysicalCopy.For(servers).FindObstacle() is not null)
-                CopyLogically(exchange.Build, request, progress, killed);
-            else
+            if (request[ManagerCommands.Method] == nameof(CopyMethod.Physical))
                 PhysicalCopy.For(servers).Run(exchange, launcher, progress, killed);
+            else
+                CopyLogically(exchange.Build, request, progress, killed);
             File.WriteAllText(new StateFolder(exchange.Build).Lineage, request.Require(ManagerCommands.Lineage));
             // Clients may have pinned the certificates and keys that the server generated.
             foreach (string file in servers.Cutover.IsForward ? Directory.GetFiles(servers.SourceState.Data, "*.pem") : [])
                 File.Copy(file, Path.Join(exchange.Build, Path.GetFileName(file)), overwrite: true);
             servers.Dispose();
+            killed.ThrowIfCancellationRequested();
             WhileStopped(exchange.Install);
         }
         finally

@@ -18,5 +18,5 @@ public sealed class MariadbBatch : RecipeBatch
         application.FollowUntilAsync(report => report.Ready || report.Stalled);
 
     protected override void CheckRollback(Cutover cutover) =>
-        Assert.EndsWith("catches up by replication.", cutover["check"].LastLine, StringComparison.Ordinal);
+        Assert.Contains("catches up by replication.", cutover["check"].LastLine, StringComparison.Ordinal);
 }

@@ -59,7 +59,7 @@ public sealed class MariadbDifferentialTests(MariadbDifferentialStory story) : I
         Assert.Matches($@"differ.*app\.{table}", story.Get<Readiness>("planted").Message);
 
     [Fact]
-    public void Rollback_AfterDifferences_CopiesLogically() => Assert.Matches("CopyIsLogical", OutputOf("logical", "check"));
+    public void Rollback_AfterDifferences_CopiesLogically() => Assert.Matches("row by row", OutputOf("logical", "check"));
 
     [Fact]
     public void Activate_EventFellDueInThePause_CompletesIt() => Assert.Equal("1", story["event rows"]);

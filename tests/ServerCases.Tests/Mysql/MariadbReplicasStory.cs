@@ -34,6 +34,7 @@ public sealed partial class MariadbReplicasStory() : MysqlStory(nodes: 3)
         await FollowRemediesAsync();
         await SwitchAsync("forward", "2.0");
         await Application.BeginCutover("1.0").RunAsync("follow");
+        await RebuildReplicaAsync();
         await SwitchAsync("back", "1.0");
         await SwitchAsync("forward again", "2.0");
         await FailOverAsync();
@@ -95,6 +96,17 @@ public sealed partial class MariadbReplicasStory() : MysqlStory(nodes: 3)
         // Without a wait: the new replicas must have been connected before the pause.
         Record($"status {name}", await Application.Active.SqlAsync($"INSERT app.written () VALUES (); {ReplicationStatus}"));
         await RecordDataAsync(name, Members[0], Members[1..]);
+    }
+
+    private async Task RebuildReplicaAsync()
+    {
+        Dictionary<string, string> variables = new(Application.BeginCutover("1.0").Variables)
+        {
+            ["VM_PHASE"] = "follow",
+            ["VM_REBUILD"] = "1",
+        };
+        (await Members[2].RunHookAsync("follow", variables)).Require("rebuild");
+        Record("rebuilt channel", await Application.GuestsOf("1.0")[2].SqlAsync("SHOW SLAVE STATUS"));
     }
 
     // As an operator would.

@@ -32,4 +32,8 @@ public sealed class MariadbReplicasTests(MariadbReplicasStory story) : IClassFix
     [InlineData("failover", "1073741826 writes, 1073741827 reads")]
     public void Members_PrimaryReplaced_HaveTheirRolesAndIds(string name, string roles) =>
         Assert.Equal(roles, story[$"roles {name}"]);
+
+    [Fact]
+    public void Rebuild_OfAReplica_KeepsItsStoppedChannel() =>
+        Assert.Matches(@"10\.99\.0\.1\treplicator\t.*\tNo\tNo\t", story["rebuilt channel"]);
 }

@@ -35,6 +35,7 @@ public sealed class MysqlDifferentialStory() : DifferentialStory("mysql")
         await UpgradeWithMyisamAsync();
         await FollowUnusualWritesAsync();
         await CorruptIndexAsync();
+        Record("rebuilt", Readiness.Of(await Application.FollowAsync(rebuilds: true)));
         await RollBackAfterUnloggedWriteAsync();
     }
 

@@ -11,8 +11,8 @@ public sealed class MysqlDifferentialTests(MysqlDifferentialStory story) : IClas
 
     [Theory]
     [InlineData("logical upgrade", "has no copy")]
-    [InlineData("rollback by replication", @"by replication\.$")]
-    [InlineData("upgrade by replication", @"by replication\.$")]
+    [InlineData("rollback by replication", @"by replication\.")]
+    [InlineData("upgrade by replication", @"by replication\.")]
     [InlineData("logical rollback", "has set sql_log_bin.*will be copied")]
     public void Check_BeforeASwitch_NamesTheMethod(string name, string plan) =>
         Assert.Matches(plan, story.Get<ComparedSwitch>(name).Plan);
@@ -97,4 +97,8 @@ public sealed class MysqlDifferentialTests(MysqlDifferentialStory story) : IClas
 
     [Fact]
     public void Check_UnloggedWrite_IsNoticed() => Assert.Matches("has set sql_log_bin", story["unlogged write"]);
+
+    [Fact]
+    public void Rebuild_CorruptIndex_FollowsAgain() =>
+        Assert.True(story.Get<Readiness>("rebuilt").Ready, story.Get<Readiness>("rebuilt").Message);
 }

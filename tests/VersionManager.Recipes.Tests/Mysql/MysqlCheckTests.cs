@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Checking;
 using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Servers;
 using static VersionManager.Recipes.Tests.MysqlFixtures;
 
 namespace VersionManager.Recipes.Tests;
@@ -24,7 +25,10 @@ public sealed class MysqlCheckTests
     [InlineData("NamedChannel")]
     [InlineData("ChannelOptions")]
     public void Server_NamesWhatAProbeFound(string id) =>
-        Assert.EndsWith($"not supported: app.t. [{id}]", $"{(Server with { Found = Found(id) }).Check().Single()}");
+        Assert.Matches(
+            $@"not supported: app\.t\. [A-Z].+\. \[{id}\]$",
+            $"{(Server with { Found = Found(id) }).Check().Single()}"
+        );
 
     [Fact]
     public void Server_MustLogAndCountEverything()
@@ -107,17 +111,21 @@ public sealed class MysqlCheckTests
     public void Copy_NamesWhatStopsItOrItsRollback()
     {
         var limits = new LogicalLimits(["app.v"], [], [], ["app.t.j"]);
-        var copy = new FullCopy("No copy.", null, [], 1 << 20, 129 << 20);
+        var copy = new FullCopy("No copy.", null, 1 << 20, 129 << 20);
 
         Assert.Equal("", new CopyFacts("2.0", null, copy).Check().Ids());
         Assert.Equal("RollbackCannotCopy", new CopyFacts("2.0", limits, null).Check().Ids());
         Assert.Equal("RollbackCannotCopy", new CopyFacts("2.0", limits, copy).Check().Ids());
         Assert.Equal("CopyIsLogical", new CopyFacts("2.0", new([], [], [], []), copy with { Obstacle = "x" }).Check().Ids());
         Assert.Equal("LogicalCopyImpossible", new CopyFacts("2.0", limits, copy with { Obstacle = "x" }).Check().Ids());
-        Assert.Equal("UnparsableProgram", new CopyFacts("2.0", null, copy with { Unparsable = ["app.f"] }).Check().Ids());
+        Assert.Equal("", new CopyFacts("1.0", null, copy with { Obstacle = "x" }, IsForward: false).Check().Ids());
+        Assert.Equal(
+            "OlderRecipeLacksDefiners",
+            new CopyFacts("2.0", new([], [], [], []) { NeedDefiners = ["app.v"] }, null).Check().Ids()
+        );
         Assert.Equal("NoSpaceForCopy", new CopyFacts("2.0", null, copy with { Bytes = copy.Bytes + 1 }).Check().Ids());
-        Assert.EndsWith("by replication.", new CopyFacts("2.0", null, null).Describe());
-        Assert.StartsWith("No copy. About 1", new CopyFacts("2.0", null, copy).Describe());
+        Assert.EndsWith("by replication.", new CopyFacts("2.0", null, null).Describe()[0].Message);
+        Assert.StartsWith("About 1", new CopyFacts("2.0", null, copy).Describe()[1].Message);
     }
 
     [Theory]
@@ -157,4 +165,28 @@ public sealed class MysqlCheckTests
     [InlineData(328, 100, true)]
     public void Clone_StopsBeforeTheDiskIsFull(long free, long added, bool continues) =>
         Assert.Equal(continues, PhysicalCopy.HasSpace(free << 20, added << 20));
+
+    [Theory]
+    [InlineData(1064, false, "UnparsableProgram")]
+    [InlineData(1193, true, "UnparsableProgram")]
+    [InlineData(1193, false, null)]
+    [InlineData(1295, true, null)]
+    public void Program_IsRefusedOnlyForErrorsThatACopyWouldKeep(int error, bool hasPlugins, string? id) =>
+        Assert.Equal(id, StoredPrograms.Rejects(error, hasPlugins) ? StoredPrograms.UnparsableProgram.Id : null);
+
+    [Theory]
+    [InlineData("1064", "0", true)]
+    [InlineData("0", "1236", true)]
+    [InlineData("1205", "0", false)]
+    [InlineData("1114", "0", false)]
+    [InlineData("0", "2003", false)]
+    public void Channel_NeedsARebuild_UnlessItCanRecover(string applier, string receiver, bool isPermanent) =>
+        Assert.Equal(isPermanent, Channel.IsPermanent(applier, receiver));
+
+    [Theory]
+    [InlineData("Query: 'alter user a identified by 'text''", false)]
+    [InlineData("Query: 'SET PASSWORD FOR a = 'text''", false)]
+    [InlineData("Query: 'ALTER TABLE t ADD password text'", true)]
+    public void Channel_QuotesNoPassword(string error, bool isShown) =>
+        Assert.Equal(isShown, Channel.WithoutPassword(error).Contains("text", StringComparison.Ordinal));
 }

@@ -228,4 +228,11 @@ public sealed class MysqlImportTests
     [Fact]
     public void Login_Failure_NamesTheCauseAndTheSecret() =>
         Assert.Contains("Denied. Set MYSQL_ROOT_PASSWORD", Import.LoginFailsOnHost.Of("Denied.").Message);
+
+    [Fact]
+    public void Check_MemoryTable_SaysHowToKeepItsRows() =>
+        Assert.Matches(
+            @"app\.t\. .*ALTER TABLE name ENGINE = InnoDB",
+            ImportRules.Check(Facts with { Found = Found("MemoryTable") }, "db").Single(one => one.Id == "MemoryTable").Message
+        );
 }

@@ -118,11 +118,11 @@ public sealed class MysqlMariaDbTests
     [Fact]
     public void Copy_NamesItsLocks_AndKeepsTheirLimit()
     {
-        var copy = new CopyFacts("2.0", null, new("No copy.", null, [], 1, 1 << 30) { Lock = (["app.t"], 7) });
+        var copy = new CopyFacts("2.0", null, new("No copy.", null, 1, 1 << 30) { Lock = (["app.t"], 7) });
         var hook = new Hook(Set([], "MYSQL_LOCK_SECONDS=0"), TextWriter.Null);
 
         Assert.Equal("CopyLocksTables", copy.Check().Ids());
-        Assert.EndsWith("7 s at most.", copy.Describe());
+        Assert.EndsWith("7 s at most.", copy.Describe()[2].Message);
         new LockLimit(hook).Check(isBlocking: false);
         Assert.EndsWith("[LockTooLong]", Assert.Throws<HookException>(() => new LockLimit(hook).Check()).Message);
     }

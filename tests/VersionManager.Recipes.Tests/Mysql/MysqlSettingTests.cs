@@ -117,7 +117,7 @@ public sealed class MysqlSettingTests
     [Fact]
     public void DataReplaced_NamesTheFolder()
     {
-        Assert.EndsWith("1.0 is in /old.", InstanceManager.DataReplaced.Of("1.0", "/old").Message);
+        Assert.Contains("1.0 is in /old.", InstanceManager.DataReplaced.Of("1.0", "/old").Message);
     }
 
     private static Variables Start(Variables server, string values) =>

@@ -1,5 +1,7 @@
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Rules;
@@ -7,85 +9,116 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Mysql.Checking;
 
 /// <summary>Why everything must be copied, why that copy must be logical if so, and what it needs.</summary>
-internal sealed record FullCopy(string Reason, string? Obstacle, List<string> Unparsable, long Bytes, long FreeBytes)
+internal sealed record FullCopy(string Reason, string? Obstacle, long Bytes, long FreeBytes)
 {
     /// <summary>For MariaDB: the tables outside InnoDB, and how long the copy may lock them.</summary>
     public (List<string> Tables, int Seconds)? Lock { get; init; }
 }
 
 /// <summary>How the target gets the data: by replication, unless there is a full copy.</summary>
-internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullCopy? Copy)
+internal sealed record CopyFacts(string TargetName, LogicalLimits? Limits, FullCopy? Copy, bool IsForward = true)
 {
     private const string WithoutSnapshots = $"SELECT {Catalog.TableName} FROM ({Catalog.UserTables} AND engine <> 'InnoDB') t";
 
     public static readonly Rule RollbackCannotCopy = Rule.Warning(
         "A rollback that copies everything will fail because of {objects}"
     );
+    public static readonly Rule OlderRecipeLacksDefiners = Rule.Warning(
+        "The older release has the recipe of 0.4.0, so a rollback that copies everything can fail at these views: {views}.",
+        "Drop them before such a rollback, and create them again afterwards."
+    );
     public static readonly Rule LogicalCopyImpossible = Rule.Refusal(
         "The copy is logical, because {reason}. It cannot take {objects}"
     );
     public static readonly Rule CopyIsLogical = Rule.Warning(
         "The copy is logical, because {reason}.",
-        "In MySQL, events, schema changes and grants wait until it ends. In MariaDB, a schema change makes it fail."
+        "A physical copy is faster, and lets schema changes continue."
     );
-    public static readonly Rule UnparsableProgram = Rule.Refusal(
-        "{target} cannot parse these stored programs: {programs}.",
-        "Quote its reserved words, and replace statements that it lacks, such as SHOW SLAVE STATUS."
+    public static readonly Rule NoSpaceForCopy = Rule.Refusal(
+        "{target} needs {size} of free space for the copy.",
+        "Free some, or grant another disk with Set-AppFolder."
     );
-    public static readonly Rule NoSpaceForCopy = Rule.Refusal("{target} needs {size} of free space for the copy.");
 
     public static readonly Rule CopyLocksTables = Rule.Warning(
         "The copy blocks writes to these tables, and fails if that takes more than {seconds} s: {tables}.",
         "MYSQL_LOCK_SECONDS sets that limit."
     );
 
-    public static CopyFacts Observe(ServerPair servers, string? reason, string? obstacle) =>
-        new(
-            servers.Target.Name,
-            // The way back is a logical copy whenever replication has broken.
-            obstacle is not null
-            || servers.Cutover.IsForward
-                ? LogicalLimits.Observe(servers.Source, servers.Hook)
-                : null,
-            reason is null
-                ? null
-                : new(
-                    reason,
-                    obstacle,
-                    StoredPrograms.FindUnparsable(servers.Source, servers.Target),
-                    obstacle is null ? PhysicalCopy.For(servers).Size : Catalog.Size(servers.Source),
-                    Files.FreeBytes(servers.TargetState.Data)
-                )
-                {
-                    Lock =
-                        servers.Dialect.LockedEngines.Length > 0
-                            ? (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook))
-                            : null,
-                }
-        );
+    public CopyMethod Method =>
+        Copy switch
+        {
+            null => CopyMethod.Followed,
+            { Obstacle: null } => CopyMethod.Physical,
+            _ => CopyMethod.Logical,
+        };
 
-    public Finding[] Check()
+    /// <summary>The reason is why everything must be copied, or null.</summary>
+    public static CopyFacts Observe(ServerPair servers, string? reason)
     {
-        string[] limits = Limits?.Describe() ?? [];
-        Finding[] method =
-            Copy?.Obstacle is not string obstacle ? [.. limits.Select(limit => RollbackCannotCopy.Of(limit))]
-            : limits is [] ? [CopyIsLogical.Of(obstacle)]
-            : [LogicalCopyImpossible.Of(obstacle, string.Join(" Nor can it take ", limits))];
-        if (Copy is null)
-            return method;
-        long needed = Copy.Bytes + PhysicalCopy.Reserve;
-        Finding[] space = Copy.FreeBytes < needed ? [NoSpaceForCopy.Of(TargetName, CopyMeter.Size(needed))] : [];
-        Finding[] locks = Copy.Lock is var (tables, seconds) ? CopyLocksTables.IfAny(tables, seconds) : [];
-        return [.. method, .. locks, .. UnparsableProgram.IfAny(Copy.Unparsable, TargetName), .. space];
+        FullCopy? copy = reason is null ? null : ObserveFullCopy(servers, reason);
+        // The way back is a logical copy whenever replication has broken.
+        bool hasLimits = copy?.Obstacle is not null || servers.Cutover.IsForward;
+        return new(servers.Target.Name, hasLimits ? LogicalLimits.Observe(servers) : null, copy, servers.Cutover.IsForward);
     }
 
-    public string Describe() =>
-        Copy is null
-            ? $"{TargetName} catches up by replication."
-            : $"{Copy.Reason} About {CopyMeter.Size(Copy.Bytes)} will be copied."
-                + (
-                    Copy is { Obstacle: null, Lock.Seconds: int seconds }
-                        ? $" At the end, commits wait briefly, {seconds} s at most."
-                        : ""
-                );
+    public List<Finding> Check()
+    {
+        string[] limits = Limits?.Describe() ?? [];
+        List<Finding> findings = [.. OlderRecipeLacksDefiners.IfAny(Limits?.NeedDefiners ?? [])];
+        if (Copy?.Obstacle is not string obstacle)
+            findings.AddRange(limits.Select(limit => RollbackCannotCopy.Of(limit)));
+        else if (limits is not [])
+            findings.Add(LogicalCopyImpossible.Of(obstacle, string.Join(" Nor can it take ", limits)));
+        else if (IsForward)
+            findings.Add(CopyIsLogical.Of(obstacle));
+        if (Copy?.Lock is var (tables, seconds))
+            findings.AddRange(CopyLocksTables.IfAny(tables, seconds));
+        if (Copy is not null && Copy.FreeBytes < Copy.Bytes + PhysicalCopy.Reserve)
+            findings.Add(NoSpaceForCopy.Of(TargetName, CopyMeter.Size(Copy.Bytes + PhysicalCopy.Reserve)));
+        return findings;
+    }
+
+    public Finding[] Describe() =>
+        [
+            .. DescribeCopy().Select(text => Finding.Fact(PlanTopic.Copy, text)),
+            Finding.Fact(PlanTopic.Pause, "The last writes are applied and compared, and auto-increment values are copied."),
+            Finding.Fact(PlanTopic.Clients, "All clients are disconnected, also those on the socket."),
+            Finding.Fact(
+                PlanTopic.Rollback,
+                IsForward
+                    ? "The old version follows the new one, so a rollback only catches up."
+                    : "The newer version keeps its data, but does not follow."
+            ),
+        ];
+
+    private static FullCopy ObserveFullCopy(ServerPair servers, string reason)
+    {
+        var physical = PhysicalCopy.For(servers);
+        string? obstacle = physical.FindObstacle();
+        // A cutover stops a running rebuild, which frees that space.
+        long free =
+            Files.FreeBytes(servers.TargetState.Data)
+            + (servers.Cutover.IsForward ? 0 : new DataExchange(servers.TargetState).BuiltBytes);
+        return new(reason, obstacle, obstacle is null ? physical.Size : Catalog.Size(servers.Source), free)
+        {
+            Lock = servers.Dialect.LockedEngines is []
+                ? null
+                : (servers.Source.Column(WithoutSnapshots), Options.LockSeconds.Number(servers.Hook)),
+        };
+    }
+
+    private string[] DescribeCopy()
+    {
+        if (Copy is null)
+            return [$"{TargetName} catches up by replication."];
+        string effect = Copy switch
+        {
+            { Obstacle: null, Lock.Seconds: int seconds } => $"At the end, commits wait briefly, {seconds} s at most.",
+            { Obstacle: null } => "Writes and schema changes continue meanwhile.",
+            { Lock: null } => "Events, schema changes and grants wait until the copy ends.",
+            _ => "A schema change can make the copy fail.",
+        };
+        string how = Copy.Obstacle is null ? "as files" : "row by row";
+        return [Copy.Reason, $"About {CopyMeter.Size(Copy.Bytes)} will be copied {how}, and then compared.", effect];
+    }
 }

@@ -26,9 +26,13 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
     public const string RepairOrRemoveChannel = "Repair replication, or on a primary run STOP REPLICA; RESET REPLICA ALL.";
 
     public static readonly Rule ForeignReplica = Rule.Refusal(
-        "The replicas must be exactly the other members of a clustered release, but these read the binary log: {hosts}."
+        "The replicas must be exactly the other members of a clustered release, but these read the binary log: {hosts}.",
+        "Disconnect the others for the switch."
     );
-    public static readonly Rule CascadingReplica = Rule.Refusal("Replicas of a replica are not supported: {hosts}.");
+    public static readonly Rule CascadingReplica = Rule.Refusal(
+        "Replicas of a replica are not supported: {hosts}.",
+        "Let them replicate from the primary."
+    );
     public static readonly Rule NotReplicating = Rule.Refusal(
         "The server does not replicate from {host}: {problem}",
         RepairOrRemoveChannel

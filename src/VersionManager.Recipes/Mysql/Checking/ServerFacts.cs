@@ -24,31 +24,67 @@ internal sealed record ServerFacts(
             AND REPLACE(variable_value, @@datadir, '') NOT RLIKE '^(/.*|[^/]+[.]pem|)$'
         """;
 
-    public static readonly Rule RequiredSettings = Rule.Refusal("{server} needs these settings: {settings}.");
-    public static readonly Rule InstrumentsOff = Rule.Refusal(
-        "To notice writes to a stale version, {server} needs these on: {instruments}."
+    public static readonly Rule RequiredSettings = Rule.Refusal(
+        "{server} needs these settings: {settings}.",
+        "Put them into its my.cnf, and restart it."
     );
-    public static readonly Rule BinaryLogFilter = Unsupported("Binary log filters");
+    public static readonly Rule InstrumentsOff = Rule.Refusal(
+        "To notice writes to a stale version, {server} needs these on: {instruments}.",
+        "Enable them in performance_schema.setup_consumers and setup_instruments."
+    );
+    public static readonly Rule BinaryLogFilter = Unsupported("Binary log filters", "Remove binlog_do_db and binlog_ignore_db.");
     public static readonly Rule OtherEngine = Rule.Refusal(
         "Tables of this engine are not supported: {names}.",
-        "Convert them to InnoDB. For MySQL's MyISAM and MEMORY tables, MYSQL_CONVERT_ENGINES does that."
+        "Convert them with ALTER TABLE name ENGINE = InnoDB. For MySQL's MyISAM and MEMORY, MYSQL_CONVERT_ENGINES does that."
     );
-    public static readonly Rule EnginesConverted = Rule.Warning(
+    public static readonly Rule EnginesConverted = Rule.Fact(
+        PlanTopic.Copy,
         "The switch converts the active version's tables to InnoDB, and locks each for {seconds} s at most: {names}."
     );
-    public static readonly Rule TransactionVersioning = Unsupported("Tables that are versioned by transaction ids");
-    public static readonly Rule MemoryTableTrigger = Unsupported("Triggers and system versioning on MEMORY tables");
-    public static readonly Rule QuotedSchemaName = Unsupported("Quotes and backslashes in a schema's name");
-    public static readonly Rule TlsFileName = Unsupported("TLS files in the data directory, other than NAME.pem,");
-    public static readonly Rule StopwordTable = Unsupported("Full-text stopword tables");
-    public static readonly Rule EncryptedTable = Unsupported("Encrypted tables");
-    public static readonly Rule GeneralTablespace = Unsupported("General tablespaces");
-    public static readonly Rule ExternalDataFile = Unsupported("Files outside the data directory");
-    public static readonly Rule ResourceGroup = Unsupported("Resource groups");
-    public static readonly Rule ReplicationFilter = Unsupported("Replication filters");
-    public static readonly Rule NamedChannel = Unsupported("Group Replication and named channels");
+    public static readonly Rule TransactionVersioning = Unsupported(
+        "Tables that are versioned by transaction ids",
+        "Copy their rows into tables that are versioned by time."
+    );
+    public static readonly Rule MemoryTableTrigger = Unsupported(
+        "Triggers and system versioning on MEMORY tables",
+        "Run ALTER TABLE name ENGINE = InnoDB for each."
+    );
+    public static readonly Rule QuotedSchemaName = Unsupported(
+        "Quotes and backslashes in a schema's name",
+        "Move its tables to another schema with RENAME TABLE, and drop it."
+    );
+    public static readonly Rule TlsFileName = Unsupported(
+        "TLS files in the data directory, other than NAME.pem,",
+        "Rename them, or move them out of it."
+    );
+    public static readonly Rule StopwordTable = Unsupported(
+        "Full-text stopword tables",
+        "Unset innodb_ft_server_stopword_table, and build the full-text indexes again."
+    );
+    public static readonly Rule EncryptedTable = Unsupported("Encrypted tables", "Decrypt them for the switch.");
+    public static readonly Rule GeneralTablespace = Unsupported(
+        "General tablespaces",
+        "Run ALTER TABLE name TABLESPACE = innodb_file_per_table for their tables, and then DROP TABLESPACE."
+    );
+    public static readonly Rule ExternalDataFile = Unsupported(
+        "Files outside the data directory",
+        "Create those tables again without DATA DIRECTORY and INDEX DIRECTORY."
+    );
+    public static readonly Rule ResourceGroup = Unsupported(
+        "Resource groups",
+        "Drop them, and create them again after the switch."
+    );
+    public static readonly Rule ReplicationFilter = Unsupported(
+        "Replication filters",
+        "Remove them, and copy what the replica lacks."
+    );
+    public static readonly Rule NamedChannel = Unsupported(
+        "Group Replication and named channels",
+        "Keep only the default channel."
+    );
     public static readonly Rule ChannelOptions = Unsupported(
-        "Channels that are delayed, check privileges or keys, ignore servers, fail over, or do not use GTIDs"
+        "Channels that are delayed, check privileges or keys, ignore servers, fail over, or do not use GTIDs",
+        "Use GTIDs, and reset the other options for the switch."
     );
 
     private static readonly (string Name, string Value)[] Required =
@@ -196,8 +232,8 @@ internal sealed record ServerFacts(
             .. OfBoth.Concat(OfMysql).Concat(OfMariaDb).DistinctBy(probe => probe.Rule).SelectMany(probe => probe.Check(Found)),
         ];
 
-    private static Rule Unsupported(string what, [CallerMemberName] string id = "") =>
-        Rule.Refusal(what + " are not supported: {names}.", null, id);
+    private static Rule Unsupported(string what, string remedy, [CallerMemberName] string id = "") =>
+        Rule.Refusal(what + " are not supported: {names}.", remedy, id);
 
     /// <summary>What is checked in one kind of server. The statement lists channels that no probe can select.</summary>
     private sealed record Conditions((string Name, string Value)[] Settings, Probe[] Probes, string? ShowChannels = null);

@@ -39,11 +39,15 @@ internal sealed record VersionFacts(
         "{target} has {plugin} disabled.",
         "{enable} in its my.cnf, or change these accounts to caching_sha2_password: {accounts}."
     );
-    public static readonly Rule MissingPlugin = Rule.Refusal("{target} does not load these plugins: {plugins}.");
+    public static readonly Rule MissingPlugin = Rule.Refusal(
+        "{target} does not load these plugins: {plugins}.",
+        "Add plugin_load_add to its my.cnf."
+    );
     public static readonly Rule TableNameCase = Rule.Refusal("Both versions need the same lower_case_table_names.");
     public static readonly Rule TaggedGtid = Rule.Refusal("MySQL 8.0 cannot hold GTIDs with tags: {tags}.");
     public static readonly Rule FloatAutoIncrement = Rule.Refusal(
-        "MySQL 8.4 has no AUTO_INCREMENT for FLOAT and DOUBLE: {tables}."
+        "MySQL 8.4 has no AUTO_INCREMENT for FLOAT and DOUBLE: {tables}.",
+        "Change those columns to BIGINT."
     );
     public static readonly Rule NonUniqueForeignKey = Rule.Warning(
         "Schema changes need restrict_fk_on_non_standard_key = OFF for the foreign keys of {tables}."

@@ -14,6 +14,7 @@ internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
     // In 10.11.19 and 11.8.9, a prepared or stored INSERT crashes after FLUSH TABLES.
     private const string Fragile = $"""
         SELECT {Catalog.TableName} FROM information_schema.columns WHERE column_default LIKE '%nextval(%'
+            AND table_schema {Catalog.OfUsers}
             AND (table_schema, table_name) IN (SELECT event_object_schema, event_object_table FROM information_schema.triggers)
         """;
 
@@ -40,7 +41,7 @@ internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
     {
         string folder = exchange.Build;
         Session source = Pair.Source;
-        Tool program = FindProgram()!;
+        Tool program = FindProgram() ?? throw new HookException("The source's mariadb-backup is gone. Switch again.");
         LogicalCopy.RefusePreparedTransactions(source);
         string applied = source.Global("gtid_slave_pos");
         Copy(program, folder, progress, killed);
@@ -100,11 +101,6 @@ internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
         }
     }
 
-    private static long SizeOf(string folder) =>
-        Directory
-            .EnumerateFiles(folder, "*", SearchOption.AllDirectories)
-            .Sum(path => new FileInfo(path) is { Exists: true } file ? file.Length : 0);
-
     private void Copy(Tool program, string folder, Hook progress, CancellationToken killed)
     {
         // The program ignores --datadir, and reads the path that the server names.
@@ -131,7 +127,7 @@ internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
             limit.Check(isBlocking: Pair.Source.Value($"{Blocked} AND user <> '{Server.Account}'") != "");
             if (round % 5 != 4)
                 continue;
-            long added = SizeOf(folder) - counted;
+            long added = new DataExchange(Pair.TargetState).BuiltBytes - counted;
             counted += added;
             meter.Add(added);
             AssertSpace(folder, added);

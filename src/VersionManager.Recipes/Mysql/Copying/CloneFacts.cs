@@ -14,7 +14,10 @@ internal sealed record CloneFacts(
     string Fragile = ""
 )
 {
-    public static readonly Rule PhysicalCopyImpossible = Rule.Refusal("A physical copy is not possible, because {reason}.");
+    public static readonly Rule PhysicalCopyImpossible = Rule.Refusal(
+        "A physical copy is not possible, because {reason}.",
+        "Set MYSQL_COPY_METHOD to auto."
+    );
 
     /// <summary>Why the copy must be logical, or null. It asks for the facts only if they matter.</summary>
     public static string? FindObstacle(string? method, bool isForward, Func<CloneFacts> facts)

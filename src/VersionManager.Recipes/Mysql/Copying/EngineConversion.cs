@@ -8,9 +8,11 @@ internal static class EngineConversion
 {
     private const string Tables = $"{Catalog.UserTables} AND engine IN ('MyISAM', 'MEMORY')";
 
-    /// <summary>A rehearsal must not change the source.</summary>
+    /// <summary>A rehearsal or a rebuild must not change the source.</summary>
     public static bool IsAllowed(ServerPair servers) =>
-        Options.ConvertEngines.Text(servers.Hook) == "yes" && !servers.Cutover.IsShadow && servers.Dialect.LockedEngines is [];
+        Options.ConvertEngines.Text(servers.Hook) == "yes"
+        && servers.Cutover is { IsShadow: false, IsRebuild: false }
+        && servers.Dialect.LockedEngines is [];
 
     public static void Run(ServerPair servers, bool isReplica)
     {

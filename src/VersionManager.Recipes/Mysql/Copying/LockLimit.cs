@@ -25,14 +25,20 @@ internal sealed class LockLimit(Hook hook)
     }
 
     /// <summary>Stops writes to the tables until the session unlocks them. Each try delays writers by a second at most.</summary>
-    public static LockLimit Lock(Session server, List<string[]> tables, Hook hook)
+    public static LockLimit Lock(Session server, List<string[]> tables, Hook hook, CancellationToken killed = default)
     {
         string statement = $"LOCK TABLES {string.Join(", ", tables.Select(table => $"{Session.Identifier(table)} READ"))}";
         Waiting.Until(
-            () => server.TryExecute((MySqlConnector.MySqlErrorCode)1969, $"SET STATEMENT max_statement_time = 1 FOR {statement}"),
+            () =>
+                killed.IsCancellationRequested
+                || server.TryExecute(
+                    (MySqlConnector.MySqlErrorCode)1969,
+                    $"SET STATEMENT max_statement_time = 1 FOR {statement}"
+                ),
             TimeSpan.FromMinutes(1),
             "Long transactions still prevent a lock on the tables outside InnoDB"
         );
+        killed.ThrowIfCancellationRequested();
         return new(hook);
     }
 }

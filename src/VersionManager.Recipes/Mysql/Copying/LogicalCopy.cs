@@ -20,6 +20,8 @@ internal abstract class LogicalCopy(Options options, Hook request, Server from, 
     /// <summary>The statement that the source runs after each table.</summary>
     protected string AfterTable { get; set; } = "DO 0";
 
+    protected CancellationToken Killed { get; private set; }
+
     protected abstract Tool Dump { get; }
 
     public static LogicalCopy For(Options options, Hook request, Server from, Server to) =>
@@ -36,6 +38,7 @@ internal abstract class LogicalCopy(Options options, Hook request, Server from, 
 
     public void Run(Hook progress, CancellationToken killed)
     {
+        Killed = killed;
         string id = Source.Value("SELECT CONNECTION_ID()");
         using CancellationTokenRegistration kill = killed.Register(() => EndSnapshot(id));
         long rate = (long)Options.CopyRate.Number(request) << 20;
@@ -84,7 +87,7 @@ internal abstract class LogicalCopy(Options options, Hook request, Server from, 
             copy.Run(bytes =>
             {
                 if (meter.Add(bytes) is { TotalMilliseconds: > 10 } delay)
-                    Thread.Sleep(delay);
+                    Killed.WaitHandle.WaitOne(delay);
             });
             Source.Execute(AfterTable);
         }
@@ -92,18 +95,43 @@ internal abstract class LogicalCopy(Options options, Hook request, Server from, 
         return tables;
     }
 
-    protected void CopyDefinitions(params string[] selection)
+    /// <summary>
+    /// A view can be created only if the definers of the views and functions below it may read, even those that the source has
+    /// dropped. The statement adds a locked account for @user and @host, which the source's accounts must replace later.
+    /// </summary>
+    protected void AddDefiners(string statement)
+    {
+        const string Definers = $"""
+            SELECT CAST(definer AS BINARY) FROM information_schema.views WHERE table_schema {Catalog.OfUsers}
+            UNION SELECT definer FROM information_schema.triggers UNION SELECT definer FROM information_schema.routines
+            """;
+        foreach (string definer in Source.Column(Definers))
+        {
+            int at = definer.LastIndexOf('@');
+            // A copy would not replace an account with the recipe's name.
+            if (at >= 0 && definer[..at] != Server.Account)
+                Target.Execute($"SET @user = ?, @host = ?; {statement}", definer[..at], definer[(at + 1)..]);
+        }
+        Target.Execute("FLUSH PRIVILEGES");
+    }
+
+    protected void Restore(string script) =>
+        options.Client(Target.Dialect.Name, to).With("--binary-mode", "--comments").Run(script);
+
+    /// <summary>Call it close to the snapshot, because replication repeats later changes. Restore them after the rows.</summary>
+    protected string DumpTriggers() => DumpDefinitions("--triggers", "--no-create-info", "--no-create-db");
+
+    protected string DumpDefinitions(params string[] selection)
     {
         List<string> schemas = Source.Column(
             $"SELECT schema_name FROM information_schema.schemata WHERE schema_name {Catalog.OfUsers}"
         );
         if (schemas.Count == 0)
-            return;
+            return "";
         string script = Dump.With("--no-data", "--skip-lock-tables", "--no-tablespaces")
             .With([.. selection, "--databases", "--", .. schemas])
             .Run();
         // A trigger or event that was created in a batch keeps its semicolon, which would end it inside mysqldump's comment.
-        script = script.Replace("; */;;\n", " */;;\n").Replace("; */ ;;\n", " */ ;;\n");
-        options.Client(Target.Dialect.Name, to).With("--binary-mode", "--comments").Run(script);
+        return script.Replace("; */;;\n", " */;;\n").Replace("; */ ;;\n", " */ ;;\n");
     }
 }

@@ -1,5 +1,3 @@
-using MySqlConnector;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 
 namespace VersionManager.Recipes.Mysql.Copying;
@@ -7,16 +5,25 @@ namespace VersionManager.Recipes.Mysql.Copying;
 /// <summary>What would stop a logical copy, and so also a rollback that must copy everything.</summary>
 internal sealed record LogicalLimits(List<string> Views, List<string> SystemTables, List<string> Labels, List<string> Json)
 {
+    private const int NoDefiner = 1449,
+        DefinerMayNotExecute = 1370;
+
     // The comment is the error of a view that cannot be read.
     private const string BrokenViews = """
         SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
         WHERE table_type = 'VIEW' AND table_comment <> 'VIEW' AND table_schema <> 'sys'
         """;
 
-    private const string CallingViews = """
-        SELECT DISTINCT table_schema, table_name
-        FROM information_schema.view_routine_usage JOIN information_schema.tables USING (table_schema, table_name)
-        WHERE table_comment = 'VIEW' AND table_schema <> 'sys'
+    private const string AllViews =
+        $"SELECT table_schema, table_name FROM information_schema.tables WHERE table_type = 'VIEW' "
+        + $"AND table_schema {Catalog.OfUsers}";
+
+    // The server stores a view with quoted names. A new server has only root's account.
+    private const string OnOthersObjects = $"""
+        SELECT DISTINCT {Catalog.TableName} FROM information_schema.views JOIN (
+            SELECT CONCAT('`', table_schema, '`.`', table_name, '`') name, definer, security_type FROM information_schema.views
+            UNION SELECT CONCAT('`', name, '`('), definer, security_type FROM mysql.proc) used ON INSTR(view_definition, name)
+        WHERE table_schema {Catalog.OfUsers} AND used.security_type = 'DEFINER' AND used.definer <> 'root@localhost'
         """;
 
     // MySQL's own tables share one tablespace.
@@ -33,14 +40,18 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
 
     private const string WithJson = $"""
         SELECT DISTINCT table_schema, table_name FROM information_schema.columns
-        WHERE data_type = 'json' AND (table_schema, table_name) IN ({Catalog.UserTables})
+        WHERE data_type = 'json' AND table_schema {Catalog.OfUsers} AND (table_schema, table_name) IN ({Catalog.UserTables})
         """;
 
+    /// <summary>The views that the older version's recipe would create before the accounts that they need.</summary>
+    public List<string> NeedDefiners { get; init; } = [];
+
     /// <summary>Of JSON columns, it reads only the first rows.</summary>
-    public static LogicalLimits Observe(Session source, Hook hook)
+    public static LogicalLimits Observe(ServerPair servers)
     {
+        Session source = servers.Source;
         List<string> json =
-            Options.ConvertJson.Text(hook) == "yes"
+            Options.ConvertJson.Text(servers.Hook) == "yes"
                 ? []
                 :
                 [
@@ -49,11 +60,16 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
                         .Select(row => new TableCopy(source, source, row[0], row[1]).FindTypedJson(10_000))
                         .OfType<string>(),
                 ];
-        (List<string> views, List<string> tables) = source.Dialect.Choose(
-            () => (FindBrokenViews(source), source.Column(ForeignTables)),
-            () => (source.Column(BrokenViews), source.Column(ForeignInMariaDb))
+        (string foreign, string? needDefiners) = source.Dialect.Choose<(string, string?)>(
+            () => (ForeignTables, null),
+            () => (ForeignInMariaDb, OnOthersObjects)
         );
-        return new(views, tables, ColumnProbe.FindFourBytes(source), json);
+        StateFolder older = servers.Cutover.IsForward ? servers.SourceState : servers.TargetState;
+        bool copiesDefiners = StateFolder.Load(older.Login).ContainsKey(StateFolder.CopiesDefiners);
+        return new(FindBrokenViews(source), source.Column(foreign), ColumnProbe.FindFourBytes(source), json)
+        {
+            NeedDefiners = copiesDefiners || needDefiners is null ? [] : source.Column(needDefiners),
+        };
     }
 
     /// <summary>Each limit with its objects and a remedy.</summary>
@@ -80,8 +96,8 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
             .. source
                 .Column(BrokenViews)
                 .Union(
-                    from view in source.Rows(CallingViews)
-                    where !source.TryExecute(MySqlErrorCode.NoSuchUser, $"SHOW CREATE VIEW {Session.Identifier(view)}")
+                    from view in source.Rows(AllViews)
+                    where source.ErrorOf($"SHOW CREATE VIEW {Session.Identifier(view)}") is NoDefiner or DefinerMayNotExecute
                     select string.Join('.', view)
                 ),
         ];

@@ -7,6 +7,12 @@ namespace VersionManager.Recipes.Mysql.Copying;
 internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server from, Server to)
     : LogicalCopy(options, request, from, to)
 {
+    // The bits are SELECT and EXECUTE. A role has no host, and must exist so that a dump's definer is not taken for a user.
+    private const string StandIn = """
+        INSERT IGNORE mysql.global_priv
+        VALUES (@host, @user, JSON_OBJECT('access', 1 | 1 << 18, IF(@host = '', 'is_role', 'account_locked'), TRUE))
+        """;
+
     protected override Tool Dump => Options.Client("mariadb-dump", From);
 
     // No lock stops schema changes but not writes to MyISAM. One that comes in between stops replication or the comparison.
@@ -15,7 +21,9 @@ internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server f
         const string WithoutSnapshot = "engine IN ('MyISAM', 'Aria')";
         // Views need their functions.
         CopyTables($"{Catalog.SystemTables} AND table_name = 'proc'", meter);
-        CopyDefinitions("--skip-triggers");
+        AddDefiners(StandIn);
+        Restore(DumpDefinitions("--skip-triggers"));
+        string triggers = DumpTriggers();
         ColumnProbe.AssertEqual(From, Target);
         string applied = Source.Global("gtid_slave_pos");
         List<string[]> tables =
@@ -27,7 +35,7 @@ internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server f
         string position = Source.PositionAt(place, applied);
         foreach (string[] table in CopyTables($"{Catalog.UserTables} AND engine = 'InnoDB'", meter))
             Target.Execute($"ANALYZE TABLE {Session.Identifier(table)}");
-        CopyDefinitions("--triggers", "--no-create-info", "--no-create-db");
+        Restore(triggers);
         Target.Execute("SET GLOBAL gtid_slave_pos = ?", position);
     }
 
@@ -38,7 +46,7 @@ internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server f
         var spool = new BinaryWriter(file);
         using Session locker = From.Open();
         TableCopy[] copies = [.. tables.Select(table => new TableCopy(locker, Target, table[0], table[1]))];
-        var limit = LockLimit.Lock(locker, tables, Request);
+        var limit = LockLimit.Lock(locker, tables, Request, Killed);
         Source.Execute("START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s");
         string[] place = Source.Committed();
         RefusePreparedTransactions(Source);

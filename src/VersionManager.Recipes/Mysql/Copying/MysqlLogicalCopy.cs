@@ -8,21 +8,34 @@ namespace VersionManager.Recipes.Mysql.Copying;
 internal sealed class MysqlLogicalCopy(Options options, Hook request, Server from, Server to)
     : LogicalCopy(options, request, from, to)
 {
+    private const string StandIn = """
+        REPLACE mysql.user SET host = @host, user = @user, select_priv = 'Y', execute_priv = 'Y', account_locked = 'Y'
+        """;
+
     protected override Tool Dump => Options.Client("mysqldump", From).With("--set-gtid-purged=OFF", "--column-statistics=0");
 
     protected override void Copy(CopyMeter meter)
     {
         string gtids = TakeSnapshot();
-        // The accounts come first, because views need their definers.
+        // These come first, because events need their time zones.
         CopyTables(Catalog.SystemTables, meter);
         Privileges.Translate(Source, Target);
-        Target.Execute($"SET GLOBAL partial_revokes = {Source.Global("partial_revokes")}; FLUSH PRIVILEGES");
+        Target.Execute($"SET GLOBAL partial_revokes = {Source.Global("partial_revokes")}");
+        AddDefiners(StandIn);
         CopyReferenceSystems();
-        CopyDefinitions("--skip-triggers", "--routines", "--events");
+        Restore(DumpDefinitions("--skip-triggers", "--routines", "--events"));
+        CopyTables($"{Catalog.SystemTables} AND table_name = 'user'", meter);
+        string triggers = DumpTriggers();
         ColumnProbe.AssertEqual(From, Target);
+        // A slow copy in the background must not hold up events and migrations. It fails if they rewrite a table.
+        if (new Cutover(Request).IsRebuild)
+        {
+            Source.Execute("UNLOCK INSTANCE");
+            AfterTable = "ROLLBACK TO s";
+        }
         foreach (string[] table in CopyTables(Catalog.UserTables, meter))
             Target.Execute($"ANALYZE TABLE {Session.Identifier(table)}");
-        CopyDefinitions("--triggers", "--no-create-info", "--no-create-db");
+        Restore(triggers);
         const string Histograms = """
             SELECT schema_name, table_name, column_name, histogram->>'$."number-of-buckets-specified"'
             FROM information_schema.column_statistics
@@ -53,7 +66,7 @@ internal sealed class MysqlLogicalCopy(Options options, Hook request, Server fro
             TimeSpan.FromMinutes(5),
             "Long statements or table locks still prevent a snapshot"
         );
-        Source.Execute("LOCK INSTANCE FOR BACKUP; START TRANSACTION WITH CONSISTENT SNAPSHOT");
+        Source.Execute("LOCK INSTANCE FOR BACKUP; START TRANSACTION WITH CONSISTENT SNAPSHOT; SAVEPOINT s");
         string gtids = Source.Executed;
         RefusePreparedTransactions(Source);
         Source.Execute("UNLOCK TABLES; SET lock_wait_timeout = 3600");

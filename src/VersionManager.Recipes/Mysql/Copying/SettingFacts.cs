@@ -21,7 +21,7 @@ internal sealed record SettingFacts(Variables Source, Variables Target, bool IsF
         "State it in the my.cnf of version {target}, with either value."
     );
     public static readonly Rule SettingChanges = Rule.Warning("The setting changes: {change}.");
-    public static readonly Rule DefaultsChange = Rule.Warning("Defaults change: {changes}.");
+    public static readonly Rule DefaultsChange = Rule.Fact(PlanTopic.Clients, "Defaults change: {changes}.");
 
     public static SettingFacts Observe(ServerPair servers) =>
         new(

@@ -1,38 +1,71 @@
 using MySqlConnector;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Copying;
 
-/// <summary>A routine, trigger or event that the target cannot parse stops either kind of copy.</summary>
+/// <summary>Finds the routines, triggers, events and views that the target cannot run, even if their copies are equal.</summary>
 internal static class StoredPrograms
 {
-    private const string All = """
+    private const string All = $"""
         SELECT routine_type, routine_schema, routine_name FROM information_schema.routines WHERE routine_schema <> 'sys'
         UNION ALL SELECT 'TRIGGER', trigger_schema, trigger_name FROM information_schema.triggers WHERE trigger_schema <> 'sys'
         UNION ALL SELECT 'EVENT', event_schema, event_name FROM information_schema.events
+        UNION ALL SELECT 'VIEW', table_schema, table_name FROM information_schema.tables
+            WHERE table_type = 'VIEW' AND table_schema {Catalog.OfUsers}
         """;
 
-    public static List<string> FindUnparsable(Session source, Session target) =>
-        [.. source.Rows(All).Where(program => !Parses(source, target, program)).Select(program => $"{program[1]}.{program[2]}")];
+    private const int SyntaxError = 1064,
+        UnknownVariable = 1193,
+        UnknownCollation = 1273,
+        UnknownType = 4161;
 
-    private static bool Parses(Session source, Session target, string[] program)
+    public static readonly Rule UnparsableProgram = Rule.Refusal(
+        "{target} cannot parse these stored programs: {programs}.",
+        "Quote its reserved words, and replace statements that it lacks, such as SHOW SLAVE STATUS."
+    );
+
+    public static Finding[] Check(ServerPair servers)
     {
-        string mode = target.Value("SELECT @@sql_mode");
+        if (servers.Source.Version == servers.Target.Version)
+            return [];
+        // Parsing changes the sessions.
+        using var own = new ServerPair(servers.Hook);
+        own.Source.Execute("USE mysql; SET sql_quote_show_create = 1");
+        own.Target.Execute("USE mysql");
+        bool hasCopy = servers.TargetHasCopy;
+        IEnumerable<string> broken =
+            from program in own.Source.Rows(All)
+            from shown in Show(own.Source, program)
+            where Rejects(Parse(own.Target, shown), hasCopy) && !Rejects(Parse(own.Source, shown), hasPlugins: true)
+            select $"{program[1]}.{program[2]}";
+        return UnparsableProgram.IfAny(broken, own.Target.Name);
+    }
+
+    /// <summary>Other errors come after parsing. Plugins add variables and types, and a target gets them with its copy.</summary>
+    public static bool Rejects(int error, bool hasPlugins) =>
+        error is SyntaxError or UnknownCollation || (hasPlugins && error is UnknownVariable or UnknownType);
+
+    private static (string Text, string Mode)[] Show(Session source, string[] program)
+    {
         try
         {
             string[] shown = source.Rows($"SHOW CREATE {program[0]} {Session.Identifier(program[1..])}")[0];
-            target.Execute("USE mysql; SET @program = ?, sql_mode = ?", shown[program[0] == "EVENT" ? 3 : 2], shown[1]);
-            return target.TryExecute(MySqlErrorCode.ParseError, "PREPARE program FROM @program");
+            return [program[0] == "VIEW" ? (shown[1], "") : (shown[program[0] == "EVENT" ? 3 : 2], shown[1])];
         }
         catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
         {
-            // The server parses such a statement before it declines to prepare it. A client may also have dropped the program.
-            return true;
+            // A client has dropped it, or it is broken already.
+            return [];
         }
-        finally
-        {
-            target.Execute("SET sql_mode = ?", mode);
-        }
+    }
+
+    private static int Parse(Session server, (string Text, string Mode) program)
+    {
+        int error = server.ErrorOf("SET @program = ?, sql_mode = ?; PREPARE program FROM @program", program.Text, program.Mode);
+        // With the program's mode, the next literal could be misread.
+        server.Execute("SET sql_mode = 0");
+        return error;
     }
 }

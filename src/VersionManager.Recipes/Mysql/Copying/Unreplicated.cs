@@ -49,8 +49,11 @@ internal static class Unreplicated
     /// <summary>Restores the defaults that a full copy has rounded, also one by an earlier release's recipe.</summary>
     public static void CopyFloatDefaults(Session source, Session target)
     {
+        List<(string Schema, string Table, string Column, string Value)> originals = FloatDefaults.Read(source);
+        if (originals is [])
+            return;
         IEnumerable<string> statements =
-            from exact in FloatDefaults.Read(source)
+            from exact in originals
             join copied in FloatDefaults.Read(target)
                 on (exact.Schema, exact.Table, exact.Column) equals (copied.Schema, copied.Table, copied.Column)
             group (exact, IsChanged: exact.Value != copied.Value) by (exact.Schema, exact.Table) into table
@@ -62,7 +65,7 @@ internal static class Unreplicated
     }
 
     public static void CopyEvents(Session source, Session target) =>
-        Execute(target, [.. Compare(source, target, Events).Select(found => AlterEvent(found.Row))]);
+        Execute(target, [.. Compare(source, target, Events).Select(found => AlterEvent(target, found.Row))]);
 
     /// <summary>Clauses for ALTER TABLE, each with its comma, that keep it from rounding defaults.</summary>
     public static string KeepDefaults(Session server, string[] table) =>
@@ -85,10 +88,9 @@ internal static class Unreplicated
     }
 
     // ALTER EVENT also stores the session's user and character set.
-    private static string AlterEvent(string[] row)
+    private static string AlterEvent(Session target, string[] row)
     {
-        int at = row[3].LastIndexOf('@');
-        string definer = $"{Session.Identifier(row[3][..at])}@{Session.Identifier(row[3][(at + 1)..])}";
+        string definer = target.Dialect.QuoteDefiner(row[3]);
         return $"""
             SET character_set_client = {Session.Literal(row[4])}, collation_connection = {Session.Literal(row[5])};
             ALTER DEFINER = {definer} EVENT {Session.Identifier(row[..2])} {row[2]};

@@ -68,6 +68,7 @@ internal sealed class Export : IExport
         );
         return plan.With([
             .. restart.Check(),
+            .. ImportRules.MemoryTable.IfAny(client.Column(ImportRules.FilledMemoryTables)),
             .. _new?.Check(facts!).Concat(_server.OnHost.ObserveRuntime(client, isGuest: true).Check())
                 ?? origin?.Check()
                 ?? [Finding.Note($"{unit} starts again with its own option files, and without MYSQL_NODE_CONFIG.")],

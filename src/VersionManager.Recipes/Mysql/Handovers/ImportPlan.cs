@@ -20,7 +20,10 @@ internal static class ImportPlan
         "With skip_replica_start or skip_slave_start, the import would stop replication.",
         "Remove it."
     );
-    public static readonly Rule ReplicaDiffers = Rule.Refusal("The replica differs from its primary in: {options}");
+    public static readonly Rule ReplicaDiffers = Rule.Refusal(
+        "The replica differs from its primary in: {options}.",
+        "Make them equal, and restart it."
+    );
 
     /// <summary>The last argument is the primary's IMPORT_SHARED, once that is known.</summary>
     public static HostPlan Decide(ImportFacts facts, RestartFacts restart, bool isClustered, string? ofPrimary)

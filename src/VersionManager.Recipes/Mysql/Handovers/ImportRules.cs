@@ -10,6 +10,13 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 /// <summary>What keeps a host's server from running in a guest as it does now.</summary>
 internal static class ImportRules
 {
+    // Only MySQL caches the number of rows, and only it runs the comment.
+    public const string FilledMemoryTables = """
+        SET @vmproxy = 1 /*!80000 , information_schema_stats_expiry = 0 */;
+        SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
+        WHERE engine = 'MEMORY' AND table_schema <> 'information_schema' AND table_rows > 0
+        """;
+
     // GuestOptions.Processes, which no setting changes.
     private const int GuestTasks = 4096;
 
@@ -17,7 +24,7 @@ internal static class ImportRules
     private const int RecipeTasks = 100;
 
     public static readonly Rule ImportNeedsSystemd = Rule.Refusal("The mysql recipe imports only a server that systemd runs.");
-    public static readonly Rule UnitNotRunning = Rule.Refusal("{unit} is not running.");
+    public static readonly Rule UnitNotRunning = Rule.Refusal("{unit} is not running.", "Start it first.");
     public static readonly Rule NoServerAtPort = Rule.Refusal("No mysqld listens on port {port}.");
     public static readonly Rule NotMainProcess = Rule.Refusal("The server at port {port} is not the main process of a unit.");
     public static readonly Rule ProgramReplaced = Rule.Refusal(
@@ -34,14 +41,26 @@ internal static class ImportRules
         "A guest serves TCP at 127.0.0.1 or at every address of its node.",
         "Change bind_address, and use the host's firewall."
     );
-    public static readonly Rule SocketInData = Rule.Refusal("The socket {path} must be outside the data directory.");
+    public static readonly Rule SocketInData = Rule.Refusal(
+        "The socket {path} must be outside the data directory.",
+        "Set socket = /run/mysqld/mysqld.sock, and restart the server."
+    );
     public static readonly Rule ExternalLog = Rule.Refusal(
         "{variable} is {path}, but each version needs those logs in its data directory or in a separate folder of their own.",
         "Use a folder that the server's user owns, and name it without symbolic links in the option and in the index file."
     );
-    public static readonly Rule ExternalPathOption = Rule.Refusal("These options are not supported: {options}.");
-    public static readonly Rule MemoryTable = Rule.Refusal("A restart would empty these MEMORY tables: {tables}.");
-    public static readonly Rule AccountTaken = Rule.Refusal("The recipe needs these account names: {accounts}.");
+    public static readonly Rule ExternalPathOption = Rule.Refusal(
+        "These options are not supported: {options}.",
+        "Move those files into the data directory, and remove the options."
+    );
+    public static readonly Rule MemoryTable = Rule.Refusal(
+        "A restart would empty these MEMORY tables: {tables}.",
+        "To keep their rows, run ALTER TABLE name ENGINE = InnoDB for each. You can change them back afterwards."
+    );
+    public static readonly Rule AccountTaken = Rule.Refusal(
+        "The recipe needs these account names: {accounts}.",
+        "Rename them with RENAME USER."
+    );
     public static readonly Rule OtherPortsClose = Rule.Warning(
         "Only port {port} stays open.",
         "The X Protocol and the administrative port do not."

@@ -31,13 +31,7 @@ internal sealed class MariaDbHost : HostDialect
                 AND global_value LIKE '/%' AND global_value_origin <> 'COMPILE-TIME'
             """
         ),
-        new(
-            ImportRules.MemoryTable,
-            """
-            SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
-            WHERE engine = 'MEMORY' AND table_schema <> 'information_schema' AND table_rows > 0
-            """
-        ),
+        new(ImportRules.MemoryTable, ImportRules.FilledMemoryTables),
         // MariaDB's accounts have no comment. Only the recipe has one for a guest's address.
         new(
             ImportRules.AccountTaken,

@@ -18,7 +18,10 @@ internal static class Configuration
     public static readonly Rule OptionNamesFolder = Rule.Refusal(
         "The option {name} must not name a folder: each version keeps those files in its data directory."
     );
-    public static readonly Rule InitFile = Rule.Refusal("The option init_file is not supported, because the recipe uses it.");
+    public static readonly Rule InitFile = Rule.Refusal(
+        "The option init_file is not supported, because the recipe uses it.",
+        "Remove it, and run its statements yourself."
+    );
 
     // Each copy of the data needs its own files, so these must be plain names in the data directory.
     private static readonly string[] FileNames =

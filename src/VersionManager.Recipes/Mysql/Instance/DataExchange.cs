@@ -17,6 +17,18 @@ internal sealed class DataExchange(StateFolder state)
     /// <summary>Has the previous data until the next exchange.</summary>
     public string Replaced => state["replaced"];
 
+    /// <summary>Whether a copy is being built or installed, or the server has yet to start.</summary>
+    public bool IsUnderWay =>
+        new[] { Build, state["complete"], state["installing"] }.Any(Directory.Exists) || !File.Exists(state.Started);
+
+    /// <summary>The size of the incomplete copy so far.</summary>
+    public long BuiltBytes =>
+        Directory.Exists(Build)
+            ? Directory
+                .EnumerateFiles(Build, "*", SearchOption.AllDirectories)
+                .Sum(path => new FileInfo(path) is { Exists: true } file ? file.Length : 0)
+            : 0;
+
     /// <summary>What an exchange replaces: everything but hidden files, keys and certificates.</summary>
     public string[] Entries =>
         [

@@ -110,6 +110,7 @@ internal abstract class Launcher(Options options)
                 ["program"] = Program.Program,
                 ["origin"] = origin,
                 ["serverId"] = id,
+                [StateFolder.CopiesDefiners] = "yes",
                 ["logState"] = $"{logs.BinaryLogState}",
             }
         );

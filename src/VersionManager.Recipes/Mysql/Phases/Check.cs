@@ -12,36 +12,71 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// <summary>The check hook: names what cannot be copied, and what will change.</summary>
 internal sealed class Check(ServerPair servers)
 {
-    public Decision Run()
+    public Decision Run(CopyHistory history)
+    {
+        DateTime started = File.GetLastWriteTimeUtc(servers.TargetState.Started);
+        try
+        {
+            return Decide(history);
+        }
+        catch (Exception error) when (Hook.IsExpected(error) && !servers.Cutover.RunsInTarget && MayHaveRestarted())
+        {
+            servers.Dispose();
+            Waiting.Until(TargetResponds, TimeSpan.FromMinutes(2), $"Version {servers.Cutover.To} accepts no connection");
+            return Decide(history);
+        }
+
+        // A rebuild restarts the older server. So does a replica that was imported without GTIDs, when it starts to follow.
+        bool MayHaveRestarted() =>
+            File.Exists(servers.TargetState.Login)
+            && (
+                new DataExchange(servers.TargetState).IsUnderWay
+                || File.Exists(servers.TargetState.RestartDue)
+                || File.GetLastWriteTimeUtc(servers.TargetState.Started) != started
+            );
+    }
+
+    private Decision Decide(CopyHistory history)
     {
         Hook hook = servers.Hook;
-        // A replica that was imported without GTIDs restarts once when it starts to follow.
-        if (!servers.Cutover.RunsInTarget && servers.Cutover.Members.Length > 1)
-            Waiting.Until(TargetResponds, TimeSpan.FromMinutes(2), $"Version {servers.Cutover.To} accepts no connection");
-        hook.Report(StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect));
-        hook.Report(Clients());
+        StartRules.CheckKinds(servers.Source.Dialect, servers.Target.Dialect).Require();
         // An invalid value must not wait for the phase that uses it.
         Options.ConvertJson.Text(hook);
+        Options.CopyMethod.Text(hook);
         int seconds = Options.LockSeconds.Number(hook);
         Options.CopyRate.Number(hook);
         Options.VerifyRate.Number(hook);
-        hook.Report([
+        List<Finding> findings =
+        [
             .. ServerFacts.Observe(servers.Source, isSource: true, EngineConversion.IsAllowed(servers) ? seconds : null).Check(),
             .. ServerFacts.Observe(servers.Target, isSource: false).Check(),
             .. Configuration.Check(servers.Source.Persisted),
             .. VersionFacts.Observe(servers).Check(),
             .. RoleFacts.Observe(servers.Source, servers.Cutover.Members).Check(),
-        ]);
-        hook.Report(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
-        string? reason = Precopy.FindReasonToCopy(servers) ?? Ledger.Load(servers).DescribeDifferences();
-        if (reason is not null)
-            hook.Report(LateTimestamps.Check(servers.Target.Name, LateTimestamps.Find(servers)));
-        var copy = CopyFacts.Observe(servers, reason, reason is null ? null : PhysicalCopy.For(servers).FindObstacle());
-        CopyMethod full = copy.Copy?.Obstacle is null ? CopyMethod.Physical : CopyMethod.Logical;
-        return new(
-            reason is null ? CopyMethod.Followed : full,
-            [.. copy.Check(), .. BackupFacts.Observe(servers)?.Check() ?? [], Finding.Note(copy.Describe())]
-        );
+            .. StoredPrograms.Check(servers),
+        ];
+        // The other checks need the binary log, the Performance Schema, and GTIDs that both servers can read.
+        if (findings.Exists(finding => finding.Id == ServerFacts.RequiredSettings.Id || finding.Id == VersionFacts.TaggedGtid.Id))
+            findings.Require();
+        findings.AddRange(SettingFacts.Observe(servers).Check(servers.Source.Column("SELECT name FROM mysql.plugin")));
+        findings.AddRange(BackupFacts.Observe(servers)?.Check() ?? []);
+        var copy = CopyFacts.Observe(servers, FindReasonToCopy(history));
+        // This reads all such columns. In a follower, the comparison finds the value, and the driver then decides again.
+        if (copy.Method != CopyMethod.Followed)
+            findings.AddRange(LateTimestamps.Check(servers.Target.Name, LateTimestamps.Find(servers)));
+        hook.Report(Clients());
+        return new(history.Copied ?? copy.Method, [.. copy.Describe(), .. findings, .. copy.Check()]);
+    }
+
+    private string? FindReasonToCopy(CopyHistory history)
+    {
+        if (history.Copied is not null)
+            return null;
+        if (history.SetbackOf(CopyMethod.Followed) is { } setback)
+            return setback.Reason;
+        if (Options.FullCopy.Text(servers.Hook) == "yes")
+            return "MYSQL_FULL_COPY is set.";
+        return Precopy.FindReasonToCopy(servers) ?? Ledger.Load(servers).DescribeDifferences();
     }
 
     // Without performance_schema, which MariaDB has off by default, only the user is known.
@@ -67,7 +102,7 @@ internal sealed class Check(ServerPair servers)
     {
         try
         {
-            return servers.Target.Value("SELECT 1") == "1";
+            return servers.Target.Value("SELECT 1") == "1" && File.Exists(servers.TargetState.Started);
         }
         catch (Exception error) when (Hook.IsExpected(error))
         {

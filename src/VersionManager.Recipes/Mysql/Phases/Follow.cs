@@ -12,28 +12,41 @@ internal sealed class Follow(ServerPair servers)
     {
         if (File.Exists(servers.TargetState.RestartDue))
             Precopy.Restart(servers);
-        string? problem = servers.FindGap();
-        if (problem is null)
+        if (servers.FindGap() is string gap)
         {
-            // Variables such as log_bin_trust_function_creators decide what a replica can apply.
-            new Settings(servers).Carry();
-            var memory = new MemoryTables(servers);
-            problem = memory.FollowSource().Problem ?? new UnloggedWrites(servers).Find();
-            // A rollback with -AcceptDataLoss has no final copy.
-            Unreplicated.CopyEvents(servers.Source, servers.Target);
-            // An earlier run may have been killed in that step.
-            servers.Target.Execute($"SET GLOBAL {servers.Dialect.SessionFence ?? servers.Dialect.WriteFence} = ON");
-            if (problem is null && !memory.TryFill())
+            ReportEnd(gap);
+            return;
+        }
+        // Variables such as log_bin_trust_function_creators decide what a replica can apply.
+        new Settings(servers).Carry();
+        var memory = new MemoryTables(servers);
+        Channel channel = memory.FollowSource();
+        // A rollback with -AcceptDataLoss has no final copy.
+        Unreplicated.CopyEvents(servers.Source, servers.Target);
+        // An earlier run may have been killed in that step.
+        servers.Target.Execute($"SET GLOBAL {servers.Dialect.SessionFence ?? servers.Dialect.WriteFence} = ON");
+        try
+        {
+            channel.AssertRunning();
+            if (new UnloggedWrites(servers).Find() is string unlogged)
+                ReportEnd(unlogged);
+            else if (memory.TryFill())
+                Report(channel, isWaiting: false);
+            else
             {
+                channel.AssertRunning();
                 servers.Hook.Readiness(false, "catching up, before the MEMORY tables are filled");
-                return;
             }
         }
-        Report(problem, Channel.ToOtherVersion(servers.Target), isWaiting: false);
+        // Each run restarts a failed channel, which may take a while to fail again.
+        catch (HookException) when (channel.Problem is string problem)
+        {
+            servers.Hook.Readiness(false, problem, isStalled: true, needsRebuild: channel.HasEnded);
+        }
     }
 
     /// <summary>Watches the copy of a cutover that waits. A lost connection may recover, so that only fails the hook.</summary>
-    public void Watch() => Report(null, Channel.OfCopy(servers), isWaiting: true);
+    public void Watch() => Report(Channel.OfCopy(servers), isWaiting: true);
 
     /// <summary>A stale server that is down starts without replication, and the source keeps nothing for it.</summary>
     public void Stop()
@@ -51,16 +64,18 @@ internal sealed class Follow(ServerPair servers)
         Channel.ToOtherVersion(target).Remove();
     }
 
-    private void Report(string? problem, Channel channel, bool isWaiting)
+    private void ReportEnd(string reason) => servers.Hook.Readiness(false, reason, isStalled: true, needsRebuild: true);
+
+    private void Report(Channel channel, bool isWaiting)
     {
         Hook hook = servers.Hook;
-        bool isInSync = problem is null && servers.Target.Reaches(servers.Source.Executed);
-        problem ??= channel.ApplierError is [_, ..] error ? error : null;
+        bool isInSync = servers.Target.Reaches(servers.Source.Executed);
+        string? problem = channel.ApplierError is [_, ..] error ? error : null;
         if (problem is null && !isInSync && !isWaiting && channel.Blocker is [_, ..] blocker)
             problem = $"Replication waits for a session of version {servers.Cutover.To} that has locked {blocker}.";
         if (problem is not null)
         {
-            hook.Readiness(false, problem, isStalled: true);
+            hook.Readiness(false, problem, isStalled: true, needsRebuild: channel.HasEnded);
             return;
         }
         channel.AssertRunning();
@@ -85,7 +100,7 @@ internal sealed class Follow(ServerPair servers)
         if (tooLarge.Length > 0)
             state += $", needs Compare-AppVersion -Data for {Names.List(tooLarge)}";
         if (verifier.Problem is string difference)
-            hook.Readiness(false, difference, isStalled: true);
+            ReportEnd(difference);
         else if (verifier.Ledger.IsVerified())
             hook.Readiness(true, state, isInSync ? 0 : null);
         // For a copy that waits, false would abort the cutover.

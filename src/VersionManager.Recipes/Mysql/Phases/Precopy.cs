@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 
@@ -11,22 +13,22 @@ namespace VersionManager.Recipes.Mysql.Phases;
 /// Each node's target copies and follows the source on the same node, so a replica keeps its own settings and needs no login to
 /// another node but the one that it has. A replica's target then changes over to the target's primary.
 /// </summary>
-internal sealed class Precopy(ServerPair servers)
+internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
 {
     private readonly Hook _hook = servers.Hook;
 
-    /// <summary>Why everything must be copied, or null if replication and a comparison come first.</summary>
+    /// <summary>Why the target cannot catch up by replication, or null.</summary>
     public static string? FindReasonToCopy(ServerPair servers) =>
-        Options.FullCopy.Text(servers.Hook) == "yes" && !File.Exists(Done(servers))
-            ? "MYSQL_FULL_COPY is set."
-            : servers.FindGap()
-                ?? new UnloggedWrites(servers).Find()
-                ?? (Channel.ToOtherVersion(servers.Target).ApplierError is [_, ..] error ? error : null);
+        servers.FindGap()
+        ?? new UnloggedWrites(servers).Find()
+        ?? (Channel.ToOtherVersion(servers.Target).ApplierError is [_, ..] error ? error : null);
 
     public void Run()
     {
         Role role = servers.SourceRole;
-        bool isRepeated = File.Exists(Done(servers));
+        Session newer = servers.Cutover.RunsInTarget ? servers.Target : servers.Source;
+        // Replicas may follow the copy once that lock is held, even if the hook was killed afterwards.
+        bool isRepeated = plan.History.Copied is not null || newer.Value("SELECT IS_USED_LOCK(?)", servers.ReadyLock) != "";
         if (isRepeated)
             FinalCopy.AssertRole(servers);
         servers.TargetState.Send(
@@ -34,21 +36,15 @@ internal sealed class Precopy(ServerPair servers)
             role.Values.Aggregate(_hook, (hook, pair) => hook.With(ManagerCommands.RolePrefix + pair.Key, pair.Value))
         );
         EngineConversion.Run(servers, role.IsReplica);
-        List<string> repaired = [];
-        // A rollback must be quick, so it relies on what the follow hook has compared.
-        if ((FindReasonToCopy(servers) ?? Synchronize(servers.Cutover.IsForward && !isRepeated)) is string reason)
+        List<string> repaired = [.. plan.History.Differences()];
+        if (isRepeated || plan.Method == CopyMethod.Followed)
+            KeepCopy(isRepeated);
+        else
         {
-            // The replicas may already follow this copy.
-            if (isRepeated)
-                throw new HookException(reason);
-            _hook.Print(reason);
-            repaired = Ledger.Load(servers).Differences;
-            new Rewordings(servers).ExpectFrom(() => new UnloggedWrites(servers).Reset(Rebuild));
-            Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
-            if ((servers.FindGap() ?? Synchronize(comparesEverything: true)) is string problem)
-                throw new HookException(problem);
+            repaired.AddRange(FindDifferences());
+            ReplaceCopy();
+            RequireEqual();
         }
-        File.WriteAllText(Done(servers), "");
         if (role.IsReplica)
             JoinPrimary(role);
         else
@@ -58,6 +54,18 @@ internal sealed class Precopy(ServerPair servers)
         new UnloggedWrites(servers).AssertNone();
         CompareLatest(repaired);
         _hook.Progress(1, "The copy is in sync", 0);
+    }
+
+    /// <summary>Replaces the older version's data outside of a cutover, so that version keeps its role.</summary>
+    public void RebuildFollower()
+    {
+        bool isReplica = Channel.ToPrimary(servers.Target).Exists;
+        (string, string)[] primary = Channel.OptionsOf(servers.Target, servers.TargetState.Data);
+        ReplaceCopy();
+        // A rollback with -AcceptDataLoss starts this channel.
+        if (isReplica)
+            Channel.ToPrimary(servers.Target).Configure(primary);
+        RequireEqual();
     }
 
     /// <summary>Restarts the target's server.</summary>
@@ -71,13 +79,43 @@ internal sealed class Precopy(ServerPair servers)
             }
         );
 
-    private static string Done(ServerPair servers) => Options.Temporary($"vmproxy-copied-{servers.Hook["VM_CUTOVER_ID"]}");
+    private void KeepCopy(bool isRepeated)
+    {
+        // A rollback must be quick, so it relies on what the follow hook has compared.
+        if ((FindReasonToCopy(servers) ?? Synchronize(servers.Cutover.IsForward && !isRepeated)) is not string reason)
+            return;
+        _hook.Print(reason);
+        throw isRepeated ? new HookException(reason) : new SetbackException(reason, Ledger.Load(servers).Differences);
+    }
 
-    private void Rebuild()
+    // The follow hook may have found only some, and the operator should learn of all that the copy repairs.
+    private List<string> FindDifferences()
+    {
+        if (plan.History.Setbacks is [] && Ledger.Load(servers).Differences is not [] && FindReasonToCopy(servers) is null)
+            Synchronize(servers.Cutover.IsForward);
+        return Ledger.Load(servers).Differences;
+    }
+
+    private void ReplaceCopy()
+    {
+        new Rewordings(servers).ExpectFrom(() => new UnloggedWrites(servers).Reset(RequestCopy));
+        Unreplicated.CopyFloatDefaults(servers.Source, servers.Target);
+    }
+
+    private void RequireEqual()
+    {
+        // The copy also has the programs that were created since the check. A later one would stop replication.
+        StoredPrograms.Check(servers).Require();
+        if ((servers.FindGap() ?? Synchronize(comparesEverything: true)) is string problem)
+            throw new HookException(problem);
+    }
+
+    private void RequestCopy()
     {
         _hook.Begin(0.02, "Copying the data");
         Server source = servers.SourceForTarget;
         Hook request = _hook
+            .With(ManagerCommands.Method, $"{plan.Method}")
             .With(ManagerCommands.Port, $"{source.Port}")
             .With(ManagerCommands.Password, source.Password)
             .With(ManagerCommands.Lineage, File.ReadAllText(servers.SourceState.Lineage));
@@ -120,7 +158,7 @@ internal sealed class Precopy(ServerPair servers)
         }
         catch (HookException error)
         {
-            return channel.ApplierError == "" ? throw new HookException(error.Message) : error.Message;
+            return channel.ApplierError == "" && !channel.HasEnded ? throw new HookException(error.Message) : error.Message;
         }
     }
 

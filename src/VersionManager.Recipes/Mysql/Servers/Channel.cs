@@ -32,14 +32,17 @@ internal abstract class Channel(Session server, string name)
             var status => new[]
             {
                 ApplierError,
-                status["Last_SQL_Error"],
+                WithoutPassword(status["Last_SQL_Error"]),
                 status["Last_IO_Error"],
                 "Replication is not running.",
             }.First(text => text != ""),
         };
 
     /// <summary>The error of a transaction that the server could not apply, or nothing.</summary>
-    public abstract string ApplierError { get; }
+    public string ApplierError => WithoutPassword(ReadApplierError());
+
+    /// <summary>Whether it has stopped with an error that another attempt would meet again.</summary>
+    public bool HasEnded => Status() is { Count: > 0 } status && IsPermanent(status["Last_SQL_Errno"], status["Last_IO_Errno"]);
 
     /// <summary>The primary and the account that the server would use after a restart.</summary>
     public abstract (string Host, string User) StoredLogin { get; }
@@ -59,6 +62,18 @@ internal abstract class Channel(Session server, string name)
 
     /// <summary>Further options for a channel to the other version.</summary>
     protected abstract (string, string)[] LocalOptions { get; }
+
+    /// <summary>An applier recovers from locks, kills and a full disk, and a receiver from all but a missing log.</summary>
+    public static bool IsPermanent(string applierError, string receiverError) =>
+        applierError is not ("0" or "3" or "1021" or "1030" or "1053" or "1114" or "1205" or "1213" or "1317" or "1927")
+        || receiverError is "1236" or "13114";
+
+    /// <summary>An applier's error quotes its statement.</summary>
+    public static string WithoutPassword(string error) =>
+        error.Contains("IDENTIFIED", StringComparison.OrdinalIgnoreCase)
+        || error.Contains("SET PASSWORD", StringComparison.OrdinalIgnoreCase)
+            ? "Replication has failed at a statement that sets a password. See Get-VmLog."
+            : error;
 
     /// <summary>The operator's channel, which stays within a version.</summary>
     public static Channel ToPrimary(Session server) => server.Dialect.NewChannel(server, "");
@@ -131,12 +146,18 @@ internal abstract class Channel(Session server, string name)
     }
 
     /// <summary>Starts it with the options of another server's channel to the primary.</summary>
-    public void CreateLike(Session replica, string data) =>
-        Create(
-            from option in ToPrimary(replica).ReadOptions(data)
+    public void CreateLike(Session replica, string data) => Create(OptionsOf(replica, data));
+
+    /// <summary>The options of a server's channel to its primary, with values as SQL. A primary has none.</summary>
+    public static (string Name, string Value)[] OptionsOf(Session replica, string data) =>
+        [
+            .. from option in ToPrimary(replica).ReadOptions(data)
             where option.Value is not (DBNull or "")
-            select (option.Name, option.Value is string text ? Session.Literal(text) : Session.Text(option.Value))
-        );
+            select (option.Name, option.Value is string text ? Session.Literal(text) : Session.Text(option.Value)),
+        ];
+
+    /// <summary>Creates it without starting it.</summary>
+    public abstract void Configure(IEnumerable<(string Name, string Value)> options);
 
     /// <summary>With MySQL's names of the columns. It is empty if there is no such channel.</summary>
     public abstract Dictionary<string, string> Status();
@@ -190,7 +211,7 @@ internal abstract class Channel(Session server, string name)
     /// <summary>The stored options of the channel to the primary, by MySQL's names.</summary>
     protected abstract List<(string Name, object Value)> ReadOptions(string data);
 
-    protected abstract void Configure(IEnumerable<(string Name, string Value)> options);
+    protected abstract string ReadApplierError();
 
     protected virtual bool IsReceiving(Dictionary<string, string> status) => status["Replica_IO_Running"] is "Yes";
 

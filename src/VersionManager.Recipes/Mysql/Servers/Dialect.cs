@@ -82,4 +82,11 @@ internal abstract class Dialect
 
     /// <summary>Extends a statement so that it also works in a read-only schema.</summary>
     public virtual string InWritableSchema(Session server, string schema, string statement) => statement;
+
+    /// <summary>Quotes a definer as the catalog shows it.</summary>
+    public virtual string QuoteDefiner(string definer)
+    {
+        int at = definer.LastIndexOf('@');
+        return $"{Session.Identifier(definer[..at])}@{Session.Identifier(definer[(at + 1)..])}";
+    }
 }

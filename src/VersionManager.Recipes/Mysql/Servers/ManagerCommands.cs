@@ -14,4 +14,7 @@ internal static class ManagerCommands
     public const string Port = "source:port";
     public const string Password = "source:password";
     public const string Lineage = "source:lineage";
+
+    /// <summary>The plan's method. Managers up to 0.4.0 ignore it: they only get rollbacks, which are logical.</summary>
+    public const string Method = "copy:method";
 }

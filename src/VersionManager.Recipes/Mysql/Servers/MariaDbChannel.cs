@@ -12,16 +12,6 @@ internal sealed class MariaDbChannel(Session server, string name) : Channel(serv
 
     public override bool Exists => Status().Count > 0;
 
-    public override string ApplierError
-    {
-        get
-        {
-            Dictionary<string, string> status = Status();
-            Replica.KeepRecoverable(int.Parse(status.GetValueOrDefault("Last_SQL_Errno", "0"), CultureInfo.InvariantCulture));
-            return status.GetValueOrDefault("Last_SQL_Error", "");
-        }
-    }
-
     public override (string Host, string User) StoredLogin => (Status()["Source_Host"], Status()["Source_User"]);
 
     public override string? ErrantGtids => Replica.Executed is var logged && !Replica.Reaches(logged) ? logged : null;
@@ -94,7 +84,7 @@ internal sealed class MariaDbChannel(Session server, string name) : Channel(serv
         ];
     }
 
-    protected override void Configure(IEnumerable<(string Name, string Value)> options)
+    public override void Configure(IEnumerable<(string Name, string Value)> options)
     {
         // The position lacks the server's own transactions. A new copy's log must name it, for those that will follow it.
         string position = Replica.Executed;
@@ -108,4 +98,11 @@ internal sealed class MariaDbChannel(Session server, string name) : Channel(serv
     // The source checks the position after the login, and names its log only then.
     protected override bool IsReceiving(Dictionary<string, string> status) =>
         base.IsReceiving(status) && status["Source_Log_File"] != "";
+
+    protected override string ReadApplierError()
+    {
+        Dictionary<string, string> status = Status();
+        Replica.KeepRecoverable(int.Parse(status.GetValueOrDefault("Last_SQL_Errno", "0"), CultureInfo.InvariantCulture));
+        return status.GetValueOrDefault("Last_SQL_Error", "");
+    }
 }

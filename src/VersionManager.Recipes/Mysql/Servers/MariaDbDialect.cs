@@ -65,6 +65,10 @@ internal sealed class MariaDbDialect : Dialect
             ? "SET STATEMENT max_statement_time = 10 FOR SET GLOBAL innodb_log_checkpoint_now = ON"
             : null;
 
+    // A role has no host, and the server would take an empty one for '%'.
+    public override string QuoteDefiner(string definer) =>
+        definer.EndsWith('@') ? Session.Identifier(definer[..^1]) : base.QuoteDefiner(definer);
+
     // A replica can have transactions from before its binary log began.
     private static string Logged(Session server, string variable) =>
         server.Value($"SELECT CONCAT(@@{variable}, ',', @@gtid_slave_pos)");

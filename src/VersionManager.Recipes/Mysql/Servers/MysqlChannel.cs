@@ -40,12 +40,6 @@ internal sealed class MysqlChannel(Session server, string name) : Channel(server
     public override bool Exists =>
         Replica.Value("SELECT 1 FROM performance_schema.replication_connection_configuration WHERE channel_name = ?", Name) != "";
 
-    public override string ApplierError =>
-        Replica.Value(
-            "SELECT MAX(last_error_message) FROM performance_schema.replication_applier_status_by_worker WHERE channel_name = ?",
-            Name
-        );
-
     public override (string Host, string User) StoredLogin => (Stored("host"), Stored("user_name"));
 
     public override bool NeedsKey => Replica.Column(Insecure).Count > 0;
@@ -67,11 +61,17 @@ internal sealed class MysqlChannel(Session server, string name) : Channel(server
         return options;
     }
 
-    protected override void Configure(IEnumerable<(string Name, string Value)> options)
+    public override void Configure(IEnumerable<(string Name, string Value)> options)
     {
         string list = string.Join(", ", options.Select(one => $"{one.Name} = {one.Value}"));
         Replica.Execute($"CHANGE REPLICATION SOURCE TO {list}, SOURCE_AUTO_POSITION = 1 FOR CHANNEL '{Name}'");
     }
+
+    protected override string ReadApplierError() =>
+        Replica.Value(
+            "SELECT MAX(last_error_message) FROM performance_schema.replication_applier_status_by_worker WHERE channel_name = ?",
+            Name
+        );
 
     private string Stored(string column) =>
         Replica.Value($"SELECT {column} FROM mysql.slave_master_info WHERE channel_name = ?", Name);

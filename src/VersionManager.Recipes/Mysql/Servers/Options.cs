@@ -34,8 +34,8 @@ internal sealed class Options(Hook hook)
     );
     public static readonly Option CopyRate = new(
         "MYSQL_COPY_RATE_MB",
-        "0",
-        "megabytes per second of a full copy, and of its comparison; `0` for no limit"
+        null,
+        "megabytes per second of a full copy and its comparison; `0` for no limit; if unset, only a rebuild has one, of 32"
     );
     public static readonly Option VerifyRate = new(
         "MYSQL_VERIFY_RATE_MB",

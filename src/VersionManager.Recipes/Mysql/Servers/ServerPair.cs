@@ -41,10 +41,12 @@ internal sealed class ServerPair(Hook hook, bool isPooled = false) : IDisposable
 
     public Role SourceRole => File.Exists(SourceState.Fence) ? Role.Load(SourceState) : Role.Of(Source);
 
+    public bool TargetHasCopy => Files.ReadOrEmpty(TargetState.Lineage) == File.ReadAllText(SourceState.Lineage);
+
     /// <summary>Why replication cannot make the target equal to the source, or null if it can.</summary>
     public string? FindGap()
     {
-        if (Files.ReadOrEmpty(TargetState.Lineage) != File.ReadAllText(SourceState.Lineage))
+        if (!TargetHasCopy)
             return $"{Target.Name} has no copy of the data.";
         // A replica's target can be a little ahead, if it has followed its own primary.
         string executed = Target.Executed;

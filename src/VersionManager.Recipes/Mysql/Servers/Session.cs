@@ -129,6 +129,20 @@ internal sealed class Session : IDisposable
         }
     }
 
+    /// <summary>The number of the error with which the server rejects a statement, or 0.</summary>
+    public int ErrorOf(string sql, params string[] values)
+    {
+        try
+        {
+            Execute(sql, values);
+            return 0;
+        }
+        catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null } rejection)
+        {
+            return rejection.Number;
+        }
+    }
+
     /// <summary>Makes a checkpoint after an error of a full disk.</summary>
     public void KeepRecoverable(int errorNumber)
     {

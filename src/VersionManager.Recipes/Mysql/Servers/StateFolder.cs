@@ -9,6 +9,9 @@ namespace VersionManager.Recipes.Mysql.Servers;
 /// <summary>A version's data directory. The recipe's files are in a hidden subfolder, which InnoDB does not scan.</summary>
 internal sealed class StateFolder(string data)
 {
+    /// <summary>A field of <see cref="Login"/> that recipes up to 0.4.0 lack.</summary>
+    public const string CopiesDefiners = "copiesDefiners";
+
     public string Data => data;
 
     /// <summary>Copies of the same data have the same text here. GTIDs cannot tell, because data can predate them.</summary>

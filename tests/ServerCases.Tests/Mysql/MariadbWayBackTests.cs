@@ -1,0 +1,48 @@
+namespace VersionManager.ServerCases.Mysql;
+
+public sealed class MariadbWayBackTests(MariadbWayBackStory story) : IClassFixture<MariadbWayBackStory>
+{
+    [Fact]
+    public void Check_Upgrade_HasEachTopic() =>
+        Assert.Matches("(?s)plan: copy .*plan: pause .*plan: clients Defaults change.*plan: rollback ", story["upgrade"]);
+
+    [Theory]
+    [InlineData(@"definers are missing: app\.orphan\. .*RollbackCannotCopy")]
+    [InlineData(@"definers\.user2.*OlderRecipeLacksDefiners")]
+    public void Check_ViewsThatARollbackCannotCopy_Warns(string warning) => Assert.Matches(warning, story["warnings"]);
+
+    [Fact]
+    public void Follow_StatementOfTheNewerSeries_NeedsARebuild() => Assert.True(story.Get<Readiness>("ended").NeedsRebuild);
+
+    [Theory]
+    [InlineData("refused rollback")]
+    [InlineData("refused rebuild")]
+    public void WayBack_ProgramOfTheNewerSeries_IsRefused(string path) =>
+        Assert.Matches(@"programs: app\.newer\. .*UnparsableProgram", story[path]);
+
+    [Fact]
+    public void Check_DuringARebuild_PlansAFullCopy() => Assert.Matches("will be copied", story["check in rebuild"]);
+
+    [Fact]
+    public void Rebuild_Killed_ReleasesTheSource() => Assert.Empty(story["DDL after kill"]);
+
+    [Fact]
+    public void Rebuild_Killed_KeepsTheOldData() => Assert.Equal("1\t7\t1\t5\n0", story["rows after kill"]);
+
+    [Fact]
+    public void Rebuild_Complete_IsReady() =>
+        Assert.True(story.Get<Readiness>("rebuilt").Ready, story.Get<Readiness>("rebuilt").Message);
+
+    [Fact]
+    public void Rollback_AfterARebuild_OnlyCatchesUp() => Assert.Matches("catches up by replication", story["rollback"]);
+
+    [Fact]
+    public void Rollback_AfterARebuild_ServesTheSourcesData() => Assert.Equal("1\t7\t1\t5\n1", story["rows"]);
+
+    [Theory]
+    [InlineData("before the check")]
+    [InlineData("after the check")]
+    [InlineData("after the copy")]
+    public void SecondUpgrade_ProgramsWithAReservedWord_IsRefused(string created) =>
+        Assert.Matches(@"programs: app\.p, app\.tr, app\.e\. .*UnparsableProgram", story[created]);
+}

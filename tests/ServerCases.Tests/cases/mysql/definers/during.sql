@@ -1,0 +1,2 @@
+DROP EVENT IF EXISTS of_role;
+CREATE DEFINER = authors EVENT of_role ON SCHEDULE AT '2037-01-01' DO SET @a = 1;
