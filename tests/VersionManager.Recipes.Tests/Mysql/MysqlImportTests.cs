@@ -145,7 +145,7 @@ public sealed class MysqlImportTests
         Assert.EndsWith("[ReplicaDisconnected]", Refusal(Facts));
         Assert.EndsWith("[SkipReplicaStart]", Refusal(replica with { Globals = Set(Facts.Globals, "skip_replica_start=1") }));
         Assert.EndsWith(
-            "in: gtid_mode version [ReplicaDiffers]",
+            "in: gtid_mode version. Make them equal, and restart it. [ReplicaDiffers]",
             Refusal(replica with { Version = new(8, 0, 34), Options = [.. Facts.Options, "--gtid-mode=ON"] })
         );
     }
