@@ -27,6 +27,10 @@ public sealed class PostgresqlCarryTests(CarryStory story) : IClassFixture<Carry
         story.AssertContains("password", "Ready = False", "POSTGRES_PASSWORD", "NeedsRebuild = False");
 
     [Fact]
+    public void Follow_TableIsNotReplicated_NamesItAndClaimsNoLag() =>
+        story.AssertContains("unreplicated", "public.loose of database postgres", "LagBytes = ,");
+
+    [Fact]
     public void Follow_NewerIsDown_FailsWithoutReport() => story.AssertFailed("down", "Cannot connect to version 2.0");
 
     [Fact]
@@ -40,7 +44,10 @@ public sealed class CarryStory : PostgresqlStory
     {
         await Application.StartWithQuickLoginAsync(Psql.Release("1.0", Programs.Older), Psql.Release("2.0", Programs.Newer()));
         await Active.SqlAsync(
-            "CREATE ROLE blue; CREATE ROLE green; CREATE TYPE state AS ENUM ('old', 'first'); CREATE TABLE orders (states state[])"
+            """
+            CREATE ROLE blue; CREATE ROLE green;
+            CREATE TYPE state AS ENUM ('old', 'first'); CREATE TABLE orders (states state[])
+            """
         );
         await Application.SwitchAsync("2.0");
         await ChangeRolesAsync();
@@ -53,7 +60,8 @@ public sealed class CarryStory : PostgresqlStory
         await Newer.StartEmptyAsync();
         Record("down", await Application.FollowAsync());
         await Application.StartAsync(Newer);
-        await Application.FollowUntilAsync();
+        await Active.SqlAsync("CREATE TABLE loose (body json); INSERT INTO loose VALUES ('1')");
+        Record("unreplicated", $"{await Application.FollowUntilAsync()}");
 
         await Active.SqlAsync("GRANT green TO blue WITH INHERIT FALSE, SET FALSE");
         Readiness report = Readiness.Of(await Application.FollowAsync());

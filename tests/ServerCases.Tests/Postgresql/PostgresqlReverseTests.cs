@@ -40,6 +40,9 @@ public sealed class PostgresqlReverseTests(ReverseStory story) : IClassFixture<R
         story.AssertLines("replaced", "CREATE TABLE AS");
 
     [Fact]
+    public void Migration_ManyPartitionsInOneTransaction_ExaminesEachOnlyAFewTimes() => story.AssertLines("examined", "t");
+
+    [Fact]
     public void Guard_RenamesAndVacuumOfCatalog_LetsThemThrough() => story.AssertLines("renamed");
 
     [Fact]
@@ -175,7 +178,17 @@ public sealed class ReverseStory : PostgresqlStory
         );
         await TryAsync(
             "replaced",
-            "DROP TABLE events; CREATE TABLE events AS SELECT; SELECT object FROM vmproxy_cutover.migrations WHERE statement ~ 'RAISE';"
+            "DROP TABLE events; CREATE TABLE events AS SELECT;"
+                + "SELECT object FROM vmproxy_cutover.migrations WHERE statement ~ 'RAISE';"
+        );
+        await TryAsync(
+            "examined",
+            """
+            SET track_functions = 'pl';
+            SELECT format('CREATE TABLE logs_%s PARTITION OF logs FOR VALUES FROM (%1$s) TO (%s)', n, n + 1)
+            FROM generate_series(201, 212) n \gexec
+            SELECT calls <= 3 * 12 FROM pg_stat_xact_user_functions WHERE funcname = 'replication_obstacle';
+            """
         );
 
         // The guard's transaction must hold back no cleanup.

@@ -27,7 +27,8 @@ internal sealed class WeekScripts
             CREATE TYPE state AS ENUM ('new', 'paid');
             CREATE TABLE orders (id serial PRIMARY KEY, state state DEFAULT 'new'); INSERT INTO orders DEFAULT VALUES;
             CREATE INDEX ON orders (id) WHERE state = 'paid';
-            CREATE TABLE events (id bigint PRIMARY KEY, state state, body jsonb, of int REFERENCES orders) PARTITION BY RANGE (id);
+            CREATE TABLE events (id bigint PRIMARY KEY, state state, body jsonb, of int REFERENCES orders)
+                PARTITION BY RANGE (id);
             CREATE INDEX ON events (state);
             CREATE FUNCTION stamp() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.body := to_jsonb(NEW.id); RETURN NEW; END';
             CREATE TRIGGER stamp BEFORE INSERT ON events FOR EACH ROW EXECUTE FUNCTION stamp();
@@ -69,7 +70,8 @@ internal sealed class WeekScripts
             """,
             $"""
             CREATE TABLE {name} (at timestamptz NOT NULL, n int) PARTITION BY RANGE (at); CREATE INDEX ON {name} (at);
-            SELECT partman.create_parent('{_app}.{name}', 'at', 'native', 'daily', p_premake := 1, p_start_partition := '2100-01-01');
+            SELECT partman.create_parent('{_app}.{name}', 'at', 'native', 'daily', p_premake := 1,
+                p_start_partition := '2100-01-01');
             INSERT INTO {name} VALUES ('2100-01-01 12:00', 1), ('2100-02-01 12:00', 2);
             SELECT partman.partition_data_time('{_app}.{name}'); UPDATE {name} SET n = n + 1;
             """

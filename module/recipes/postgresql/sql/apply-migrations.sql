@@ -73,8 +73,8 @@ CREATE PROCEDURE vmproxy_cutover.set_default_privileges(creator regrole, namespa
 LANGUAGE plpgsql AS $$
 DECLARE
     command text := format('ALTER DEFAULT PRIVILEGES FOR ROLE %s %s', creator, 'IN SCHEMA ' || namespace);
-    objects text := '{"r": "TABLES", "S": "SEQUENCES", "f": "FUNCTIONS", "T": "TYPES", "n": "SCHEMAS", "L": "LARGE OBJECTS"}'::json
-        ->> kind::text;
+    objects text := '{"r": "TABLES", "S": "SEQUENCES", "f": "FUNCTIONS", "T": "TYPES", "n": "SCHEMAS",
+        "L": "LARGE OBJECTS"}'::json ->> kind::text;
     id oid;
 BEGIN
     -- A grant makes the server create the entry, and a revocation makes it remove one that has only the defaults.

@@ -1,8 +1,8 @@
 -- Gives the older server the newer one's roles and privileges. Roles come from the hooks, because no trigger reports them, and
--- because consumers can read the stream. Migrations arrive earlier or later than that, so both name a role by its OID on the newer
+-- because consumers can read the stream. Migrations arrive before or after that, so both name a role by its OID on the newer
 -- server. These routines write to the catalogs: commands would depend on their order, and put password hashes into statements.
 
--- Maps each key of survey.sql to {"id": a role's OID here, "version": what was last applied}. All databases need the map, so it is
+-- Maps each key of survey.sql to {"id": a role's OID here, "version": what was last applied}. All databases need it, so it is
 -- a comment, which only a superuser can write. Nobody else changes the map or a role until the caller's transaction ends.
 CREATE FUNCTION vmproxy_cutover.lock_roles() RETURNS jsonb LANGUAGE sql AS $$
     LOCK pg_shdescription IN SHARE ROW EXCLUSIVE MODE;
@@ -40,7 +40,8 @@ END $$;
 CREATE FUNCTION vmproxy_cutover.local_acl(privileges jsonb) RETURNS aclitem[] LANGUAGE sql STRICT AS $$
     SELECT ARRAY(
         SELECT format('%s=%s/"%s"',
-            CASE WHEN grantee <> 0 THEN '"' || replace(pg_get_userbyid(vmproxy_cutover.local_role(grantee)), '"', '""') || '"' END,
+            CASE WHEN grantee <> 0
+                THEN '"' || replace(pg_get_userbyid(vmproxy_cutover.local_role(grantee)), '"', '""') || '"' END,
             string_agg(split_part(substr(makeaclitem(0, 10, privilege_type, is_grantable)::text, 2), '/', 1), ''),
             replace(pg_get_userbyid(vmproxy_cutover.local_role(grantor)), '"', '""'))::aclitem
         FROM ROWS FROM (jsonb_to_recordset(privileges) AS (grantor oid, grantee oid, privilege_type text, is_grantable boolean))
@@ -88,7 +89,8 @@ BEGIN
         wanted.grantor := coalesce(vmproxy_cutover.lock_roles() -> wanted.grantor::text ->> 'id', '10');
         IF has_options THEN
             wanted.oid := pg_nextoid('pg_auth_members', 'oid', 'pg_auth_members_oid_index');
-            INSERT INTO pg_shdepend SELECT 0, 'pg_auth_members'::regclass, wanted.oid, 0, 'pg_authid'::regclass, wanted.grantor, 'a'
+            INSERT INTO pg_shdepend
+            SELECT 0, 'pg_auth_members'::regclass, wanted.oid, 0, 'pg_authid'::regclass, wanted.grantor, 'a'
             WHERE wanted.grantor >= 16384;
         -- A member with the admin option can give itself the others anyway.
         ELSIF NOT wanted.admin_option AND (entry -> 'set_option' = 'false'

@@ -98,10 +98,12 @@ BEGIN
             UNION ALL
             SELECT c.tableoid, c.oid, attnum, attname, a.xmin, attacl, relnamespace
             FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid
-            WHERE relkind NOT IN ('i', 'I', 't', 'S') AND NOT attisdropped AND (attacl IS NOT NULL OR (ids IS NULL AND attnum > 0))
+            WHERE relkind NOT IN ('i', 'I', 't', 'S') AND NOT attisdropped
+                AND (attacl IS NOT NULL OR (ids IS NULL AND attnum > 0))
             UNION ALL SELECT tableoid, oid, 0, NULL, xmin, nspacl, oid FROM pg_namespace
             UNION ALL SELECT tableoid, oid, 0, NULL, xmin, proacl, pronamespace FROM pg_proc
-            UNION ALL SELECT tableoid, oid, 0, NULL, xmin, typacl, typnamespace FROM pg_type WHERE typacl IS NOT NULL OR typtype = 'e'
+            UNION ALL SELECT tableoid, oid, 0, NULL, xmin, typacl, typnamespace
+            FROM pg_type WHERE typacl IS NOT NULL OR typtype = 'e'
             UNION ALL SELECT tableoid, oid, 0, NULL, xmin, defaclacl, defaclnamespace FROM pg_default_acl
         ) o (classid, objid, attnum, attname, writer, acl, namespace)
             LEFT JOIN vmproxy_cutover.sent_privileges s USING (classid, objid, attnum)
@@ -133,7 +135,8 @@ BEGIN
 END $$;
 
 -- The statement for the default privileges with an object address.
-CREATE FUNCTION vmproxy_cutover.default_privileges(names text[], arguments text[], privileges json) RETURNS text LANGUAGE sql AS $$
+CREATE FUNCTION vmproxy_cutover.default_privileges(names text[], arguments text[], privileges json) RETURNS text
+LANGUAGE sql AS $$
     SELECT format('CALL vmproxy_cutover.set_default_privileges(vmproxy_cutover.local_role(%L, %L), %L, %L, %L)',
         quote_ident(names[1])::regrole::oid, names[1], quote_ident(names[2]), arguments[1], privileges)
 $$;

@@ -21,6 +21,7 @@ DECLARE
     callers text;
     obstacle text;
     carries boolean;
+    candidates oid[];
 BEGIN
     IF tg_tag = 'REINDEX' OR (session_user = current_user AND current_setting('application_name') ~ '^vmproxy_cutover ')
         OR (session_user = 'vmproxy_cutover_apply' AND current_setting('session_replication_role') = 'replica')
@@ -58,14 +59,26 @@ BEGIN
         WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.';
         is_change := FOUND;
     ELSE
+        -- A transaction that adds many partitions must not examine the earlier ones after each command.
+        IF carries AND tg_tag ~ '^((CREATE|ALTER|DROP) TABLE|CREATE INDEX|GRANT|REVOKE|COMMENT)$'
+            AND current_setting('transaction_isolation') ~ '^read '
+            AND NOT EXISTS (SELECT FROM vmproxy_cutover.ddl_log WHERE command !~ '^REFRESH')
+        THEN
+            candidates := ARRAY(
+                SELECT unnest(vmproxy_cutover.affected(coalesce(indrelid, objid)))
+                FROM pg_event_trigger_ddl_commands() LEFT JOIN pg_index ON indexrelid = objid
+                WHERE classid = 'pg_class'::regclass);
+        END IF;
         -- A table that has just lost its key must leave the publication to stay writable.
         FOR altered IN
-            SELECT relation FROM vmproxy_cutover.published WHERE tg_tag <> 'ALTER PUBLICATION' AND relation IN (
-                SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND mode ~ '^(Access|ShareUpdate)Excl')
+            SELECT relation FROM vmproxy_cutover.published WHERE tg_tag <> 'ALTER PUBLICATION' AND relation::oid = ANY (ARRAY(
+                SELECT relation FROM pg_locks WHERE pid = pg_backend_pid() AND mode ~ '^(Access|ShareUpdate)Excl'
+                    AND (candidates IS NULL OR relation = ANY (candidates))))
         LOOP
             -- An identity that a user has stated must outlast the teardown.
             DELETE FROM vmproxy_cutover.identities
-            WHERE relation = altered AND tg_tag = 'ALTER TABLE' AND relation IN (SELECT objid FROM pg_event_trigger_ddl_commands())
+            WHERE relation = altered AND tg_tag = 'ALTER TABLE'
+                AND relation IN (SELECT objid FROM pg_event_trigger_ddl_commands())
                 AND concat(current_query(), callers) ~* 'replica[[:space:]]+identity';
             obstacle := coalesce(vmproxy_cutover.replication_obstacle(altered),
                 CASE WHEN vmproxy_cutover.lacks_identity(altered) THEN 'no replica identity' END);

@@ -54,7 +54,7 @@ CREATE FUNCTION vmproxy_cutover.affected(root oid) RETURNS oid[] LANGUAGE plpgsq
 DECLARE
     tables oid[] := ARRAY[root];
 BEGIN
-    IF (SELECT relkind = 'p' FROM pg_class WHERE oid = root) THEN
+    IF (SELECT relkind = 'p' OR relhassubclass FROM pg_class WHERE oid = root) THEN
         -- ATTACH and DETACH name only the parent, and leave its other partitions alone.
         WITH RECURSIVE moved AS (
             SELECT id FROM (
@@ -65,7 +65,8 @@ BEGIN
             SELECT coalesce(id, root) AS id FROM (SELECT) one LEFT JOIN moved ON true
             UNION SELECT inhrelid FROM tree JOIN pg_inherits ON inhparent = id
         )
-        SELECT root || array_agg(id) INTO tables FROM tree WHERE id IN (SELECT relation FROM pg_locks WHERE pid = pg_backend_pid());
+        SELECT root || array_agg(id) INTO tables FROM tree
+        WHERE id = ANY (ARRAY(SELECT relation FROM pg_locks WHERE pid = pg_backend_pid()));
     END IF;
     RETURN tables || ARRAY(
         SELECT objid FROM pg_depend JOIN pg_sequence ON seqrelid = objid

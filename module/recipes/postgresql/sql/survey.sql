@@ -20,7 +20,8 @@ FROM (
     UNION ALL
     SELECT 'database ' || datname,
         json_build_object('database', datname, 'acl', CASE WHEN datacl IS NOT NULL THEN
-            ARRAY(SELECT to_json(p) FROM unnest(datacl) item, aclexplode(ARRAY[item]) p) END)::text, true, 'database' || oid || ':'
+            ARRAY(SELECT to_json(p) FROM unnest(datacl) item, aclexplode(ARRAY[item]) p) END)::text,
+        true, 'database' || oid || ':'
     FROM pg_database WHERE datname <> 'template0'
     UNION ALL
     SELECT *, NULL FROM (

@@ -21,7 +21,7 @@ CREATE FUNCTION vmproxy_cutover.missing_value(root oid, column_name name) RETURN
 $$;
 
 -- A part with a definition can only be added. One without is a setting, which its statement replaces. A null statement means
--- that the part cannot be carried. Statements run in the order of their steps. A definition has only what a command can alter, and
+-- that the part cannot be carried. Statements run in the order of their steps. A definition has only what can be altered, and
 -- no names or labels of other objects. A new partition is built as a table, and attached. Later it inherits what its parent gets.
 CREATE FUNCTION vmproxy_cutover.parts(id regclass, is_new boolean)
 RETURNS TABLE (step int, part text, definition text, statement text)
@@ -156,7 +156,8 @@ BEGIN
     FROM constraints
     UNION ALL
     SELECT 5002, 'partition', inhparent::text, CASE WHEN vmproxy_cutover.is_trusted(concat(
-            (SELECT string_agg(partexprs::text, '') FROM pg_partition_ancestors(id) JOIN pg_partitioned_table ON partrelid = relid),
+            (SELECT string_agg(partexprs::text, '')
+            FROM pg_partition_ancestors(id) JOIN pg_partitioned_table ON partrelid = relid),
             -- Attaching evaluates the checks of this partition and of the default one.
             (SELECT string_agg(conbin::text, '') FROM pg_constraint WHERE conrelid IN (id, partdefid))),
             (SELECT bool_or(has_user_type) FROM columns))

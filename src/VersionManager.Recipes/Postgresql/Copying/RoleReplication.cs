@@ -76,7 +76,7 @@ internal sealed class RoleReplication(ServerPair servers, FollowState state) : I
     public static ChangeException Undroppable(string role) =>
         new($"role {role} was dropped, but still has objects or privileges in the older version");
 
-    /// <summary>Once the roles are carried, the password that opens the follower is the one that its subscriptions need.</summary>
+    /// <summary>Once the roles are carried, the follower's subscriptions need the password that opens it.</summary>
     public void RenewLogin()
     {
         string password = servers.Target.Password;

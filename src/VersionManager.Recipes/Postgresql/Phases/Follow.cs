@@ -259,6 +259,21 @@ internal sealed class Follow(ServerPair servers)
         }
     }
 
+    // Unlogged tables do not outlast a failure anyway. Unlike pg_relation_size, this waits for no lock.
+    private List<string> UnreplicatedTables(Database database)
+    {
+        using Session session = servers.Source.Open(database.Name);
+        return session.Query(
+            """
+            SELECT textsend(relation::text) FROM (
+                SELECT relation FROM vmproxy_cutover.user_relations WHERE (relkind, relpersistence) = ('r', 'p')
+                EXCEPT TABLE vmproxy_cutover.published
+            ) tables WHERE (pg_stat_file(pg_relation_filepath(relation), true)).size > 0 ORDER BY 1
+            """,
+            row => $"{Session.Name(row, 0)} of database {database.Name}"
+        );
+    }
+
     private void Verify(FollowState state, long lag)
     {
         var verifier = new Verifier(servers, state.Streamed);
@@ -272,7 +287,16 @@ internal sealed class Follow(ServerPair servers)
                     ? $", except in {DifferenceException.List(oversized)}. Add a key, or raise POSTGRES_PAUSE_COPY_MB"
                 : isVerified ? ""
                 : ", and is being verified";
-            _hook.Readiness(isVerified, $"Version {Older.Version} follows{status}.", lag, isStalled: oversized.Length > 0);
+            // Their writes are lost with this server, however small the lag is.
+            string[] unreplicated = [.. state.Streamed.SelectMany(UnreplicatedTables)];
+            if (unreplicated.Length > 0 && oversized.Length == 0)
+                status += $". Writes to {DifferenceException.List(unreplicated)} arrive only in the pause of a rollback";
+            _hook.Readiness(
+                isVerified,
+                $"Version {Older.Version} follows{status}.",
+                unreplicated.Length == 0 ? lag : null,
+                isStalled: oversized.Length > 0
+            );
             return;
         }
         string tables = DifferenceException.List(evidence.Differences);
