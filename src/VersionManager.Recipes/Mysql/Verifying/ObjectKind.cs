@@ -90,7 +90,13 @@ internal sealed record ObjectKind(string Noun, string From, string Name, string 
         new("component", "mysql.component t", "component_urn", "1"),
         new("optimizer cost", "mysql.server_cost t WHERE cost_value IS NOT NULL", "cost_name", "cost_value"),
         new("optimizer cost", "mysql.engine_cost t WHERE cost_value IS NOT NULL", "engine_name, cost_name", "cost_value"),
-        new("resource group", "information_schema.resource_groups t", "resource_group_name", "resource_group_type"),
+        // Only some versions create that one.
+        new(
+            "resource group",
+            "information_schema.resource_groups t WHERE resource_group_name <> 'SYS_internal'",
+            "resource_group_name",
+            "resource_group_type"
+        ),
         new("schema", $"information_schema.schemata_extensions t WHERE schema_name {Catalog.OfUsers}", "schema_name"),
         new(
             "column",
