@@ -31,6 +31,31 @@ public static class Cutovers
         await CleanUpAsync(cutover, "committed");
     }
 
+    /// <summary>Starts the hook of Sync-AppVersion -Data at 1 MB/s.</summary>
+    public static RunningCommand StartRebuild(this Guest active, string members = "") =>
+        active.Start(
+            active.Release.Hooks["follow"],
+            new Dictionary<string, string>
+            {
+                ["VM_PHASE"] = "follow",
+                ["VM_MEMBERS"] = members,
+                ["VM_DIRECTION"] = "reverse",
+                ["VM_MIGRATE_FROM"] = active.Version,
+                ["VM_MIGRATE_TO"] = active.Predecessor!,
+                ["VM_REBUILD"] = "1",
+                ["POSTGRES_COPY_RATE_MB"] = "1",
+            }
+        );
+
+    /// <summary>Returns while a rebuild copies the table padding.</summary>
+    public static async Task<RunningCommand> StartSlowRebuildAsync(this Guest active, string members = "")
+    {
+        RunningCommand rebuild = active.StartRebuild(members);
+        await rebuild.WaitForOutputAsync("Copying database postgres");
+        await active.WaitForRowAsync("SELECT 1 FROM pg_stat_activity WHERE query ~ '^COPY public.padding'");
+        return rebuild;
+    }
+
     /// <summary>Completes the copy to a shadow, which keeps running. The source keeps its clients.</summary>
     public static async Task CompleteShadowAsync(this Application application, Cutover cutover)
     {

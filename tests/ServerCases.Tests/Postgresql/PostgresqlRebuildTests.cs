@@ -21,8 +21,10 @@ public sealed class PostgresqlRebuildTests(RebuildStory story) : IClassFixture<R
     [Fact]
     public void Rebuild_Killed_KeepsTheOldCopy() => story.AssertLines("after kill", story["old copy"].Lines);
 
-    [Fact]
-    public void Follow_AfterKilledRebuild_AsksForAnother() => Assert.True(Readiness.Of(story["report"]).NeedsRebuild);
+    [Theory]
+    [InlineData("never started")]
+    [InlineData("killed")]
+    public void Follow_WithoutReplication_OffersARebuild(string name) => Assert.True(Readiness.Of(story[name]).NeedsRebuild);
 
     [Theory]
     [InlineData("leftovers of kill")]
@@ -40,9 +42,9 @@ public sealed class PostgresqlRebuildTests(RebuildStory story) : IClassFixture<R
     public void QuickRollback_AfterRebuildAndMigration_HasEverything() => story.AssertLines("older", story["newer"].Lines);
 }
 
-public class RebuildStory : PostgresqlStory
+public sealed class RebuildStory : PostgresqlStory
 {
-    protected static readonly string Contents = $"""
+    public static readonly string Contents = $"""
         SELECT rolname, rolsuper, rolpassword, pg_has_role(oid, 'pg_monitor', 'member') FROM pg_authid
         WHERE rolname !~ '^(pg_|vmproxy_cutover_apply)' ORDER BY 1;
         SHOW work_mem;
@@ -51,7 +53,7 @@ public class RebuildStory : PostgresqlStory
         {Psql.Include("contents.sql")}
         """;
 
-    protected const string Schema = """
+    private const string Schema = """
         CREATE ROLE app; CREATE ROLE retired;
         CREATE TABLE orders (id serial PRIMARY KEY);
         CREATE TABLE keyless AS SELECT 1 AS n; ALTER TABLE keyless OWNER TO retired;
@@ -59,7 +61,7 @@ public class RebuildStory : PostgresqlStory
         """;
 
     // At the rate of StartSlowRebuildAsync, the padding takes far longer than a test needs.
-    protected const string Changes = """
+    private const string Changes = """
         CREATE ROLE added; ALTER TABLE keyless OWNER TO added; DROP ROLE retired;
         ALTER ROLE app SUPERUSER PASSWORD 'rotated'; GRANT pg_monitor TO app;
         ALTER SYSTEM SET work_mem = '7MB'; SELECT pg_reload_conf();
@@ -77,6 +79,7 @@ public class RebuildStory : PostgresqlStory
         Record("upgrade", (await SwitchAsync("2.0", CopyMethod.Logical))["check"]);
         Record("off", await Application.FollowAsync(rebuilds: true));
         Application.Settings["POSTGRES_REVERSE_REPLICATION"] = "yes";
+        Record("never started", await Application.FollowAsync());
         Record("old copy", await Older.SqlAsync(Contents));
         await Active.SqlAsync(Changes);
 
@@ -88,34 +91,14 @@ public class RebuildStory : PostgresqlStory
         await RecordLeftoversAsync("leftovers of rollback");
     }
 
-    /// <summary>Returns while the rebuild copies the table padding.</summary>
-    protected async Task<RunningCommand> StartSlowRebuildAsync()
-    {
-        RunningCommand rebuild = Active.Start(
-            Active.Release.Hooks["follow"],
-            new Dictionary<string, string>
-            {
-                ["VM_PHASE"] = "follow",
-                ["VM_DIRECTION"] = "reverse",
-                ["VM_MIGRATE_FROM"] = "2.0",
-                ["VM_MIGRATE_TO"] = "1.0",
-                ["VM_REBUILD"] = "1",
-                ["POSTGRES_COPY_RATE_MB"] = "1",
-            }
-        );
-        await rebuild.WaitForOutputAsync("Copying database postgres: ");
-        await Active.WaitForRowAsync("SELECT 1 FROM pg_stat_activity WHERE query ~ '^COPY public.padding'");
-        return rebuild;
-    }
-
     private async Task InterruptAsync()
     {
-        await (await StartSlowRebuildAsync()).DisposeAsync();
-        Record("report", await Application.FollowAsync());
+        await (await Active.StartSlowRebuildAsync()).DisposeAsync();
+        Record("killed", await Application.FollowAsync());
         Record("after kill", await Older.SqlAsync(Contents));
         await RecordLeftoversAsync("leftovers of kill");
 
-        await using RunningCommand rebuild = await StartSlowRebuildAsync();
+        await using RunningCommand rebuild = await Active.StartSlowRebuildAsync();
         await Active.SqlAsync("ALTER TABLE padding ADD note text; DELETE FROM padding WHERE id > 1");
         Record("DDL", await rebuild.FinishAsync());
         await RecordLeftoversAsync("leftovers of failure");

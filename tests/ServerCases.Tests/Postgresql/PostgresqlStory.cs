@@ -11,6 +11,8 @@ public abstract class PostgresqlStory : IAsyncLifetime
 
     protected Application Application { get; private set; } = null!;
 
+    protected virtual int Nodes => 1;
+
     protected Guest Active => Application.Active;
 
     protected Guest Older => Application["1.0"];
@@ -30,7 +32,7 @@ public abstract class PostgresqlStory : IAsyncLifetime
 
     public async ValueTask InitializeAsync()
     {
-        await using var application = new Application();
+        await using var application = new Application(Nodes);
         Application = application;
         try
         {

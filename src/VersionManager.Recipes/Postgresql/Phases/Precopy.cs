@@ -36,7 +36,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
         // A repeated pre-copy continues with a finished copy.
         CopyPlan? plan = CopyPlan.Load(servers);
         if ((decided.Method == CopyMethod.Standby) != servers.Source.IsStandby)
-            throw new HookException(FinalCopy.RolesChanged);
+            throw new SetbackException(FinalCopy.RolesChanged);
         if (servers.Source.IsStandby)
         {
             if (plan is null)
