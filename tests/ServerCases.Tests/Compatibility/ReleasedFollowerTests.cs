@@ -16,7 +16,8 @@ public sealed class ReleasedFollowerTests(ReleasedFollowerStory story) : IClassF
     public void Rebuild_WithPgCron_KeepsItsJobsSuspended() => story.AssertLines("cron", "vmproxy_suspended_pg_cron");
 
     [Fact]
-    public void AcceptDataLoss_DuringRebuild_ActivatesTheWholeOldCopy() => story.AssertLines("activated", story["old copy"].Lines);
+    public void AcceptDataLoss_DuringRebuild_ActivatesTheWholeOldCopy() =>
+        story.AssertLines("activated", story["old copy"].Lines);
 
     [Fact]
     public void AcceptDataLoss_DuringRebuild_LeavesNothing() => story.AssertLines("leftovers");
@@ -35,8 +36,17 @@ public sealed class ReleasedFollowerStory : PostgresqlStory
         {
             string stored = Checkout.PathOf($"tests/StoredFiles/{program.Commit}-recipes/postgresql.tar.xz");
             Tool.Run("tar", "-xf", stored, "-C", folder, "--strip-components=1", "release");
-            Release current = Psql.Release("2.0", Servers.DebianPostgresql).WithLines("postgresql.conf", "shared_preload_libraries = 'pg_cron'");
-            await UpgradeAsync(current with { Version = "1.0", RecipeFolder = $"{folder}/recipe", ProgramFolder = program.Folder }, current);
+            Release current = Psql.Release("2.0", Servers.DebianPostgresql)
+                .WithLines("postgresql.conf", "shared_preload_libraries = 'pg_cron'");
+            await UpgradeAsync(
+                current with
+                {
+                    Version = "1.0",
+                    RecipeFolder = $"{folder}/recipe",
+                    ProgramFolder = program.Folder,
+                },
+                current
+            );
             await RebuildAsync();
             await LoseNewerDuringRebuildAsync();
         }

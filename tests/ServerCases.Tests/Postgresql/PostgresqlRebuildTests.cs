@@ -121,6 +121,7 @@ public sealed class RebuildStory : PostgresqlStory
         (await rebuild).Require("rebuild");
 
         await Active.SqlAsync("CREATE TABLE later (id serial PRIMARY KEY); INSERT INTO later DEFAULT VALUES");
+        await Active.SqlAsync("GRANT SELECT ON later TO added; ALTER ROLE added PASSWORD 'rotated'");
         await Application.FollowUntilAsync();
         Record("connected", $"{load.IsRunning}");
         await load.StopAsync();

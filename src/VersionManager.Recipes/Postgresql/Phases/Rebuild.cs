@@ -49,7 +49,8 @@ internal sealed class Rebuild
             new Trial(_servers, isLogical: true).Run(except: []);
             FollowState state = RecordSource();
             new RebuildWatch(_ofFollowHook, state).Run(() => CopyAndCompare(state));
-            Install(state);
+            Swap(state);
+            StartFollowing(state);
         }
         catch (HookException error)
         {
@@ -109,8 +110,6 @@ internal sealed class Rebuild
             Verifier.Conclude(_hook, verifier.BeforePause(CopyAge.Restored, canRepair: false));
         _replication.AdvanceCounters(CopyMethod.Logical);
         CatchUp(state);
-        foreach (Database database in state.Streamed)
-            _servers.Source.Loader(database.Name).Set("cutover", state.Cutover).Scripts("start-carrying").Run();
     }
 
     private void CatchUp(FollowState state) =>
@@ -123,20 +122,30 @@ internal sealed class Rebuild
             }
         );
 
-    private void Install(FollowState state)
+    private void Swap(FollowState state)
     {
         _hook.Begin(0.98, "Replacing the old copy");
         // ALTER SYSTEM cannot be part of the transaction.
         string swap = new Roles(_servers).SwapScript() + Roles.SettingsScript(_servers.Source);
         using (Session session = _servers.Source.Open())
-            state = state with { Baseline = state.Baseline.AssertUnchanged(_servers.Source, session) };
+            state.Baseline.AssertUnchanged(_servers.Source, session);
         // A check has sessions in the databases that are set aside.
         using (ServerPair.Lock())
         {
+            Replication.AssertUnchanged(_servers.Source, state.Streamed);
             ForEachCopy(state, Replication.CopySequences);
             _servers.Target.Load(swap);
         }
         _servers.ForgetTarget();
+    }
+
+    // Migrations name roles by a map that can be made only after the swap.
+    private void StartFollowing(FollowState state)
+    {
+        using (Session older = _servers.Target.Open())
+            RoleReplication.Start(older, state);
+        foreach (Database database in state.Streamed)
+            _servers.Source.Loader(database.Name).Set("cutover", state.Cutover).Scripts("start-carrying").Run();
         _servers.Target.Psql().Scripts("end-sessions", "discard").Run();
         _reverse.Save(state);
         _hook.Progress(1, "The new copy follows");
