@@ -42,6 +42,7 @@ public static class Parsers
             ["firewall-table"] = ReadFirewallTable,
             ["host-listeners"] = RecipeParsers.ReadListeners,
             ["unit-paths"] = RecipeParsers.ReadUnitPaths,
+            ["postgresql-identity"] = RecipeParsers.ReadIdentity,
             ["postgresql-libraries"] = RecipeParsers.ReadLibraries,
             ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-wal"] = RecipeParsers.ReadWal,

@@ -1,5 +1,6 @@
 using System.Text;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Handovers;
@@ -56,6 +57,15 @@ internal static class RecipeParsers
         string text = Encoding.UTF8.GetString(input);
         if (UnitFolder.Parse(text).Any(path => !text.Contains(path, StringComparison.Ordinal)))
             throw new InvalidOperationException("A path is not in the list.");
+    }
+
+    public static void ReadIdentity(byte[] input)
+    {
+        string name = Encoding.Latin1.GetString(input);
+        string quoted = $"\"{name.Replace("\"", "\"\"")}\"";
+        bool isWord = name.Length > 0 && name.All(letter => letter is '_' or (>= 'a' and <= 'z'));
+        if (CatalogReader.Normalize($"public.{quoted}") != $"public.{(isWord ? name : quoted)}")
+            throw new InvalidOperationException("An object could be taken for another.");
     }
 
     public static void ReadLibraries(byte[] input)

@@ -1,5 +1,4 @@
 -- Prints a script that creates :copy with the properties of this database. pg_dump can do that only under the same name.
-\ir assignment.sql
 SELECT oid AS id FROM pg_database WHERE datname = current_database() \gset
 
 SELECT format('CREATE DATABASE %I TEMPLATE template0 OWNER %s ENCODING %L LC_COLLATE %L LC_CTYPE %L %s
@@ -32,5 +31,4 @@ SELECT format('SET ROLE %s; GRANT %s ON DATABASE %I TO %s %s; RESET ROLE;', gran
     coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC'), CASE WHEN is_grantable THEN 'WITH GRANT OPTION' END)
 FROM pg_database, aclexplode(nullif(datacl, '{}')) WITH ORDINALITY WHERE oid = :id ORDER BY grantor <> datdba, ordinality;
 
-SELECT format('ALTER %s DATABASE %I SET %s;', 'ROLE ' || nullif(setrole, 0)::regrole || ' IN', :'copy', assignment)
-FROM pg_temp.assignments WHERE setdatabase = :id;
+\ir export-database-settings.sql

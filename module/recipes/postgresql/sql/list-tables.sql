@@ -34,7 +34,9 @@ WITH columns AS (
     SELECT 'pg_largeobject'::regclass, 0, NULL,
         $$hashtextextended((loid, pageno, rtrim(encode(data, 'hex'), '0'))::text, 0)$$, $$btrim(data, '\x00') <> ''$$
     UNION ALL
-    SELECT 'pg_largeobject_metadata'::regclass, 0, NULL, 'hashtextextended(oid::text, 0)', 'true'
+    SELECT 'pg_largeobject_metadata'::regclass, 0, NULL, $$hashtextextended((oid, pg_get_userbyid(lomowner),
+        CASE WHEN lomacl <> acldefault('L', lomowner) THEN ARRAY(SELECT unnest(lomacl)::text COLLATE "C" ORDER BY 1) END
+    )::text COLLATE "C", 0)$$, 'true'
 ), places AS (
     SELECT oid AS reltablespace, spcname FROM pg_tablespace
     UNION ALL

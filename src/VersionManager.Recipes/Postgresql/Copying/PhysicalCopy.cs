@@ -2,6 +2,7 @@ using System.Globalization;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Instance;
@@ -114,8 +115,17 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
     public void Install(List<Database> databases, string position)
     {
         BaseBackup.Install(servers);
-        // pg_upgrade takes the roles from pg_dumpall, which omits ALTER ROLE ALL.
-        servers.Target.Load(Roles.SettingsScript(servers.Source) + servers.Source.Psql().Scripts("export-role-defaults").Run());
+        // pg_upgrade leaves this database of initdb.
+        if (!databases.Exists(database => database.Name == "postgres"))
+        {
+            servers.Target.Load("DROP DATABASE IF EXISTS postgres WITH (FORCE);", "template1");
+            servers.ForgetTarget();
+        }
+        // pg_upgrade takes the roles from pg_dumpall, which omits ALTER ROLE ALL and the built-in tablespaces.
+        servers.Target.Load(
+            Roles.SettingsScript(servers.Source)
+                + servers.Source.Psql().Scripts("export-role-defaults", "export-tablespaces").Run()
+        );
         foreach (Database database in databases)
         {
             DropRecreatedPublicSchema(database);
@@ -128,6 +138,7 @@ internal sealed class PhysicalCopy(ServerPair servers, Replication replication)
                 .Set("traits", CopyDecision.Literal(new CopyDecision(replication.Facts, CopyMethod.Physical).Reindexed()))
                 .Scripts("tables", "reindex")
                 .Run();
+            new CatalogComparison(servers, database, database.Name).CompleteCopy();
             if (!database.IsTemplate)
                 replication.Subscribe(database, database.Name, position);
         }

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Dumps;
@@ -76,22 +77,22 @@ internal sealed class DatabaseDump(ServerPair servers, Database database, string
         using RunningTool loader = target.Loader(database.Staged()).With("--file=-").Start();
         loader.Write($"{Asynchronous}{Definitions("--section=post-data")}BEGIN;\n");
         Pipe(SnapshotPsql.Set("views", "relispopulated").Scripts("export-views", "export-foreign-keys"), loader, meter);
-        loader.Write(SourcePsql.Scripts("export-extension-publication").Run());
+        // Creating an extension can change the settings, as postgis_topology changes the search path.
+        loader.Write(
+            SourcePsql.Set("copy", database.Staged()).Scripts("export-extension-publication", "export-database-settings").Run()
+        );
         loader.Write("COMMIT;\n", isLast: true);
         loader.Wait();
+        new CatalogComparison(servers, database, database.Staged()).CompleteCopy();
     }
 
     /// <summary>Compares the tables that are not streamed. The verifier sees those only in the pause of a switch.</summary>
     public void Compare(string copy)
     {
-        (string source, string target) = ("", "");
-        Concurrently.Run(
-            () => source = SnapshotPsql.Scripts("checksums").Run(),
-            () => target = servers.Target.Psql(copy).Scripts("checksums").Run()
-        );
-        string[] different = [.. source.Split('\n').Except(target.Split('\n')).Select(line => line.Split('|', 3)[^1])];
+        // The verifier compares templates in every phase.
+        string[] different = database.IsTemplate ? [] : CatalogComparison.DifferentRows(SnapshotPsql, servers.Target.Psql(copy));
         if (different.Length > 0)
-            throw new HookException($"The copy differs from the source in {RawText.Decode(string.Join(',', different))}.");
+            throw new HookException($"The copy differs from the source in {string.Join(',', different)}.");
     }
 
     private static void Pipe(Tool from, RunningTool to, CopyMeter meter, bool dropsTimeout = false)

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
@@ -31,6 +32,7 @@ internal sealed class FinalCopy : IDisposable
     private readonly Session _target;
     private readonly PsqlSession? _swap;
     private readonly RoleReplication? _roles;
+    private readonly SharedComparison _shared;
     private readonly Verifier? _verifier;
     private readonly Keeper? _keeper;
     private bool _isKilled;
@@ -60,19 +62,21 @@ internal sealed class FinalCopy : IDisposable
                 target.Run("SELECT vmproxy_cutover.await_marker(0, '0 s');");
             }
             _swap?.Run("");
+            _shared = new SharedComparison(servers, _source, _target);
             // The source of a shadow goes on taking writes.
             if (plan.Method == CopyMethod.Standby || servers.Cutover.IsShadow || File.Exists(SwappedFile))
                 return;
             _verifier = Keep(new Verifier(servers, plan.Streamed, plan.CopyOf));
             if (warmsUp)
             {
+                _verifier.PrepareForPause();
                 // The pre-copy has connected to the templates, for which the pause would dump them again.
                 _plan = plan with
                 {
                     Baseline = plan.Baseline.AssertUnchanged(servers.Source, _source),
                 };
                 Baseline.Survey(servers.Target, _target, isBaseline: false);
-                _verifier.Save();
+                _shared.OfCopy(isStaged: _swap is not null);
                 _keeper = new Keeper(_verifier, KeepUpInterval);
             }
         }
@@ -124,6 +128,7 @@ internal sealed class FinalCopy : IDisposable
 
         File.WriteAllText(StartedFile(_servers), "");
         string endSessions = File.ReadAllText(Options.SqlFile("end-sessions"));
+        Evidence? evidence = null;
         if (!File.Exists(SwappedFile))
         {
             // A write to the inactive version waits in its commit, and becomes visible when its session ends.
@@ -135,8 +140,7 @@ internal sealed class FinalCopy : IDisposable
             _plan.Baseline.AssertUnchanged(_servers.Source, _source);
             AssertPatroniUnchanged();
             _keeper?.Dispose();
-            if (_verifier is not null)
-                Verifier.Conclude(hook, _verifier.InPause(_plan.Consumers.Count == 0 ? Repair : null, killed));
+            evidence = Verify(hook, killed);
             if (!_servers.Cutover.IsShadow)
             {
                 Counters.Finish(_source, _target);
@@ -145,6 +149,8 @@ internal sealed class FinalCopy : IDisposable
             _swap?.Run(RawText.ReadFile(LogicalCopy.SwapFile(_servers)));
             File.WriteAllText(SwappedFile, "");
         }
+        if (_swap is not null || evidence is null)
+            VerifyShared(hook, evidence);
         if (_plan.Method == CopyMethod.Followed)
             _target.Execute(Teardown.DropFollowerSlot);
         _target.Execute(endSessions);
@@ -177,6 +183,35 @@ internal sealed class FinalCopy : IDisposable
     private static string DoneFile(ServerPair servers) => Path.Join(servers.Work, "final-done");
 
     private static bool IsStandby(Session session) => session.Value<bool>("SELECT pg_is_in_recovery()");
+
+    // The roles of a logical copy can be compared only after the swap.
+    private Evidence? Verify(Hook hook, CancellationToken killed)
+    {
+        if (_verifier is null)
+            return null;
+        Evidence evidence = null!;
+        List<CatalogDifference> shared = [];
+        Concurrently.Run(
+            () => evidence = _verifier.InPause(_plan.Consumers.Count == 0 ? Repair : null, killed),
+            () => shared = _swap is null ? _shared.OfCopy(isStaged: false) : _shared.Overwritten()
+        );
+        if (_swap is not null && evidence.Differences.Count == 0)
+            return evidence with { Repaired = [.. evidence.Repaired, .. shared.Select(each => each.Name)] };
+        if (_swap is not null)
+            shared.AddRange(_shared.OfCopy(isStaged: true));
+        Verifier.Conclude(hook, CatalogDifference.AddTo(evidence, shared, _servers.Options));
+        return evidence;
+    }
+
+    // A shadow, or a run that is repeated after the swap, has no evidence of rows.
+    private void VerifyShared(Hook hook, Evidence? evidence)
+    {
+        List<CatalogDifference> shared = _shared.OfCopy(isStaged: false);
+        if (evidence is null && shared.Count == 0)
+            return;
+        evidence ??= new Evidence("roles, databases and settings", 0, 0, 0, 1);
+        Verifier.Conclude(hook, CatalogDifference.AddTo(evidence, shared, _servers.Options));
+    }
 
     private void AssertPatroniUnchanged()
     {

@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
@@ -276,10 +277,16 @@ internal sealed class Follow(ServerPair servers)
 
     private void Verify(FollowState state, long lag)
     {
-        var verifier = new Verifier(servers, state.Streamed);
+        var verifier = new Verifier(servers, state.Streamed, carryRoles: () => CarryRoles(state));
         (Evidence evidence, bool isVerified, string[] oversized) = verifier.InBackground(checksIndexes: true);
         verifier.Dispose();
-        _hook.Report(evidence);
+        List<CatalogDifference> shared = SharedComparison.UnderWrites(
+            servers,
+            each => each.OfFollower(),
+            () => CarryRoles(state)
+        );
+        evidence = CatalogDifference.AddTo(evidence, shared, servers.Options);
+        Verifier.Report(_hook, evidence);
         if (evidence.Differences.Count == 0)
         {
             string status =

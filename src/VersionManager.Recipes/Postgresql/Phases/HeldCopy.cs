@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
@@ -59,7 +60,11 @@ internal sealed class HeldCopy(ServerPair servers)
     {
         using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
         Evidence evidence = verifier.InBackground(checksIndexes: false).Evidence;
-        servers.Hook.Report(evidence);
+        using Session source = servers.Source.Open();
+        using Session target = servers.Target.Open();
+        var shared = new SharedComparison(servers, source, target);
+        evidence = CatalogDifference.AddTo(evidence, shared.OfCopy(isStaged: plan.Method == CopyMethod.Logical), servers.Options);
+        Verifier.Report(servers.Hook, evidence);
         if (evidence.Differences.Count > 0)
             servers.Hook.Readiness(false, new DifferenceException(evidence.Differences).Message);
         else

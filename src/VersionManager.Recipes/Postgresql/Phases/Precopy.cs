@@ -1,8 +1,8 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Copying;
-using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
 using VersionManager.Recipes.Rules;
@@ -93,6 +93,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
             ReverseReplication.StopFollowing(servers.Target);
         _reverse.Forget();
         VerifierState.Delete(servers.Options);
+        SharedComparison.Forget(servers);
         if (_cutover.IsForward)
             _patroni.Leave();
         Teardown.All(servers.Target);
@@ -146,8 +147,6 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
         using IDisposable shared = servers.Sessions.Share();
         CatchUp(plan);
         _hook.Begin(0.9, "Verifying the copy");
-        // A logical copy has compared its templates already.
-        Baseline baseline = plan.Method == CopyMethod.Logical ? plan.Baseline : CompareTemplates(plan.Baseline);
         Verify(plan, isNew);
         // The verifier has competed with replication.
         CatchUp(plan);
@@ -155,7 +154,7 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
         using Session server = servers.Source.Open();
         return plan with
         {
-            Baseline = baseline.AssertUnchanged(servers.Source, server),
+            Baseline = plan.Baseline.AssertUnchanged(servers.Source, server),
             Standbys = _cutover.IsShadow ? [] : Standby.Of(server),
         };
     }
@@ -184,24 +183,29 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan decided)
         roles.RenewLogin();
     }
 
-    private Baseline CompareTemplates(Baseline baseline)
-    {
-        foreach (Database template in servers.Source.Databases().Where(database => database.IsTemplate))
-            new DatabaseDump(servers, template).Compare(template.Name);
-        return baseline.AfterReading();
-    }
-
     private void Verify(CopyPlan plan, bool isNew)
     {
         using Session source = servers.Source.Open();
-        using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf);
+        using var verifier = new Verifier(servers, plan.Streamed, plan.CopyOf, () => CarryRoles(plan));
         CopyAge age =
             !isNew ? CopyAge.Followed
             : plan.Method == CopyMethod.Physical ? CopyAge.Upgraded
             : CopyAge.Restored;
         // A consumer would see a repair as changes.
         Evidence evidence = verifier.BeforePause(age, canRepair: !_cutover.IsShadow && ConsumerSlot.Read(source).Count == 0);
-        // Indexes and columns differ after DDL, which is the better explanation.
+        List<CatalogDifference> shared = SharedComparison.UnderWrites(
+            servers,
+            comparison => comparison.OfCopy(isStaged: plan.Method == CopyMethod.Logical),
+            () =>
+            {
+                CatchUp(plan);
+                return true;
+            }
+        );
+        evidence = CatalogDifference.AddTo(evidence, shared, servers.Options);
+        // A change of the source is the better explanation.
+        if (evidence.Differences.Count > 0)
+            plan.Baseline.AssertUnchanged(servers.Source, source);
         Replication.AssertUnchanged(servers.Source, evidence.Differences.Count > 0 ? plan.Streamed : []);
         string[] standbys = _cutover.Members.Length > 1 ? ["standbys: they replay the WAL of the verified primary"] : [];
         evidence = evidence with

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Verifying;
@@ -14,6 +15,8 @@ internal sealed class DatabaseDigest(uint oid, Func<Session> connect, ServerStat
 
     /// <summary>Whether <see cref="Tables"/> is known.</summary>
     public bool IsListed => _knownFiles is not null;
+
+    public CatalogVersion Catalog => state.CatalogOf(oid);
 
     public Session Session => _session ??= connect();
 
@@ -36,6 +39,8 @@ internal sealed class DatabaseDigest(uint oid, Func<Session> connect, ServerStat
             else if (blocks.Contains(table.Table.File))
                 table.ReadAgain(Session, blocks[table.Table.File]);
         }
+        foreach (BlockWrite write in stale.Writes.Where(write => write.Database == oid && !_knownFiles!.Contains(write.File)))
+            Catalog.Add(write.File, write.Block);
         if (blocks.Count > 0)
             stale.Remove(write => write.Database == oid);
     }

@@ -5,8 +5,8 @@ namespace VersionManager.Recipes.Postgresql.Verifying;
 /// <summary>The copy is not equal to its source.</summary>
 internal sealed class DifferenceException(IReadOnlyList<string> objects)
     : HookException(
-        $"The copy differs from the source in {List(objects)}. Switch again. If the versions always compute or print a table's "
-            + "values differently, POSTGRES_ACCEPT_CHANGES can name it."
+        $"The copy differs from the source in {List(objects)}. Switch again. If every copy of an object differs, "
+            + "POSTGRES_ACCEPT_CHANGES can name it, or its table."
     )
 {
     private const int Shown = 10;

@@ -16,11 +16,24 @@ internal sealed class DigestPair : IDisposable
     public DigestPair(ServerPair servers, List<Database> databases, Func<Database, string> copyOf)
     {
         (_options, Databases, State) = (servers.Options, databases, VerifierState.Load(servers.Options));
-        Source = new ServerDigest(_options, servers.Source, databases.Select(database => database.Name), State);
-        Target = new ServerDigest(_options, servers.Target, databases.Select(copyOf), State);
+        List<Database> templates = servers
+            .Source.Databases()
+            .FindAll(each => each.IsTemplate && !databases.Exists(streamed => streamed.Name == each.Name));
+        Source = new ServerDigest(
+            _options,
+            servers.Source,
+            databases.Select(database => database.Name),
+            State,
+            templates.Select(database => database.Name)
+        );
+        Target = new ServerDigest(_options, servers.Target, databases.Select(copyOf), State, templates.Select(copyOf));
+        // The comparison of shared objects reports a missing one.
+        Templates = templates.FindAll(template => Source.Has(template.Name) && Target.Has(copyOf(template)));
     }
 
     public List<Database> Databases { get; }
+
+    public List<Database> Templates { get; }
 
     public VerifierState State { get; }
 

@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Verifying;
@@ -13,8 +14,19 @@ internal sealed class ServerDigest : IDisposable
 
     private readonly WriteTracker _tracker;
     private readonly uint[] _oids;
+    private readonly ServerState _state;
+    private readonly Dictionary<string, uint> _oidsByName;
 
-    public ServerDigest(Options options, Server server, IEnumerable<string> databases, VerifierState verifier)
+    // Only their catalogs are read, and their sessions are not kept, because one makes CREATE DATABASE fail.
+    private readonly DatabaseDigest[] _templates;
+
+    public ServerDigest(
+        Options options,
+        Server server,
+        IEnumerable<string> databases,
+        VerifierState verifier,
+        params IEnumerable<string> templates
+    )
     {
         string name = $"vmproxy_cutover verifier {options.Hook["VM_VERSION"]}";
         Session Connect(string? database)
@@ -33,17 +45,27 @@ internal sealed class ServerDigest : IDisposable
         // The statements of a killed hook may still be running.
         first.Execute("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = $1", name);
         Dictionary<string, uint> oids = first
-            .Query("SELECT textsend(datname), oid::bigint FROM pg_database", row => (Session.Name(row, 0), (uint)row.GetInt64(1)))
+            .Query(
+                "SELECT textsend(datname), oid::bigint FROM pg_database WHERE datallowconn",
+                row => (Session.Name(row, 0), (uint)row.GetInt64(1))
+            )
             .ToDictionary();
         Databases =
         [
             .. databases.Select(database =>
                 oids.TryGetValue(database, out uint oid)
                     ? new DatabaseDigest(oid, () => Connect(database), state, folder)
-                    : throw new HookException($"Version {server.Version} has no database {database}.")
+                    : throw new HookException($"Version {server.Version} has no database {database} that allows connections.")
             ),
         ];
-        (_tracker, _oids) = (new WriteTracker(state, server.Major), [.. Databases.Select(database => database.Oid)]);
+        _templates =
+        [
+            .. templates
+                .Where(oids.ContainsKey)
+                .Select(each => new DatabaseDigest(oids[each], () => Connect(each), state, folder)),
+        ];
+        _oids = [.. Databases.Concat(_templates).Select(database => database.Oid)];
+        (_tracker, _state, _oidsByName) = (new WriteTracker(state, server.Major), state, oids);
     }
 
     public IReadOnlyList<DatabaseDigest> Databases { get; }
@@ -60,7 +82,17 @@ internal sealed class ServerDigest : IDisposable
     public void Refresh()
     {
         Advance(Databases[0]);
-        ForEach(database => Try(() => database.Refresh(_tracker.Stale)));
+        ForEach(database => Try(() => RefreshWithCatalog(database)));
+        Array.ForEach(_templates, template => Try(() => ReadCatalog(template)));
+    }
+
+    public bool Has(string database) => _oidsByName.ContainsKey(database);
+
+    /// <summary>The system identifier with a database's OID, and its <see cref="CatalogVersion"/> after the last refresh.</summary>
+    public (string Id, long Version) CatalogOf(string name)
+    {
+        DatabaseDigest database = Databases.Concat(_templates).First(each => each.Oid == _oidsByName[name]);
+        return ($"{_state.Identity.Split('/')[0]}.{database.Oid}", ReadCatalog(database));
     }
 
     /// <summary>Refreshes one database within its session's transaction. Returns false if it must be read again first.</summary>
@@ -93,7 +125,7 @@ internal sealed class ServerDigest : IDisposable
         Advance(Databases[0]);
         ForEach(database =>
         {
-            database.Refresh(_tracker.Stale);
+            RefreshWithCatalog(database);
             foreach (TableDigest table in database.Tables.Values)
             {
                 if (table.Table.IsUnlogged)
@@ -140,6 +172,23 @@ internal sealed class ServerDigest : IDisposable
             if (table.State.Next == 0)
                 return;
         }
+    }
+
+    private void RefreshWithCatalog(DatabaseDigest database)
+    {
+        database.Refresh(_tracker.Stale);
+        ReadCatalog(database);
+    }
+
+    private long ReadCatalog(DatabaseDigest database)
+    {
+        if (!_templates.Contains(database))
+            return database.Catalog.Read(() => database.Session);
+        foreach (BlockWrite write in _tracker.Stale.Writes.Where(write => write.Database == database.Oid))
+            database.Catalog.Add(write.File, write.Block);
+        _tracker.Stale.Remove(write => write.Database == database.Oid);
+        using (database)
+            return unchecked(database.Catalog.Read(() => database.Session) + database.Catalog.OtherWrites);
     }
 
     private bool Advance(DatabaseDigest through)

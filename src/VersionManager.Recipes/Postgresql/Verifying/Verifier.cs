@@ -24,7 +24,7 @@ internal enum CopyAge
 internal sealed class Verifier : IDisposable
 {
     private const string Method =
-        "rows by checksum, columns, and indexes by amcheck or a rebuild; sequences and unreplicated tables only in a pause";
+        "rows by checksum, definitions, roles, and indexes by amcheck or a rebuild; sequences and unreplicated tables only in a pause";
 
     // Damage that leaves no WAL is found only by reading again. A switch does that for the smallest tables, up to these totals.
     private const long RepeatedBytes = 32 << 20;
@@ -39,24 +39,41 @@ internal sealed class Verifier : IDisposable
     private readonly ServerPair _servers;
     private readonly DigestPair _pair;
     private readonly Pass _pass;
+    private readonly DefinitionCheck _definitions;
     private readonly DateTimeOffset _started = TimeProvider.System.GetUtcNow();
 
     /// <summary>Continues from what earlier hooks have saved.</summary>
     /// <param name="servers">The source and the target.</param>
     /// <param name="databases">The source's streamed databases.</param>
     /// <param name="copyOf">Their names on the target, if those differ.</param>
-    public Verifier(ServerPair servers, List<Database> databases, Func<Database, string>? copyOf = null)
+    /// <param name="carryRoles">Gives a follower the source's roles, whose names definitions contain.</param>
+    public Verifier(
+        ServerPair servers,
+        List<Database> databases,
+        Func<Database, string>? copyOf = null,
+        Action? carryRoles = null
+    )
     {
-        (_servers, _pair) = (servers, new DigestPair(servers, databases, copyOf ?? (database => database.Name)));
+        copyOf ??= database => database.Name;
+        (_servers, _pair) = (servers, new DigestPair(servers, databases, copyOf));
+        _definitions = new DefinitionCheck(servers, _pair, copyOf, carryRoles);
         _pass = new Pass(servers.Options, _pair);
     }
 
     private long RepairLimit => (long)_servers.Options.PauseCopyMegabytes << 20;
 
+    /// <summary>The evidence and the error name only the first differences, so the hook's output lists more.</summary>
+    public static void Report(Hook hook, Evidence evidence)
+    {
+        foreach (string name in evidence.Differences.Take(100))
+            hook.Print($"differs: {Hook.OneLine(name)}");
+        hook.Report(evidence);
+    }
+
     /// <summary>Reports the evidence, and fails if it has differences.</summary>
     public static void Conclude(Hook hook, Evidence evidence)
     {
-        hook.Report(evidence);
+        Report(hook, evidence);
         if (evidence.Differences.Count > 0)
             throw new DifferenceException(evidence.Differences);
     }
@@ -79,8 +96,8 @@ internal sealed class Verifier : IDisposable
         var different = results
             .Where(table => table is { Differs: true, Table.IsStreamed: true })
             .GroupBy(table => table.Database);
-        return canRepair && different.All(tables => Comparison.CanRepair([.. tables], RepairLimit))
-            ? evidence with
+        if (canRepair && different.All(tables => Comparison.CanRepair([.. tables], RepairLimit)))
+            evidence = evidence with
             {
                 Differences = [],
                 NotCompared =
@@ -88,8 +105,8 @@ internal sealed class Verifier : IDisposable
                     .. evidence.Differences.Select(name => $"{name}: it differs, so the pause copies it again"),
                     .. evidence.NotCompared,
                 ],
-            }
-            : evidence;
+            };
+        return _definitions.Run(evidence, isPaused: false);
     }
 
     /// <summary>Goes on with the background pass for a few seconds, or compares everything if the operator has asked.</summary>
@@ -118,7 +135,7 @@ internal sealed class Verifier : IDisposable
                 table.Verdict == Verdict.Busy ? IsRecent(table.Name) : table is { Differs: false, Verdict: not Verdict.Unread }
             );
         return (
-            Summarize(results, isPaused: false),
+            _definitions.Run(Summarize(results, isPaused: false), isPaused: false),
             isVerified,
             Comparison.Oversized(results, _servers.Options.PauseCopyMegabytes)
         );
@@ -154,6 +171,13 @@ internal sealed class Verifier : IDisposable
         _pair.State.Save(_servers.Options);
     }
 
+    /// <summary>Saves, and compares the definitions if they have changed, so that the pause need not. It reports the result.</summary>
+    public void PrepareForPause()
+    {
+        Save();
+        _definitions.Run(new Evidence(Method, 0, 0, 0, 0), isPaused: false);
+    }
+
     /// <summary>Compares everything once neither server takes writes, and both have flushed their WAL.</summary>
     /// <param name="repair">Copies some tables of a database again; null if that is not allowed.</param>
     /// <param name="killed">Stops the reading.</param>
@@ -177,14 +201,14 @@ internal sealed class Verifier : IDisposable
         });
         List<Comparison> results = [.. _pair.Databases.SelectMany((_, index) => Reconcile(index, repair, killed))];
         _pass.CheckIndexes(_ => false, isUpgraded: false, killed);
-        Evidence evidence = Summarize(results, isPaused: true);
+        Evidence evidence = _definitions.Run(Summarize(results, isPaused: true), isPaused: true);
         string[] counters =
         [
             .. sequences[_pair.Source].Except(sequences[_pair.Target]).Select(found => $"sequence {found.Name}"),
         ];
         return evidence with
         {
-            Method = "all rows by checksum, with the last writes; columns and sequences",
+            Method = "all rows by checksum, with the last writes; sequences, definitions, privileges, roles and settings",
             Objects = evidence.Objects + sequences[_pair.Source].Count - counters.Length,
             Differences = [.. evidence.Differences, .. counters],
         };

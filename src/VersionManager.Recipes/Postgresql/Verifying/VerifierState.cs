@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Verifying;
@@ -31,11 +32,15 @@ internal sealed class VerifierState
 
     public static string Folder(Options options) => Path.Join(options.State, "verification");
 
-    public static void Delete(Options options) => Files.DeleteFolder(Folder(options));
+    public static void Delete(Options options)
+    {
+        Files.DeleteFolder(Folder(options));
+        Files.DeleteFolder(CatalogRecord.Folder(options));
+    }
 
     public static VerifierState Load(Options options)
     {
-        string epoch = $"1 {File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()}";
+        string epoch = $"2 {File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim()}";
         try
         {
             if (
@@ -49,7 +54,7 @@ internal sealed class VerifierState
         {
             // Everything is read again.
         }
-        Delete(options);
+        Files.DeleteFolder(Folder(options));
         return new VerifierState { Epoch = epoch };
     }
 
@@ -83,6 +88,12 @@ internal sealed class ServerState
 
     /// <summary>By the name of the file with the table's sums.</summary>
     public Dictionary<string, TableState> Tables { get; set; } = [];
+
+    /// <summary>By the database's OID.</summary>
+    public Dictionary<uint, CatalogVersion> Catalogs { get; set; } = [];
+
+    public CatalogVersion CatalogOf(uint database) =>
+        Catalogs.TryGetValue(database, out CatalogVersion? known) ? known : Catalogs[database] = new();
 }
 
 /// <summary>How far one table has been read.</summary>

@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Verifying;
@@ -117,20 +118,25 @@ internal sealed class WriteTracker(ServerState state, int major)
     }
 
     // Open transactions may have written any block of the tables that they have locked. Those are named by their OIDs.
+    // They keep no lock on a catalog that they have written.
     private void Restart(Session session)
     {
         state.Identity = "";
         state.Tables.Clear();
+        state.Catalogs.Clear();
         Stale.Remove(_ => true);
         _uncommitted.Remove(_ => true);
         state.Position = session.Value<long>("SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint");
         session
             .Query(
-                """
+                $"""
                 WITH locks AS MATERIALIZED (SELECT * FROM pg_locks WHERE granted)
                 SELECT x.transactionid::text::bigint, r.database::bigint, r.relation::bigint
                 FROM locks x JOIN locks r USING (virtualtransaction)
                 WHERE x.locktype = 'transactionid' AND r.locktype = 'relation' AND r.mode ~ '^(Row|Access)?ExclusiveLock'
+                UNION ALL
+                SELECT backend_xid::text::bigint, datid::bigint, {CatalogVersion.AllFiles} FROM pg_stat_activity
+                WHERE backend_xid IS NOT NULL AND datid IS NOT NULL
                 """,
                 row => new BlockWrite((uint)row.GetInt64(0), (uint)row.GetInt64(1), (uint)row.GetInt64(2), BlockWrite.All)
             )
