@@ -61,7 +61,8 @@ public sealed class ReleasedFollowerStory : PostgresqlStory
         Guest standby = Application.Add(older)[1];
         await Application.StartAsync(Older);
         await Older.SqlAsync(
-            $"ALTER ROLE postgres PASSWORD '{Psql.QuickSecret(Psql.Password)}'; CREATE EXTENSION pg_cron; CREATE TABLE notes (n int)"
+            $"ALTER ROLE postgres PASSWORD '{Psql.QuickSecret(Psql.Password)}'; CREATE EXTENSION pg_cron; "
+                + "CREATE TABLE notes (n int)"
         );
         await standby.StartEmptyAsync();
         const string Backup = "PGPASSWORD=$POSTGRES_PASSWORD $POSTGRES_BIN/pg_basebackup -R -c fast -D $VM_STATE/data -h $0";

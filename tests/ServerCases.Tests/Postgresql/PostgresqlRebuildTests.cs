@@ -19,7 +19,13 @@ public sealed class PostgresqlRebuildTests(RebuildStory story) : IClassFixture<R
     public void Rebuild_DdlWaitsForItsDump_GivesWay() => story.AssertFailed("DDL", "gave way to DDL", "[RebuildFailed]");
 
     [Fact]
-    public void Rebuild_Killed_KeepsTheOldCopy() => story.AssertLines("after kill", story["old copy"].Lines);
+    public void Rebuild_DdlAfterItsDump_NamesIt() => story.AssertFailed("view", "CREATE VIEW public.recent", "[RebuildFailed]");
+
+    [Fact]
+    public void Rebuild_CopyDiffers_Fails() => story.AssertFailed("planted", "differs: database postgres", "[RebuildFailed]");
+
+    [Fact]
+    public void Rebuild_KilledOrFailed_KeepsTheOldCopy() => story.AssertLines("kept", story["old copy"].Lines);
 
     [Theory]
     [InlineData("never started")]
@@ -95,12 +101,15 @@ public sealed class RebuildStory : PostgresqlStory
     {
         await (await Active.StartSlowRebuildAsync()).DisposeAsync();
         Record("killed", await Application.FollowAsync());
-        Record("after kill", await Older.SqlAsync(Contents));
         await RecordLeftoversAsync("leftovers of kill");
 
         await using RunningCommand rebuild = await Active.StartSlowRebuildAsync();
         await Active.SqlAsync("ALTER TABLE padding ADD note text; DELETE FROM padding WHERE id > 1");
         Record("DDL", await rebuild.FinishAsync());
+        Record("view", await RebuildAsync(() => Active.SqlAsync("CREATE VIEW recent AS TABLE orders")));
+        const string Plant = "UPDATE pg_database SET datconnlimit = 3 WHERE datname ~ '^vmproxy_cutover_new_'";
+        Record("planted", await RebuildAsync(() => Older.UnfencedSqlAsync(Plant)));
+        Record("kept", await Older.SqlAsync(Contents));
         await RecordLeftoversAsync("leftovers of failure");
     }
 
@@ -108,23 +117,32 @@ public sealed class RebuildStory : PostgresqlStory
     {
         var load = new PostgresqlLoad("INSERT INTO orders DEFAULT VALUES RETURNING 1");
         await load.StartAsync(Active);
-        // The lock holds the rebuild after its dump.
-        await using RunningCommand holder = Older.StartSql(
-            "BEGIN READ WRITE; LOCK pg_replication_origin IN SHARE MODE; SELECT 'locked';"
-        );
-        await holder.WaitForOutputAsync("locked");
-        Task<Output> rebuild = Application.FollowAsync(rebuilds: true);
-        await Older.WaitForRowAsync("SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'pg_replication_origin'::regclass");
-        Record("check", await Application.CheckAsync("1.0"));
-        await Active.SqlAsync("REFRESH MATERIALIZED VIEW total; SELECT lo_from_bytea(7, 'late'); UPDATE keyless SET n = 2");
-        await holder.FinishAsync("ROLLBACK;");
-        (await rebuild).Require("rebuild");
+        Output rebuild = await RebuildAsync(async () =>
+        {
+            Record("check", await Application.CheckAsync("1.0"));
+            await Active.SqlAsync("REFRESH MATERIALIZED VIEW total; SELECT lo_from_bytea(7, 'late'); UPDATE keyless SET n = 2");
+        });
+        rebuild.Require("rebuild");
 
         await Active.SqlAsync("CREATE TABLE later (id serial PRIMARY KEY); INSERT INTO later DEFAULT VALUES");
         await Active.SqlAsync("GRANT SELECT ON later TO added; ALTER ROLE added PASSWORD 'rotated'");
         await Application.FollowUntilAsync();
         Record("connected", $"{load.IsRunning}");
         await load.StopAsync();
+    }
+
+    private async Task<Output> RebuildAsync(Func<Task> afterDump)
+    {
+        // The lock keeps the rebuild from subscribing.
+        await using RunningCommand holder = Older.StartSql(
+            "BEGIN READ WRITE; LOCK pg_replication_origin IN SHARE MODE; SELECT 'locked';"
+        );
+        await holder.WaitForOutputAsync("locked");
+        Task<Output> rebuild = Application.FollowAsync(rebuilds: true);
+        await Older.WaitForRowAsync("SELECT 1 FROM pg_locks WHERE NOT granted AND relation = 'pg_replication_origin'::regclass");
+        await afterDump();
+        await holder.FinishAsync("ROLLBACK;");
+        return await rebuild;
     }
 
     private async Task RecordLeftoversAsync(string name) =>

@@ -60,6 +60,14 @@ internal sealed class SharedComparison
         );
     }
 
+    /// <summary>Compares the staged databases of a rebuild, which brings roles and settings only with its swap.</summary>
+    public List<CatalogDifference> OfRebuild()
+    {
+        (List<SharedEntry> source, List<SharedEntry> target) = ReadBoth();
+        HashSet<SharedEntry> changes = SharedCatalog.Changes(source, SharedCatalog.Unstage(target, _servers.Source.Databases()));
+        return SharedCatalog.Describe(changes.Where(entry => entry is { Kind: "database", IsSwapped: false }));
+    }
+
     /// <summary>What has been changed in a logical copy since the first comparison, and will be overwritten by the swap.</summary>
     public List<CatalogDifference> Overwritten() =>
         SharedCatalog.Describe(Altered(SharedCatalog.Read(_target)).Where(entry => entry.IsSwapped));

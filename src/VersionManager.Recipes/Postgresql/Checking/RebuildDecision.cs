@@ -39,7 +39,7 @@ internal static class RebuildDecision
     public static Finding[] Obstacles(string older, string? obstacle, bool hasOtherCopy) =>
         [.. CannotFollow.When(obstacle is not null, older, obstacle), .. RebuildDuringCopy.When(hasOtherCopy)];
 
-    /// <summary>What stops only the switch must not keep the older version from following, as it would after an upgrade.</summary>
+    /// <summary>What stops only the switch must not keep the older version from following.</summary>
     public static Finding Relax(Finding finding) =>
         OfSwitchOnly.Any(rule => rule.Id == finding.Id) ? RollbackWillBeRefused.Of(finding.Message) : finding;
 

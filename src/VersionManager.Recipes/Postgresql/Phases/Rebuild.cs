@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Dumps;
@@ -105,11 +106,18 @@ internal sealed class Rebuild
     {
         new LogicalCopy(_servers, _replication, state).Run(_servers.Source.Databases());
         CatchUp(state);
-        _hook.Begin(0.9, "Verifying the copy");
-        using (var verifier = new Verifier(_servers, state.Streamed, database => database.Staged()))
-            Verifier.Conclude(_hook, verifier.BeforePause(CopyAge.Restored, canRepair: false));
+        Verify(state);
         _replication.AdvanceCounters(CopyMethod.Logical);
         CatchUp(state);
+    }
+
+    private void Verify(FollowState state)
+    {
+        _hook.Begin(0.9, "Verifying the copy");
+        using var verifier = new Verifier(_servers, state.Streamed, database => database.Staged());
+        Evidence evidence = verifier.BeforePause(CopyAge.Restored, canRepair: false);
+        List<CatalogDifference> shared = SharedComparison.UnderWrites(_servers, each => each.OfRebuild(), () => true);
+        Verifier.Conclude(_hook, CatalogDifference.AddTo(evidence, shared, _servers.Options));
     }
 
     private void CatchUp(FollowState state) =>
