@@ -90,4 +90,15 @@ internal static class Files
         }
         return handle;
     }
+
+    /// <summary>Returns null instead of waiting. FileShare.None locks nothing, because this program turns that off.</summary>
+    public static SafeFileHandle? TryLock(string folder)
+    {
+        const int ExclusiveWithoutWaiting = 2 | 4;
+        SafeFileHandle handle = Libc.OpenForReading(Directory.CreateDirectory(folder).FullName);
+        if (Libc.Flock(handle, ExclusiveWithoutWaiting) == 0)
+            return handle;
+        handle.Dispose();
+        return null;
+    }
 }

@@ -285,6 +285,13 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         Assert-FileExchange /var/lib/exports
     }
 
+    It 'is not exported while a MEMORY table has a row' {
+        $null = Invoke-Sql $root 'CREATE TABLE app.cache (n int KEY) ENGINE MEMORY SELECT 1 AS n'
+
+        try { { Export-AppVersion db -WhatIf @on } | Should -Throw '*ENGINE = InnoDB*MemoryTable*' }
+        finally { $null = Invoke-Sql $root 'DROP TABLE app.cache' }
+    }
+
     It 'gets a later version back, with its data and settings, and keeps the old data aside' {
         # As Debian 13's file does.
         $null = Invoke-Host $machine "sed -i '/^character-set-server\|^collation-server/d' /etc/mysql/*.conf.d/50-server.cnf"

@@ -358,6 +358,15 @@ Describe 'Redis on a host' -Tag DataSafety {
             { Compare-AppVersion @compare } | Should -Throw '*does not replicate to the older*' -ErrorId 'ComparisonUnavailable*'
             (Get-AppTraffic open -Node $Node).RollbackWarning | Should -BeNullOrEmpty
         }
+
+        It 'is rolled back, and names a key that someone has written to the stale version' {
+            $plant = 'CONFIG SET min-replicas-to-write 0', 'SET sample:empty wrong'
+            Invoke-VmGuest open 1.0 -Node $Node -Command 'redis-cli', '-p', 6409 -InputLine $plant 3>$null | Should -Be OK, OK
+
+            $result = Switch-AppVersion open 1.0 @On 6>$null
+
+            "$($result.Verification.Repaired)" | Should -BeLike '*sample:empty*'
+        }
     }
 
     # The final copy has the pre-copy's hook, and a server case kills the pre-copy.

@@ -1,5 +1,7 @@
+using Microsoft.Win32.SafeHandles;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Copying;
@@ -17,7 +19,7 @@ namespace VersionManager.Recipes.Postgresql.Phases;
 internal sealed class Rebuild
 {
     private const string DefaultRateMegabytes = "32";
-    private const string LockFile = "/tmp/postgresql-rebuild";
+    private const string LockFolder = "/tmp/postgresql-rebuild";
 
     private readonly Options _ofFollowHook;
     private readonly Hook _hook;
@@ -38,13 +40,13 @@ internal sealed class Rebuild
     /// <summary>The caller must hold <see cref="ServerPair.Lock"/>.</summary>
     public static bool IsRunning()
     {
-        using FileStream? free = TryLock();
+        using SafeFileHandle? free = Files.TryLock(LockFolder);
         return free is null;
     }
 
     public void Run()
     {
-        using FileStream running = Start();
+        using SafeFileHandle running = Start();
         try
         {
             new Trial(_servers, isLogical: true).Run(except: []);
@@ -60,25 +62,13 @@ internal sealed class Rebuild
         }
     }
 
-    private static FileStream? TryLock()
-    {
-        const int WouldBlock = 11;
-        try
-        {
-            return File.Open(LockFile, FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
-        }
-        catch (IOException error) when (error.HResult == WouldBlock)
-        {
-            return null;
-        }
-    }
-
     // A database has only one publication and DDL log, so the earlier replication must end. Its copy stays.
-    private FileStream Start()
+    private SafeFileHandle Start()
     {
         _hook.Begin(0, "Preparing the servers");
         using IDisposable staging = ServerPair.Lock();
-        FileStream running = TryLock() ?? throw new HookException($"{RebuildDecision.RebuildDuringCopy.Of()}");
+        SafeFileHandle running =
+            Files.TryLock(LockFolder) ?? throw new HookException($"{RebuildDecision.RebuildDuringCopy.Of()}");
         FollowState ended = _reverse.State is FollowState earlier
             ? new Follow(_servers).Maintain(earlier with { Ended = earlier.Ended ?? "a rebuild began, and has not finished" })
             : new("", [], new([], [])) { Ended = "it did not start at the upgrade, and its rebuild has not finished" };
