@@ -31,7 +31,9 @@ public abstract class CatalogStory(string server) : MysqlStory
             CREATE TABLE people (id int KEY, seen timestamp NULL, name text, pin int);
             INSERT people VALUES (7, NULL, 'Ann', 1234);
             CREATE TABLE mysql.filled (a int); INSERT mysql.filled VALUES (1); CREATE TABLE mysql.unused (a int);
-            CREATE USER creator@localhost; GRANT CREATE ROUTINE ON plant.* TO creator@localhost
+            CREATE USER creator@localhost; GRANT CREATE ROUTINE ON plant.* TO creator@localhost;
+            GRANT /*!80000 SET_USER_ID */ /*M! SET USER */ ON *.* TO creator@localhost;
+            CREATE USER author; GRANT EXECUTE ON plant.* TO author
             """
         );
         await UpgradeWithPlantingsAsync();
@@ -116,7 +118,11 @@ public abstract class CatalogStory(string server) : MysqlStory
     private async Task CompareWithoutPlantingAsync()
     {
         await FollowToVerdictAsync();
-        await RunAsAsync(New, "creator", "", "CREATE PROCEDURE plant.own() DO 1");
+        await RunAsAsync(New, "creator", "", "CREATE DEFINER = author PROCEDURE plant.own() DO 1");
+        await FollowToVerdictAsync();
+        Record("seal after aligning", Ledger()["seal"]!.ToJsonString());
+        await FollowToVerdictAsync();
+        Record("seal observed", Ledger()["seal"]!.ToJsonString());
         await New.SqlAsync("DROP SCHEMA forms");
         await New.LoadAsync("expressions.sql");
         List<Readiness> reports = [];
@@ -167,10 +173,9 @@ public abstract class CatalogStory(string server) : MysqlStory
         target.SqlAsync(Unfenced($"SET sql_log_bin = 0; {statements}"));
 
     // A hook's report has only the first 40.
-    private string[] Differences() =>
-        JsonNode
-            .Parse(File.ReadAllText(New.PathOf("/var/lib/mysql/.vmproxy/verified/ledger.json")))!["differences"]
-            .Deserialize<string[]>()!;
+    private string[] Differences() => Ledger()["differences"].Deserialize<string[]>()!;
+
+    private JsonNode Ledger() => JsonNode.Parse(File.ReadAllText(New.PathOf("/var/lib/mysql/.vmproxy/verified/ledger.json")))!;
 
     // The schemas' dump, and the grants of the accounts that are named after them.
     private async Task<string[]> ReadAsync(Guest guest, params string[] schemas)

@@ -13,8 +13,8 @@ public sealed class MariadbCatalogTests(MariadbCatalogStory story) : CatalogTest
     public void LogicalCopy_RewordedExpressions_AreCompared() => Assert.Empty(GapsOfRollback);
 
     [Fact]
-    public void Follow_TimestampIn2040_NamesTheColumn() =>
-        Assert.Matches(@"plant\.people.*seen", Story.Get<Readiness>("status in 2040").Message);
+    public void Follow_TimestampIn2040_NamesTheTable() =>
+        Assert.Contains("on table plant.people", Story.Get<Readiness>("status in 2040").Message);
 
     [Fact]
     public void Check_TimestampIn2040_RefusesTheCopy() =>
@@ -76,6 +76,10 @@ public abstract class CatalogTests(CatalogStory story)
         Assert.NotEqual("NULL", story["catalog reads before"]);
         Assert.Equal(story["catalog reads before"], story["catalog reads after"]);
     }
+
+    [Fact]
+    public void Follow_AlignedGrants_DoNotVoidTheComparison() =>
+        Assert.Equal(story["seal after aligning"], story["seal observed"]);
 
     [Fact]
     public void Follow_WithoutPlanting_RaisesNoAlarm() =>

@@ -32,11 +32,12 @@ public sealed class OrdinaryWeek
     public string Setup =>
         $"""
             CREATE SCHEMA {Name}; USE {Name};
-            CREATE USER {Name}@localhost IDENTIFIED BY 'first'; GRANT ALL ON {Name}.* TO {Name}@localhost;
+            CREATE USER {Name}@localhost IDENTIFIED BY 'first'; GRANT SELECT, UPDATE, TRIGGER ON {Name}.* TO {Name}@localhost;
             CREATE TABLE orders (id int AUTO_INCREMENT KEY, n int CHECK (n >= 0), state enum('new', 'paid'), note varchar(20));
             CREATE TABLE visits (id int KEY) PARTITION BY RANGE (id)
                 (PARTITION p0 VALUES LESS THAN (20), PARTITION rest VALUES LESS THAN MAXVALUE);
             CREATE DEFINER = {Name}@localhost PROCEDURE total() SELECT SUM(n) FROM orders;
+            GRANT EXECUTE ON PROCEDURE total TO {Name}@localhost;
 
             """;
 
@@ -76,7 +77,8 @@ public sealed class OrdinaryWeek
                     "TRIGGER mark BEFORE UPDATE ON orders FOR EACH ROW SET NEW.note = 'changed'",
                     "EVENT nightly ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DELETE FROM visits"
                 ),
-            _ => "DO 0",
+            // The dump drops the procedure, and with it the grant.
+            _ => $"GRANT EXECUTE ON PROCEDURE total TO {Name}@localhost",
         };
 
     private string RotatePassword()

@@ -40,27 +40,19 @@ public sealed class MysqlCatalogTests
     }
 
     [Fact]
-    public void Plan_RoutineGrants_AlignsOnlyAutomaticOnes()
-    {
-        static RoutineGrant To(string account) => new("Execute", "PROCEDURE p", account);
-
-        List<string> statements = AutomaticGrants.Plan(
-            new()
-            {
-                [To("creator")] = true,
-                [To("both")] = false,
-                [To("lost")] = false,
-            },
-            new()
-            {
-                [To("definer")] = true,
-                [To("both")] = true,
-                [To("planted")] = false,
-            }
+    public void OnlyIn_RoutineGrants_ReturnsTheAutomaticOnes() =>
+        Assert.Equal(
+            [new("definer", 2)],
+            AutomaticGrants.OnlyIn(
+                new()
+                {
+                    [new("definer", 1)] = true,
+                    [new("definer", 2)] = true,
+                    [new("planted", 1)] = false,
+                },
+                new() { [new("definer", 1)] = false }
+            )
         );
-
-        Assert.Equal(["GRANT Execute ON PROCEDURE p TO creator", "REVOKE Execute ON PROCEDURE p FROM definer"], statements);
-    }
 
     [Theory]
     [InlineData("mysql", "time_zone_name", true)]

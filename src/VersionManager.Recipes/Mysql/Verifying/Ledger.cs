@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using VersionManager.Recipes.Hooks;
@@ -7,7 +8,11 @@ using VersionManager.Recipes.Os;
 namespace VersionManager.Recipes.Mysql.Verifying;
 
 /// <summary>Changes when a version that should only replicate restarts, or when a client writes to it.</summary>
-internal sealed record Seal(long Started, string Writes);
+internal sealed record Seal(long Started, string Writes)
+{
+    /// <summary>The seal after that many statements of the recipe's own.</summary>
+    public Seal After(int writes) => this with { Writes = $"{long.Parse(Writes, CultureInfo.InvariantCulture) + writes}" };
+}
 
 /// <summary>What the hooks of the newer version know about the equality of the two servers. Losing it only costs time.</summary>
 internal sealed class Ledger

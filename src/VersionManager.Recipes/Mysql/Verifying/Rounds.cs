@@ -133,8 +133,10 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
     private void CompareCatalog(LogPosition end)
     {
         bool IsChanging() => Source.MayBeDefining() || ReadSince(end, withRows: false).MayChangeCatalog;
-        AutomaticGrants.Align(servers, IsChanging);
-        ledger.TargetCounters = Target.Counters();
+        // A hook that was killed while it aligned the grants has broken the seal, and may not have reloaded them.
+        if (ledger.Position is null)
+            servers.Target.Execute(AutomaticGrants.Reload);
+        ledger.Seal = ledger.Seal!.After(AutomaticGrants.Align(servers, IsChanging));
         (Definitions source, Definitions target) = (null!, null!);
         Concurrently.Run(() => source = Definitions.Read(servers.Source), () => target = Definitions.Read(servers.Target));
         ledger.Update(Structures.Read(servers.Source, Options.ConvertJson.Text(servers.Hook) == "yes"));
