@@ -42,7 +42,10 @@ public sealed class CarryStory : PostgresqlStory
 {
     protected override async Task PlayAsync()
     {
-        await Application.StartWithQuickLoginAsync(Psql.Release("1.0", Programs.Older), Psql.Release("2.0", Programs.Newer()));
+        await Application.StartWithQuickLoginAsync(
+            Psql.Release("1.0", Servers.DebianPostgresql),
+            Psql.Release("2.0", Servers.FromConda("postgresql=18"))
+        );
         await Active.SqlAsync(
             """
             CREATE ROLE blue; CREATE ROLE green;

@@ -44,6 +44,11 @@ BEGIN
             INSERT INTO vmproxy_cutover.ddl_log VALUES (tg_tag, 'SET UNLOGGED');
             CALL vmproxy_cutover.reveal(NULL);
             ALTER PUBLICATION vmproxy_cutover SET TABLE vmproxy_cutover.markers;
+            IF carries THEN
+                ALTER PUBLICATION vmproxy_cutover ADD TABLE vmproxy_cutover.migrations;
+                -- Otherwise a dump would have these entries without their publication.
+                CALL vmproxy_cutover.hide(NULL);
+            END IF;
         END IF;
     ELSIF tg_event = 'table_rewrite' THEN
         -- The older server would compute other values.
