@@ -36,6 +36,10 @@ public sealed class PostgresqlDefinitionTests(DefinitionStory story) : IClassFix
     public void CatalogVersion_SingleStatement_ChangesUnlessItIsMaintenance(int seed) =>
         story.AssertLines($"unnoticed {seed}", DefinitionStory.Maintenance[..^1]);
 
+    [Theory]
+    [MemberData(nameof(Seeds))]
+    public void PauseAndFollow_OnlyMaintenance_ReadNoDefinitions(int seed) => AssertNone($"compared again {seed}");
+
     [Fact]
     public void Final_UnknownCatalogWithRows_ReportsItAsNotCompared() =>
         story.AssertContains("unknown", "catalog sql_parts of database renamed: the recipe does not know");
@@ -80,6 +84,11 @@ public sealed class DefinitionStory : PostgresqlStory
             Record($"wrong forward {seed}", await PlantInCopyAsync(method, isLate: seed % 4 is 1 or 2));
 
             Record($"repaired {seed}", await UpgradeAsync(method));
+            await Application.FollowUntilAsync();
+            Record(
+                $"compared again {seed}",
+                await Newer.RunAsync(["find", $"{Newer.Release.State[0]}/catalogs", "-newer", "/tmp/compared"])
+            );
             string[] upgraded = await Active.SqlAsync(Omitted);
             Record($"false alarms {seed}", await CompareUnplantedAsync(seed));
 
@@ -139,7 +148,12 @@ public sealed class DefinitionStory : PostgresqlStory
             "2.0",
             async () =>
             {
-                await Active.SqlAsync(string.Concat(Maintenance));
+                await Newer.RunAsync([
+                    "sh",
+                    "-c",
+                    $"touch -r {Newer.Release.State[0]}/cutover/*/shared-catalog.json /tmp/compared",
+                ]);
+                await Active.SqlAsync(string.Concat(Maintenance[..^1]));
                 if (method == CopyMethod.Logical)
                     await Newer.UnfencedSqlAsync("ALTER ROLE r6 SUPERUSER");
             }

@@ -17,6 +17,8 @@ internal sealed class CatalogVersion
     // Beyond this, a scan of the catalog is quicker.
     private const int MostBlocks = 64;
 
+    private static readonly Lazy<string> ListCatalogs = new(() => File.ReadAllText(Options.SqlFile("catalog-versions")));
+
     // By file. The query is empty for a catalog that holds no definitions.
     private Dictionary<uint, string> _queries = [];
 
@@ -68,10 +70,8 @@ internal sealed class CatalogVersion
         // The number of earlier writes is unknown.
         if (Sums.Count == 0 && session.Value<bool>(HasRows))
             OtherWrites = Random.Shared.NextInt64(1, long.MaxValue / 2);
-        if (_queries.Count == 0 || !Stale.Keys.All(_queries.ContainsKey))
-            _queries = session
-                .Query(File.ReadAllText(Options.SqlFile("catalog-versions")), row => ((uint)row.GetInt64(0), row.GetString(1)))
-                .ToDictionary();
+        if (_queries.Count == 0 || (!Stale.Keys.All(_queries.ContainsKey) && IsRewritten(session)))
+            _queries = session.Query(ListCatalogs.Value, row => ((uint)row.GetInt64(0), row.GetString(1))).ToDictionary();
         // Null blocks mean the whole file.
         Dictionary<uint, HashSet<uint>?> due = _queries
             .Keys.Where(file => _queries[file] != "" && (Stale.ContainsKey(file) || !Sums.ContainsKey(file)))
@@ -85,6 +85,11 @@ internal sealed class CatalogVersion
         OtherWrites += Stale.Keys.Count(file => !_queries.ContainsKey(file));
         Stale.Clear();
     }
+
+    private bool IsRewritten(Session session) =>
+        !session
+            .Query($"SELECT file FROM ({ListCatalogs.Value}) c (file)", row => (uint)row.GetInt64(0))
+            .All(_queries.ContainsKey);
 
     private List<(uint File, uint Block, long Sum)> ReadSums(Session session, Dictionary<uint, HashSet<uint>?> due) =>
         session.Query(

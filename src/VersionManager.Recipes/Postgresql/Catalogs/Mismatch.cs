@@ -42,7 +42,7 @@ internal sealed record Mismatch(CatalogEntry? Source, CatalogEntry? Target, Aspe
             _ => Source is { Repair: not "", IsEdited: true } && !HasOtherVersion,
         };
 
-    /// <summary>Whether somebody has changed a built-in object of the source, and the copy has the target's own instead.</summary>
+    /// <summary>Whether somebody has changed a built-in object of the source, and the copy has the target's own.</summary>
     /// <remarks>pg_upgrade and VACUUM FULL write the rows of the catalog's tables.</remarks>
     public bool IsLostEdit =>
         Source is { IsBuiltIn: true, IsEdited: true }

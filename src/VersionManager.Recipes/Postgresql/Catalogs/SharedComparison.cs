@@ -5,7 +5,7 @@ using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Catalogs;
 
-/// <summary>Compares the roles, databases, tablespaces and ALTER SYSTEM settings of both servers, in the caller's sessions.</summary>
+/// <summary>Compares the roles, databases, tablespaces and ALTER SYSTEM settings of both servers.</summary>
 internal sealed class SharedComparison
 {
     private readonly ServerPair _servers;
@@ -21,7 +21,7 @@ internal sealed class SharedComparison
         SharedCatalog.Prepare(target, servers.Target.Major, lowerMajor);
     }
 
-    /// <summary>The differences that stay the same while the target catches up, and so are not due to a client's change.</summary>
+    /// <summary>The differences that stay the same while the target catches up, unlike a client's change.</summary>
     /// <param name="servers">The source and the target.</param>
     /// <param name="compare">One of the comparisons below.</param>
     /// <param name="catchUp">Carries the source's changes so far, or fails. Returns false if they are still on their way.</param>
@@ -68,7 +68,7 @@ internal sealed class SharedComparison
         return SharedCatalog.Describe(changes.Where(entry => entry is { Kind: "database", IsSwapped: false }));
     }
 
-    /// <summary>What has been changed in a logical copy since the first comparison, and will be overwritten by the swap.</summary>
+    /// <summary>What has been changed in a logical copy since the first comparison, and the swap will overwrite.</summary>
     public List<CatalogDifference> Overwritten() =>
         SharedCatalog.Describe(Altered(SharedCatalog.Read(_target)).Where(entry => entry.IsSwapped));
 

@@ -63,7 +63,13 @@ internal sealed class HeldCopy(ServerPair servers)
         using Session source = servers.Source.Open();
         using Session target = servers.Target.Open();
         var shared = new SharedComparison(servers, source, target);
-        evidence = CatalogDifference.AddTo(evidence, shared.OfCopy(isStaged: plan.Method == CopyMethod.Logical), servers.Options);
+        bool isStaged = plan.Method == CopyMethod.Logical;
+        evidence = CatalogDifference.AddTo(evidence, shared.OfCopy(isStaged), servers.Options);
+        foreach (CatalogDifference each in isStaged ? shared.Overwritten() : [])
+            evidence = evidence with
+            {
+                NotCompared = [.. evidence.NotCompared, $"{each.Name}: it differs, so the pause copies it again"],
+            };
         Verifier.Report(servers.Hook, evidence);
         if (evidence.Differences.Count > 0)
             servers.Hook.Readiness(false, new DifferenceException(evidence.Differences).Message);

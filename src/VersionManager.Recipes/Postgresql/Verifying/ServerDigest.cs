@@ -88,7 +88,7 @@ internal sealed class ServerDigest : IDisposable
 
     public bool Has(string database) => _oidsByName.ContainsKey(database);
 
-    /// <summary>The system identifier with a database's OID, and its <see cref="CatalogVersion"/> after the last refresh.</summary>
+    /// <summary>The system identifier with a database's OID, and its <see cref="CatalogVersion"/> as last refreshed.</summary>
     public (string Id, long Version) CatalogOf(string name)
     {
         DatabaseDigest database = Databases.Concat(_templates).First(each => each.Oid == _oidsByName[name]);

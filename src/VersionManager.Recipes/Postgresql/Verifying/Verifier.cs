@@ -24,7 +24,8 @@ internal enum CopyAge
 internal sealed class Verifier : IDisposable
 {
     private const string Method =
-        "rows by checksum, definitions, roles, and indexes by amcheck or a rebuild; sequences and unreplicated tables only in a pause";
+        "rows by checksum, definitions, roles, and indexes by amcheck or a rebuild; "
+        + "sequences and unreplicated tables only in a pause";
 
     // Damage that leaves no WAL is found only by reading again. A switch does that for the smallest tables, up to these totals.
     private const long RepeatedBytes = 32 << 20;
@@ -171,7 +172,7 @@ internal sealed class Verifier : IDisposable
         _pair.State.Save(_servers.Options);
     }
 
-    /// <summary>Saves, and compares the definitions if they have changed, so that the pause need not. It reports the result.</summary>
+    /// <summary>Saves, and compares the definitions if they have changed, so that the pause need not.</summary>
     public void PrepareForPause()
     {
         Save();
