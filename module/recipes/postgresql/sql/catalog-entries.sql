@@ -39,7 +39,10 @@ SELECT concat_ws(', ', class, id, subid), textsend(type), textsend(CASE type
     coalesce(relation, id) < 16384 AND id <> 2200 AND type <> 'large object'
         OR schema IS NOT DISTINCT FROM 'information_schema',
     textsend(concat(extname)), textsend(concat(extversion)), varies,
-    CASE WHEN extname IS NULL THEN version::text::bigint > (TABLE initdb) ELSE version NOT IN (added, updated) END IS TRUE,
+    -- pg_upgrade writes every row of pg_class. Since 17, it also creates many members in one transaction, which hides edits.
+    CASE WHEN extname IS NULL THEN version::text::bigint > (TABLE initdb) ELSE version NOT IN (added, updated)
+        OR (repair <> '' AND (SELECT xmin::text::bigint FROM pg_class WHERE oid = 'pg_am'::regclass) > (TABLE initdb))
+    END IS TRUE,
     -- Servers differ in which names they quote and qualify.
     concat(hashtextextended(replace(translate(definition, '"\', ''), 'pg_catalog.', '') COLLATE "C",
         hashtextextended(concat(literal) COLLATE "C", 0))),
