@@ -66,7 +66,8 @@ CREATE CAST (mood AS json) WITH INOUT;
 CREATE COLLATION bytes (locale = 'C');
 SELECT $$CREATE COLLATION phonebook (provider = icu, locale = 'de@collation=phonebook')$$
 FROM pg_collation WHERE collprovider = 'i' LIMIT 1 \gexec
-CREATE CONVERSION latin FOR 'LATIN1' TO 'UTF8' FROM iso8859_1_to_utf8;
+-- pg_upgrade refuses the conversions of older versions.
+SELECT $$CREATE CONVERSION latin FOR 'LATIN1' TO 'UTF8' FROM iso8859_1_to_utf8$$ WHERE :SERVER_VERSION_NUM >= 140000 \gexec
 CREATE ACCESS METHOD pile TYPE TABLE HANDLER heap_tableam_handler;
 CREATE FUNCTION interpret() RETURNS language_handler LANGUAGE c AS '$libdir/plpgsql', 'plpgsql_call_handler';
 CREATE TRUSTED LANGUAGE script HANDLER interpret;
