@@ -97,6 +97,8 @@ public sealed class ReverseStory : PostgresqlStory
         ["ALTER TABLE lists ALTER key TYPE varchar"] = "ALTER TABLE",
         ["CREATE TYPE pair AS (n int)"] = "CREATE TYPE public.pair",
         ["GRANT SELECT ON pg_authid TO shop"] = "(a system catalog)",
+        ["ALTER TABLE moods ADD FOREIGN KEY (mood) REFERENCES lists"] = "moods_mood_fkey",
+        ["ALTER TABLE moods ALTER n SET DEFAULT cardinality('{1}'::checked[])"] = "default of n",
         ["GRANT USAGE ON LANGUAGE sql TO shop"] = "GRANT",
         ["SET ROLE shop; CREATE TABLE t (q text CHECK (query_to_xml(q, true, true, q) IS NULL))"] = "t_q_check",
         ["DROP SCHEMA public CASCADE; PERFORM FROM pg_publication_tables"] = "DROP SCHEMA public",
@@ -147,6 +149,12 @@ public sealed class ReverseStory : PostgresqlStory
             CREATE TABLE lists (id serial PRIMARY KEY, key text, value int);
             INSERT INTO lists (key, value) VALUES ('a', 1), ('b', 2);
             GRANT CREATE ON SCHEMA public TO shop;
+            SET ROLE shop;
+            CREATE TYPE feeling AS ENUM ('fine'); CREATE TABLE moods (n int PRIMARY KEY, mood feeling);
+            CREATE FUNCTION score(feeling) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
+            CREATE CAST (feeling AS int) WITH FUNCTION score AS IMPLICIT;
+            CREATE DOMAIN checked int CHECK (VALUE >= score('fine'));
+            RESET ROLE;
             """;
 
     // Every change is rolled back, so that replication goes on.

@@ -45,6 +45,37 @@ public sealed class PostgresqlWeekTests : IAsyncDisposable
         await AssertSameDumpAsync(_ => true, "pg_dumpall");
     }
 
+    [Fact]
+    public async Task Rollback_WithPartmansWorkerInBothVersions_IsQuick()
+    {
+        const string Last = "SELECT relname FROM pg_class WHERE relname = 'readings_p70'";
+        _switched.Settings["POSTGRES_COPY_METHOD"] = "physical";
+        await _switched.StartWithQuickLoginAsync(WithWorker("1.0"), WithWorker("2.0"));
+        await Older.SqlAsync(
+            """
+            CREATE EXTENSION pg_partman; CREATE TABLE readings (id int PRIMARY KEY) PARTITION BY RANGE (id);
+            SELECT create_parent('public.readings', 'id', 'native', '10');
+            """
+        );
+        await _switched.SwitchAsync("2.0");
+
+        await _switched.Active.SqlAsync("INSERT INTO readings VALUES (35)");
+        await Older.WaitForRowAsync(Last);
+        await AwaitReadyAsync();
+
+        Assert.Equal(CopyMethod.Followed, (await _switched.SwitchAsync("1.0")).Method());
+
+        static Release WithWorker(string version) =>
+            Psql.Release(version, Servers.DebianPostgresql)
+                .WithLines(
+                    "postgresql.conf",
+                    "shared_preload_libraries = pg_partman_bgw",
+                    "pg_partman_bgw.dbname = postgres",
+                    "pg_partman_bgw.role = postgres",
+                    "pg_partman_bgw.interval = 1"
+                );
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _switched.DisposeAsync();

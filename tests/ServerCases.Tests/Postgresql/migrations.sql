@@ -56,6 +56,16 @@ GRANT UPDATE (body) ON comments TO readers WITH GRANT OPTION;
 GRANT USAGE ON SEQUENCE tickets TO PUBLIC;
 REVOKE INSERT ON comments FROM readers;
 
+-- Empty lists of privileges, a default that is set again with the same text, and a name that looks temporary
+CREATE SEQUENCE again;
+CREATE TABLE "pg_temp.x" (id int PRIMARY KEY DEFAULT nextval('again'));
+DROP SEQUENCE again CASCADE;
+CREATE SEQUENCE again;
+ALTER TABLE "pg_temp.x" ALTER id SET DEFAULT nextval('again');
+INSERT INTO "pg_temp.x" DEFAULT VALUES;
+ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT SELECT ON TABLES TO readers;
+ALTER DEFAULT PRIVILEGES IN SCHEMA public REVOKE SELECT ON TABLES FROM readers;
+
 -- Tables without a key. The second is copied during the pause.
 CREATE TABLE events (kind text, n int);
 INSERT INTO events VALUES ('a', 1), ('a', 1), ('b', 2);

@@ -81,6 +81,7 @@ public sealed class PostgresqlCatalogTests
         Expect("", Server(Upgrade with { Request = Back(), Source = Plain with { IsFollowed = true } }));
         Expect("MembershipOptions", Server(Plain with { MembersWithOptions = [new("a", "b")], RoleCreators = ["a"] }, 15));
         Expect("", Server(Plain with { Major = 16, MembersWithOptions = [new("a", "b")], RoleCreators = ["a"] }, 16));
+        Expect("CreateRoleWidens", Server(Plain with { Major = 17, RoleCreators = ["a"] }, 15));
         Expect("DatabaseNameNotUtf8", Server(Upgrade with { UnreachableDatabases = ["caf?"] }));
         Assert.DoesNotContain(
             "RoleLockedOut",

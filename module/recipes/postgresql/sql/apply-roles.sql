@@ -57,6 +57,10 @@ DECLARE
     home oid := coalesce((SELECT oid FROM pg_database WHERE datname = current_database() AND tableoid <> catalog), 0);
     number int := 0;
 BEGIN
+    -- An empty array has no dimensions, and an ACL needs one. A column's default ACL is an empty one that has it.
+    IF cardinality(acl) = 0 THEN
+        acl := acldefault('c', 10);
+    END IF;
     IF column_name IS NULL THEN
         EXECUTE format('UPDATE %s SET %I = $1 WHERE oid = $2', catalog,
             (SELECT attname FROM pg_attribute WHERE attrelid = catalog AND atttypid = 'aclitem[]'::regtype)) USING acl, id;

@@ -13,6 +13,11 @@ WHERE deptype = 'o' AND dbid = (SELECT oid FROM pg_database WHERE datname = curr
 -- In reverse replication, the owners that the older server has. Otherwise it is empty.
 CREATE TABLE vmproxy_cutover.known_owners (classid oid, objid oid, refobjid oid, PRIMARY KEY (objid, classid));
 
+-- Whether an object's identity has the temporary schema, and not just a name that looks like it.
+CREATE FUNCTION vmproxy_cutover.is_temporary(identity text) RETURNS boolean LANGUAGE sql AS $$
+    SELECT regexp_replace(concat(identity), '"[^"]*"', '', 'g') ~ '(^|[ (,])pg_temp(_[0-9]+)?[.]'
+$$;
+
 CREATE FUNCTION vmproxy_cutover.log_ddl() RETURNS event_trigger LANGUAGE plpgsql
 SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -61,7 +66,7 @@ BEGIN
             END IF;
         END IF;
         INSERT INTO vmproxy_cutover.ddl_log SELECT tg_tag, object_identity FROM pg_event_trigger_dropped_objects()
-        WHERE original AND NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.';
+        WHERE original AND NOT is_temporary AND NOT vmproxy_cutover.is_temporary(object_identity);
         is_change := FOUND;
     ELSE
         -- A transaction that adds many partitions must not examine the earlier ones after each command.
@@ -109,7 +114,7 @@ BEGIN
         END IF;
         INSERT INTO vmproxy_cutover.ddl_log
         SELECT tg_tag, concat_ws(' ', object_identity, CASE WHEN carries THEN '(' || nullif(obstacle, '') || ')' END)
-        FROM pg_event_trigger_ddl_commands() WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.';
+        FROM pg_event_trigger_ddl_commands() WHERE NOT vmproxy_cutover.is_temporary(object_identity);
         is_change := FOUND AND tg_tag <> 'REFRESH MATERIALIZED VIEW';
         -- The older server must not drop an object without getting what replaces it.
         IF carries AND is_change AND current_setting('vmproxy_cutover.has_dropped', true) = 'on' THEN

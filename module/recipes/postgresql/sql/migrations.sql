@@ -166,7 +166,7 @@ BEGIN
             WHEN 'pg_constraint'::regclass THEN (SELECT conrelid FROM pg_constraint WHERE oid = objid)
             WHEN 'pg_class'::regclass THEN coalesce((SELECT indrelid FROM pg_index WHERE indexrelid = objid), objid)
         END
-        WHERE coalesce(object_identity, '') !~ '\mpg_temp(_\d+)?\.' AND schema_name IS DISTINCT FROM 'vmproxy_cutover'
+        WHERE NOT vmproxy_cutover.is_temporary(object_identity) AND schema_name IS DISTINCT FROM 'vmproxy_cutover'
         ORDER BY ordinality
     LOOP
         IF current_setting('transaction_isolation') !~ '^read ' THEN
@@ -235,7 +235,8 @@ BEGIN
     END IF;
     BEGIN
         FOR dropped IN
-            SELECT * FROM pg_event_trigger_dropped_objects() WHERE NOT is_temporary AND object_identity !~ '\mpg_temp(_\d+)?\.'
+            SELECT * FROM pg_event_trigger_dropped_objects()
+            WHERE NOT is_temporary AND NOT vmproxy_cutover.is_temporary(object_identity)
             ORDER BY original DESC
         LOOP
             statement := NULL;

@@ -1,10 +1,16 @@
 -- Describes a relation as parts, each with the statement that gives it to another server. migrations.sql compares them.
 
+-- Parsing a constant runs the checks of the domains in its type.
+CREATE FUNCTION vmproxy_cutover.has_user_constant(tree text) RETURNS boolean LANGUAGE sql STABLE STRICT AS $$
+    SELECT EXISTS (SELECT FROM regexp_matches(tree, ':consttype (\d{5,})', 'g') id JOIN pg_type t ON t.oid = id[1]::oid
+        WHERE t.oid >= 16384 AND typtype <> 'e')
+$$;
+
 -- The older server computes checks, generated columns and indexes as a superuser, so they must not call another role's code.
 -- The tree is an expression as the catalog stores it. A cast or a user's type can reach the checks of any domain.
 CREATE FUNCTION vmproxy_cutover.is_trusted(tree text, has_user_type boolean DEFAULT false) RETURNS boolean LANGUAGE plpgsql AS $$
 BEGIN
-    IF has_user_type OR tree ~ 'COERCE(TODOMAIN|VIAIO)' THEN
+    IF has_user_type OR tree ~ 'COERCE(TODOMAIN|VIAIO)' OR vmproxy_cutover.has_user_constant(tree) THEN
         tree := concat(tree, (SELECT string_agg(conbin::text, '') FROM pg_constraint WHERE contypid > 0));
     END IF;
     RETURN tree IS NULL OR NOT EXISTS (
@@ -45,7 +51,7 @@ BEGIN
             ) AS extras
         FROM pg_class c LEFT JOIN vmproxy_cutover.identities i ON i.relation = c.oid WHERE c.oid = id
     ), columns AS (
-        SELECT a.*, adbin::text AS tree, pg_get_expr(adbin, adrelid) AS expression,
+        SELECT a.*, pg_attrdef.oid AS default_id, adbin::text AS tree, pg_get_expr(adbin, adrelid) AS expression,
             atttypid >= 16384 AND typtype <> 'e' AS has_user_type,
             concat(quote_ident(attname), ' ', format_type(atttypid, atttypmod), ' COLLATE ' || (
                 SELECT format('%s.%I', collnamespace::regnamespace, collname) FROM pg_collation
@@ -78,6 +84,13 @@ BEGIN
         FROM pg_index i JOIN pg_class c ON c.oid = indexrelid WHERE indrelid = id AND (indisvalid OR relkind = 'I')
     ), constraints AS (
         SELECT c.*, pg_get_constraintdef(c.oid) AS declaration, to_jsonb(c) -> 'conenforced' AS is_enforced,
+            -- Validating a foreign key can call an implicit cast.
+            CASE WHEN contype <> 'f' THEN conbin::text ELSE (
+                SELECT string_agg(':funcid ' || castfunc, ' ') FROM pg_cast k JOIN pg_type t ON t.oid IN (castsource, casttarget)
+                WHERE k.oid >= 16384 AND castcontext = 'i' AND typowner IN (SELECT oid FROM pg_authid WHERE NOT rolsuper)
+                    AND EXISTS (SELECT FROM pg_attribute WHERE atttypid >= 16384
+                        AND ((attrelid = id AND attnum = ANY (conkey)) OR (attrelid = confrelid AND attnum = ANY (confkey)))))
+            END AS tree,
             CASE contype WHEN 'f' THEN conparentid <> 0 WHEN 'c' THEN coninhcount > 0 AND NOT is_new END AS is_inherited
         FROM pg_constraint c
         -- Each server has its own copies of a foreign key for the referenced partitions.
@@ -118,8 +131,10 @@ BEGIN
         END
     FROM columns c, relation
     UNION ALL
-    SELECT 2000, 'default of ' || quote_ident(attname), NULL, format('CALL vmproxy_cutover.set_default(%L, %L, %L)', id, attname,
-        expression)
+    -- A default that is set again has a new OID. Its text may be the same, and yet name another sequence or label.
+    SELECT 2000, 'default of ' || quote_ident(attname), NULL,
+        CASE WHEN vmproxy_cutover.is_trusted(NULL, vmproxy_cutover.has_user_constant(tree)) THEN
+            format('CALL vmproxy_cutover.set_default(%L, %L, %L) /* %s */', id, attname, expression, default_id) END
     FROM columns WHERE attgenerated = ''
     UNION ALL
     -- Since 18 this is a constraint, whose name a partition takes from its parent.
@@ -146,7 +161,7 @@ BEGIN
     SELECT CASE contype WHEN 'f' THEN 5004 ELSE 5001 END, 'constraint ' || quote_ident(conname),
         concat(condeferrable, condeferred, is_enforced), CASE
         WHEN is_inherited THEN ''
-        WHEN vmproxy_cutover.is_trusted(conbin::text) THEN format('ALTER TABLE %s %s ADD CONSTRAINT %I %s',
+        WHEN vmproxy_cutover.is_trusted(tree) THEN format('ALTER TABLE %s %s ADD CONSTRAINT %I %s',
             CASE WHEN contype NOT IN ('c', 'f') THEN 'ONLY' END, id, conname, CASE
             WHEN contype IN ('p', 'u') AND NOT (SELECT is_implied FROM indexes WHERE indexrelid = conindid) THEN
                 format('%s USING INDEX %I %s %s', CASE contype WHEN 'p' THEN 'PRIMARY KEY' ELSE 'UNIQUE' END, conname,
@@ -159,7 +174,8 @@ BEGIN
             (SELECT string_agg(partexprs::text, '')
             FROM pg_partition_ancestors(id) JOIN pg_partitioned_table ON partrelid = relid),
             -- Attaching evaluates the checks of this partition and of the default one.
-            (SELECT string_agg(conbin::text, '') FROM pg_constraint WHERE conrelid IN (id, partdefid))),
+            (SELECT string_agg(conbin::text, '') FROM pg_constraint WHERE conrelid IN (id, nullif(partdefid, 0))),
+            (SELECT string_agg(tree, '') FROM constraints WHERE contype = 'f')),
             (SELECT bool_or(has_user_type) FROM columns))
         THEN format('ALTER TABLE %s ATTACH PARTITION %s %s', inhparent::regclass, id, pg_get_expr(relpartbound, id)) END
     FROM relation JOIN pg_inherits ON inhrelid = id JOIN pg_partitioned_table ON partrelid = inhparent
@@ -172,7 +188,7 @@ BEGIN
     SELECT 5005, 'constraint ' || quote_ident(conname), 'valid', CASE
         WHEN contype = 'p' THEN format('UPDATE pg_class SET relname = relname WHERE oid = %L::regclass', id)
         WHEN contype = 'f' AND is_inherited THEN ''
-        WHEN vmproxy_cutover.is_trusted(conbin::text) THEN format('ALTER TABLE %s VALIDATE CONSTRAINT %I', id, conname)
+        WHEN vmproxy_cutover.is_trusted(tree) THEN format('ALTER TABLE %s VALIDATE CONSTRAINT %I', id, conname)
     END
     FROM constraints WHERE contype IN ('p', 'c', 'f') AND convalidated
     UNION ALL

@@ -107,6 +107,8 @@ LANGUAGE sql AS $$
         UNION ALL
         SELECT ':funcid ' || rngsubdiff::oid, NULL, false, true, rngtypid FROM pg_range
         UNION ALL
+        SELECT ':funcid ' || castfunc, NULL, false, false, castsource FROM pg_cast WHERE oid >= 16384 AND castcontext = 'i'
+        UNION ALL
         SELECT adbin::text, adrelid, true, false, 0
         FROM pg_attrdef JOIN pg_attribute ON (attrelid, attnum) = (adrelid, adnum) WHERE attgenerated <> ''
         UNION ALL

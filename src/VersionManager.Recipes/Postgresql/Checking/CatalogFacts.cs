@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using VersionManager.Recipes.Cutovers;
-using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Servers;
 
 namespace VersionManager.Recipes.Postgresql.Checking;

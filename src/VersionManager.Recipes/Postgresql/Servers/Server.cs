@@ -196,11 +196,14 @@ internal sealed class Server
 
     /// <summary>Names a preloaded library that may write to a copy which has the databases' real names.</summary>
     /// <param name="copy">The server that would hold the copy.</param>
+    /// <remarks>A recipe that suspends pg_cron also makes an inactive server read-only, which stops pg_partman.</remarks>
     public string? BackgroundWriter(Server copy) =>
         Value<string>("SHOW shared_preload_libraries")
             .Split([',', '"'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
             .Select(Path.GetFileNameWithoutExtension)
-            .FirstOrDefault(library => !PassiveLibraries.Contains(library) && !(library == "pg_cron" && copy.HasLabel(CronLabel)))
+            .FirstOrDefault(library =>
+                !PassiveLibraries.Contains(library) && !(library is "pg_cron" or "pg_partman_bgw" && copy.HasLabel(CronLabel))
+            )
             is string name
             ? $"version {Version} preloads {name}, which may write in the background"
             : null;

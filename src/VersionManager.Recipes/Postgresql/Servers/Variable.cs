@@ -82,7 +82,7 @@ internal static class Variable
     public static readonly Option AcceptChanges = new(
         "POSTGRES_ACCEPT_CHANGES",
         null,
-        "[settings](#settings-and-access-rules), or tables as `SCHEMA.TABLE`, that may differ"
+        "[settings](#settings-and-access-rules), roles, or objects as `SCHEMA.NAME`, that may differ"
     );
     public static readonly Option HostSockets = new(
         "POSTGRES_HOST_SOCKETS",
