@@ -40,7 +40,8 @@ internal static class MysqlParsers
             throw new InvalidOperationException("A variable has become several lines.");
     }
 
-    public static void ReadPrinted(byte[] input) => _ = PrintedSql.Normalize(Encoding.UTF8.GetString(input));
+    public static void ReadPrinted(byte[] input) =>
+        _ = (PrintedSql.Normalize(Encoding.UTF8.GetString(input)), Observer.IsDefinition(Encoding.UTF8.GetString(input)));
 
     public static void ReadGtids(byte[] input)
     {

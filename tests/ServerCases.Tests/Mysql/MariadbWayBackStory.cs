@@ -6,6 +6,21 @@ public sealed class MariadbWayBackStory : MysqlStory
     private const string Read = "SELECT * FROM definers.user2, definers.role2, app.sessions; SELECT COUNT(*) FROM app.large";
     private const string Build = "/var/lib/mysql/.vmproxy/build";
 
+    // In the private server of a logical copy, only a failure can show that the function has run.
+    private const string InvokerViews = """
+        CREATE USER app; GRANT ALL ON app.* TO app;
+        DELIMITER //
+        CREATE DEFINER = app FUNCTION app.g() RETURNS int DETERMINISTIC SQL SECURITY INVOKER BEGIN
+            IF CURRENT_USER() LIKE 'vmproxy@%' THEN
+                SET GLOBAL max_connections = 77;
+                IF @@skip_networking AND VERSION() LIKE '10.%' THEN KILL CONNECTION_ID(); END IF;
+            END IF;
+            RETURN 1;
+        END//
+        CREATE DEFINER = app SQL SECURITY INVOKER VIEW app.invoked AS SELECT ROUND(1.5, app.g()) x//
+        CREATE DEFINER = app VIEW app.defined AS SELECT ROUND(1.5, app.g()) x//
+        """;
+
     protected override async Task PlayAsync()
     {
         await Application.StartInOrderAsync(MysqlClient.Mariadb("1.0"), MysqlClient.NewerMariadb("2.0"));
@@ -17,8 +32,13 @@ public sealed class MariadbWayBackStory : MysqlStory
             CREATE TABLE sessions (id int KEY) ENGINE MEMORY SELECT 5 id; CREATE TABLE large (id int KEY, b blob)
             """
         );
+        await Old.SqlAsync(InvokerViews);
         await CheckWayBackAsync();
         Record("upgrade", (await Application.SwitchAsync("2.0"))["check"].Text);
+        await FollowToVerdictAsync();
+        Record("ran on the source", await Old.SqlAsync("SELECT @@max_connections = 77"));
+        Record("ran on the target", await New.SqlAsync("SELECT @@max_connections = 77"));
+        await FollowBehindAsync();
         await EndReplicationAsync();
         await KillRebuildAsync();
         Record("rebuilt", Readiness.Of(await Application.FollowAsync(rebuilds: true)));
@@ -40,6 +60,14 @@ public sealed class MariadbWayBackStory : MysqlStory
         );
         Record("warnings", (await Application.CheckAsync("2.0")).Require("check").Text);
         await Old.SqlAsync("DROP VIEW app.orphan");
+    }
+
+    private async Task FollowBehindAsync()
+    {
+        await New.RunAsync(["rm", "/var/lib/mysql/.vmproxy/memory-filled"]);
+        await using RunningCommand reader = await Old.OpenSessionAsync("LOCK TABLES app.t READ");
+        await New.SqlAsync("INSERT app.t VALUES (1, 1)");
+        Record("behind", (await Application.FollowAsync()).Text);
     }
 
     private async Task EndReplicationAsync()

@@ -12,6 +12,18 @@ public sealed class MariadbWayBackTests(MariadbWayBackStory story) : IClassFixtu
     public void Check_ViewsThatARollbackCannotCopy_Warns(string warning) => Assert.Matches(warning, story["warnings"]);
 
     [Fact]
+    public void Check_InvokerFunctionInAView_Warns() => Assert.Matches(@": app\.g\. .*CodeRunsAsSuperuser", story["warnings"]);
+
+    [Theory]
+    [InlineData("ran on the source")]
+    [InlineData("ran on the target")]
+    public void Upgrade_InvokerFunctionInAView_DoesNotRunInALiveServer(string server) => Assert.Equal("0", story[server]);
+
+    [Fact]
+    public void Follow_BeforeMemoryTablesAreFilled_ReportsEvidence() =>
+        Assert.Matches("(?s)\"coverage\":0.*before the MEMORY tables", story["behind"]);
+
+    [Fact]
     public void Follow_StatementOfTheNewerSeries_NeedsARebuild() => Assert.True(story.Get<Readiness>("ended").NeedsRebuild);
 
     [Theory]

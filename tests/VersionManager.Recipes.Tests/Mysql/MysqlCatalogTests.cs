@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Mysql.Checking;
+using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Recipes.Tests.Mysql;
@@ -21,6 +22,32 @@ public sealed class MysqlCatalogTests
     [InlineData("convert(`l` using ascii)", "`l`", false)]
     public void Normalize_TwoTexts_AreEqualOnlyIfReworded(string one, string other, bool isEqual) =>
         Assert.Equal(isEqual, PrintedSql.Normalize(one) == PrintedSql.Normalize(other));
+
+    [Theory]
+    [InlineData("SELECT SLEEP(86400), 'please create one'", false)]
+    [InlineData("/* drop it */ SELECT 1", false)]
+    [InlineData("SHOW CREATE TABLE t", false)]
+    [InlineData("/* create ", false)]
+    [InlineData(" /* it's */ -- a\n# b\nalter\ttable t FORCE", true)]
+    [InlineData("/*!50003 CREATE*/ /*!50003 TRIGGER", true)]
+    [InlineData("SET STATEMENT lock_wait_timeout = 1 FOR DROP TABLE t", true)]
+    [InlineData("set password=''", true)]
+    public void IsDefinition_Statement_GoesByItsStart(string statement, bool expected) =>
+        Assert.Equal(expected, Observer.IsDefinition(statement));
+
+    [Theory]
+    [InlineData(10, false)]
+    [InlineData(61, true)]
+    public void IsCatalogOverdue_WhileChanging_AllowsAMinute(int seconds, bool expected)
+    {
+        DateTimeOffset start = DateTimeOffset.UnixEpoch;
+
+        Assert.Equal(expected, new Ledger { CatalogChangingSince = start }.IsCatalogOverdue(start.AddSeconds(seconds)));
+    }
+
+    [Fact]
+    public void Check_InvokerFunctionInAView_Warns() =>
+        Assert.Equal("CodeRunsAsSuperuser", Assert.Single(InvokerViews.Check(["app.g"])).Id);
 
     [Fact]
     public void Differences_OnlyPrintedText_HasWordings()

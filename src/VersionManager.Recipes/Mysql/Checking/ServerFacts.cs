@@ -18,7 +18,7 @@ internal sealed record ServerFacts(
 {
     public const string ExternalFiles = "SELECT path FROM information_schema.innodb_datafiles WHERE path LIKE '/%'";
     private const string UserTables =
-        $"SELECT {Catalog.TableName} FROM information_schema.tables WHERE table_schema {Catalog.OfUsers}";
+        $"SELECT {Catalog.TableName} FROM information_schema.tables WHERE table_schema {Catalog.OfUsers} {InvokerViews.Skip}";
     private const string TlsFiles = """
         WHERE variable_name RLIKE '^ssl_(ca|cert|key|crl)(path)?$'
             AND REPLACE(variable_value, @@datadir, '') NOT RLIKE '^(/.*|[^/]+[.]pem|)$'
@@ -138,7 +138,7 @@ internal sealed record ServerFacts(
         new(
             TransactionVersioning,
             $"SELECT {Catalog.TableName} FROM information_schema.columns WHERE generation_expression = 'ROW END' "
-                + $"AND data_type = 'bigint' AND table_schema {Catalog.OfUsers}"
+                + $"AND data_type = 'bigint' AND table_schema {Catalog.OfUsers} {InvokerViews.Skip}"
         ),
         new(
             MemoryTableTrigger,

@@ -26,7 +26,8 @@ internal sealed record VersionFacts(
     private const string Plugins = "SELECT plugin_name FROM information_schema.plugins WHERE plugin_status = 'ACTIVE'";
     private const string Keywords = "SELECT word FROM information_schema.keywords";
     private const string ByColumn =
-        $"SELECT DISTINCT {Catalog.TableName} FROM information_schema.columns WHERE table_schema {Catalog.OfUsers}";
+        $"SELECT DISTINCT {Catalog.TableName} FROM information_schema.columns "
+        + $"WHERE table_schema {Catalog.OfUsers} {InvokerViews.Skip}";
     private const string FloatCounters = $"{ByColumn} AND extra LIKE '%auto_increment%' AND data_type IN ('float', 'double')";
     private const string LooseKeys = """
         SELECT DISTINCT CONCAT(f.constraint_schema, '.', f.table_name) FROM information_schema.referential_constraints f

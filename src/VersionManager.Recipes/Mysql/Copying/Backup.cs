@@ -14,13 +14,13 @@ internal sealed class Backup(ServerPair servers) : PhysicalCopy(servers)
     // In 10.11.19 and 11.8.9, a prepared or stored INSERT crashes after FLUSH TABLES.
     private const string Fragile = $"""
         SELECT {Catalog.TableName} FROM information_schema.columns WHERE column_default LIKE '%nextval(%'
-            AND table_schema {Catalog.OfUsers}
+            AND table_schema {Catalog.OfUsers} {InvokerViews.Skip}
             AND (table_schema, table_name) IN (SELECT event_object_schema, event_object_table FROM information_schema.triggers)
         """;
 
-    private const string Bytes = """
+    private const string Bytes = $"""
         SELECT SUM(file_size) + (SELECT IFNULL(SUM(data_length + index_length), 0) FROM information_schema.tables
-            WHERE engine IN ('MyISAM', 'Aria')) + @@innodb_log_file_size
+            WHERE engine IN ('MyISAM', 'Aria') {InvokerViews.Skip}) + @@innodb_log_file_size
         FROM information_schema.innodb_sys_tablespaces
         """;
 

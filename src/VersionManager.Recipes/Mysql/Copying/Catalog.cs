@@ -28,7 +28,8 @@ internal static class Catalog
     public static long Size(Session server) =>
         long.Parse(
             server.Value(
-                $"SELECT IFNULL(SUM(data_length + index_length), 0) FROM information_schema.tables WHERE table_schema {OfUsers}"
+                "SELECT IFNULL(SUM(data_length + index_length), 0) FROM information_schema.tables "
+                    + $"WHERE table_schema {OfUsers} {InvokerViews.Skip}"
             ),
             CultureInfo.InvariantCulture
         );

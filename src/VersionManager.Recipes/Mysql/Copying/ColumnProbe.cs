@@ -12,7 +12,7 @@ internal static class ColumnProbe
     private const string Suspects = $"""
         SELECT table_schema, table_name, column_name, data_type, column_type, character_set_name FROM information_schema.columns
         WHERE (table_schema, table_name) IN ({Catalog.UserTables}) AND extra NOT LIKE '%GENERATED%'
-            AND table_schema {Catalog.OfUsers} AND (INSTR(column_type, '?') OR INSTR(column_default, '?'))
+            AND table_schema {Catalog.OfUsers} AND (INSTR(column_type, '?') OR INSTR(column_default, '?')) {InvokerViews.Skip}
         """;
 
     public static void AssertEqual(Server from, Session target)

@@ -41,6 +41,7 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
     private const string WithJson = $"""
         SELECT DISTINCT table_schema, table_name FROM information_schema.columns
         WHERE data_type = 'json' AND table_schema {Catalog.OfUsers} AND (table_schema, table_name) IN ({Catalog.UserTables})
+            {InvokerViews.Skip}
         """;
 
     /// <summary>The views that the older version's recipe would create before the accounts that they need.</summary>
@@ -66,7 +67,8 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
         );
         StateFolder older = servers.Cutover.IsForward ? servers.SourceState : servers.TargetState;
         bool copiesDefiners = StateFolder.Load(older.Login).ContainsKey(StateFolder.CopiesDefiners);
-        return new(FindBrokenViews(source), source.Column(foreign), ColumnProbe.FindFourBytes(source), json)
+        string skip = InvokerViews.FindFunctions(source) is [] ? "" : InvokerViews.Skip;
+        return new(FindBrokenViews(source, skip), source.Column(foreign), ColumnProbe.FindFourBytes(source), json)
         {
             NeedDefiners = copiesDefiners || needDefiners is null ? [] : source.Column(needDefiners),
         };
@@ -91,12 +93,12 @@ internal sealed record LogicalLimits(List<string> Views, List<string> SystemTabl
     }
 
     // Dropping a definer leaves the comment as it is, but stops the dump of a view that calls a function.
-    private static List<string> FindBrokenViews(Session source) =>
+    private static List<string> FindBrokenViews(Session source, string skip) =>
         [
             .. source
-                .Column(BrokenViews)
+                .Column($"{BrokenViews} {skip}")
                 .Union(
-                    from view in source.Rows(AllViews)
+                    from view in source.Rows($"{AllViews} {skip}")
                     where source.ErrorOf($"SHOW CREATE VIEW {Session.Identifier(view)}") is NoDefiner or DefinerMayNotExecute
                     select string.Join('.', view)
                 ),

@@ -22,6 +22,8 @@ internal sealed class MariaDbLogicalCopy(Options options, Hook request, Server f
         // Views need their functions.
         CopyTables($"{Catalog.SystemTables} AND table_name = 'proc'", meter);
         AddDefiners(StandIn);
+        // CREATE VIEW can run them, which must not be as this account. The table is copied again below.
+        Target.Execute("UPDATE mysql.proc SET security_type = 'DEFINER' WHERE type <> 'PROCEDURE' AND db <> 'sys'");
         Restore(DumpDefinitions("--skip-triggers"));
         string triggers = DumpTriggers();
         ColumnProbe.AssertEqual(From, Target);

@@ -16,6 +16,12 @@ internal static class StoredPrograms
             WHERE table_type = 'VIEW' AND table_schema {Catalog.OfUsers}
         """;
 
+    // MariaDB can run a view's functions for SHOW CREATE VIEW, and when it prepares CREATE VIEW outside a procedure.
+    private const string View = """
+        SELECT CONCAT('CREATE PROCEDURE p() CREATE VIEW v AS ', view_definition) FROM information_schema.views
+        WHERE table_schema = ? AND table_name = ?
+        """;
+
     private const int SyntaxError = 1064,
         UnknownVariable = 1193,
         UnknownCollation = 1273,
@@ -51,8 +57,10 @@ internal static class StoredPrograms
     {
         try
         {
+            if (program[0] == "VIEW")
+                return [.. source.Column(View, program[1..]).Select(text => (text, ""))];
             string[] shown = source.Rows($"SHOW CREATE {program[0]} {Session.Identifier(program[1..])}")[0];
-            return [program[0] == "VIEW" ? (shown[1], "") : (shown[program[0] == "EVENT" ? 3 : 2], shown[1])];
+            return [(shown[program[0] == "EVENT" ? 3 : 2], shown[1])];
         }
         catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
         {

@@ -22,7 +22,7 @@ internal static class Unreplicated
 
     public static void Copy(Session source, Session target)
     {
-        (string[] Row, string Present)[] tables = [.. Compare(source, target, Counters)];
+        (string[] Row, string Present)[] tables = [.. Compare(source, target, $"{Counters} {InvokerViews.Skip}")];
         // Concurrent statements can log a sequence's values out of order. SETVAL never goes back.
         foreach (
             string name in tables.Where(table => table.Row[3] == Sequence).Select(table => Session.Identifier(table.Row[..2]))

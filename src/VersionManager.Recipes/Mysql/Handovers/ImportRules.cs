@@ -11,10 +11,10 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 internal static class ImportRules
 {
     // Only MySQL caches the number of rows, and only it runs the comment.
-    public const string FilledMemoryTables = """
+    public const string FilledMemoryTables = $"""
         SET @vmproxy = 1 /*!80000 , information_schema_stats_expiry = 0 */;
         SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables
-        WHERE engine = 'MEMORY' AND table_schema <> 'information_schema' AND table_rows > 0
+        WHERE engine = 'MEMORY' AND table_schema <> 'information_schema' AND table_rows > 0 {InvokerViews.Skip}
         """;
 
     // GuestOptions.Processes, which no setting changes.

@@ -17,8 +17,9 @@ internal sealed class MariaDbHost : HostDialect
     [
         new(
             ServerFacts.ExternalDataFile,
-            """
+            $"""
             SELECT CONCAT(table_schema, '.', table_name) FROM information_schema.tables WHERE create_options LIKE '%DIRECTORY=%'
+                {InvokerViews.Skip}
             UNION SELECT filename FROM information_schema.innodb_sys_tablespaces
                 WHERE filename LIKE '/%' AND LOCATE(@@datadir, filename) <> 1
             """

@@ -46,6 +46,8 @@ internal sealed class Check(ServerPair servers)
         int seconds = Options.LockSeconds.Number(hook);
         Options.CopyRate.Number(hook);
         Options.VerifyRate.Number(hook);
+        // At once, so that it precedes every query that opens a view.
+        hook.Report(InvokerViews.Check(InvokerViews.FindFunctions(servers.Source)));
         List<Finding> findings =
         [
             .. ServerFacts.Observe(servers.Source, isSource: true, EngineConversion.IsAllowed(servers) ? seconds : null).Check(),

@@ -35,6 +35,8 @@ internal sealed class Follow(ServerPair servers)
             else
             {
                 channel.AssertRunning();
+                // Without evidence, the daemon would conclude that replication has ended.
+                servers.Hook.Report(new Evidence("nothing yet", 0, 0, 0, 0));
                 servers.Hook.Readiness(false, "catching up, before the MEMORY tables are filled");
             }
         }
@@ -101,6 +103,8 @@ internal sealed class Follow(ServerPair servers)
             state += $", needs Compare-AppVersion -Data for {Names.List(tooLarge)}";
         if (verifier.Problem is string difference)
             ReportEnd(difference);
+        else if (verifier.Ledger.IsCatalogOverdue(DateTimeOffset.UtcNow))
+            hook.Readiness(isWaiting, $"{state}, but schema changes keep the catalogs from being compared", isInSync ? 0 : null);
         else if (verifier.Ledger.IsVerified())
             hook.Readiness(true, state, isInSync ? 0 : null);
         // For a copy that waits, false would abort the cutover.

@@ -14,7 +14,7 @@ internal static class FloatDefaults
     public static List<(string Schema, string Table, string Column, string Value)> Read(Session server, params string[] table)
     {
         string query = $"{Columns} AND {server.Dialect.HasConstantDefault}";
-        query = table is [] ? query : $"{query} AND table_schema = ? AND table_name = ?";
+        query = table is [] ? $"{query} {InvokerViews.Skip}" : $"{query} AND table_schema = ? AND table_name = ?";
         return Evaluate(server, server.Rows(query, table), value => $"CAST(CAST({value} AS DOUBLE) AS CHAR)");
     }
 

@@ -18,7 +18,7 @@ internal sealed class MariaDbDialect : Dialect
 
     public override string SessionSettings =>
         "max_statement_time = 0, tx_read_only = 0, tx_isolation = 'REPEATABLE-READ', system_versioning_asof = DEFAULT, "
-        + "check_constraint_checks = 0, "
+        + "check_constraint_checks = 0, group_concat_max_len = 1 << 30, "
         + "system_versioning_alter_history = KEEP, idle_transaction_timeout = 0, idle_readonly_transaction_timeout = 0";
 
     public override string GlobalVariables => Variables;

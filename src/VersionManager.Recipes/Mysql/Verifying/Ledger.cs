@@ -35,6 +35,9 @@ internal sealed class Ledger
 
     public bool IsCatalogCompared { get; set; }
 
+    /// <summary>Since when each comparison of the catalogs has put its differences down to a schema change.</summary>
+    public DateTimeOffset? CatalogChangingSince { get; set; }
+
     /// <summary>The servers' statements on their catalogs, as of the last round.</summary>
     public CatalogCounters? SourceCounters { get; set; }
 
@@ -123,6 +126,8 @@ internal sealed class Ledger
             ? null
             : $"These differ between the versions: {Names.List(Differences)}. {example}".TrimEnd();
     }
+
+    public bool IsCatalogOverdue(DateTimeOffset now) => now - CatalogChangingSince > TimeSpan.FromMinutes(1);
 
     public bool IsDifferent(TableState state) => Differences.Contains($"{state.Table}");
 

@@ -39,7 +39,12 @@ internal sealed record ObjectKind(string Noun, string From, string Name, string 
         TimeZones("time_zone_transition", "time_zone_id, transition_time, transition_type_id"),
         TimeZones("time_zone_transition_type", "time_zone_id, transition_type_id, `offset`, is_dst, abbreviation"),
         new("schema", $"information_schema.schemata t WHERE schema_name {Catalog.OfUsers}", "schema_name"),
-        new("table", $"information_schema.tables t WHERE {OfUsers}", Table, "table_type, engine, table_collation")
+        new(
+            "table",
+            $"information_schema.tables t WHERE {OfUsers} {InvokerViews.Skip}",
+            Table,
+            "table_type, engine, table_collation"
+        )
         {
             // A dump states that default of Aria. A view's comment is an error message.
             Printed = ["REPLACE(create_options, 'page_checksum=1', '')", "IF(table_type = 'VIEW', '', HEX(table_comment))"],
@@ -166,7 +171,7 @@ internal sealed record ObjectKind(string Noun, string From, string Name, string 
         new("role of", "mysql.roles_mapping t", "user, host"),
         new(
             "column",
-            $"information_schema.columns t WHERE {OfUsers}",
+            $"information_schema.columns t WHERE {OfUsers} {InvokerViews.Skip}",
             $"{Table}, column_name",
             "ordinal_position, column_type, is_nullable, collation_name, extra, "
                 + $"IF(column_default RLIKE '^[-0-9'']' AND NOT {IsBinary}, HEX(column_default), ISNULL(column_default)), "

@@ -56,12 +56,17 @@ internal sealed class Observer(Session server, StateFolder state)
     }
 
     /// <summary>Whether a statement may be changing the catalog. MariaDB shows such changes before it logs them.</summary>
-    public bool MayBeDefining()
+    public bool MayBeDefining() =>
+        server.Column("SELECT LEFT(info, 10000) FROM information_schema.processlist WHERE info IS NOT NULL").Any(IsDefinition);
+
+    public static bool IsDefinition(string statement)
     {
-        string[] verbs = ["CREATE ", "ALTER ", "DROP ", "RENAME ", "GRANT ", "REVOKE ", "SET PASSWORD ", "SET DEFAULT "];
-        return server
-            .Column("SELECT LEFT(info, 500) FROM information_schema.processlist WHERE info IS NOT NULL")
-            .Any(text => verbs.Any(verb => text.Contains(verb, StringComparison.OrdinalIgnoreCase)));
+        string[] words = [.. PrintedSql.Words(statement.ToUpperInvariant())];
+        if (words is ["SET", "STATEMENT", ..])
+            words = [.. words.SkipWhile(word => word != "FOR").Skip(1)];
+        return words
+            is ["CREATE" or "ALTER" or "DROP" or "RENAME" or "GRANT" or "REVOKE", ..]
+                or ["SET", "PASSWORD" or "DEFAULT", ..];
     }
 
     public LogPosition Position() => Parse(server.LogStatus[0]);

@@ -28,6 +28,26 @@ internal static class PrintedSql
         return string.Join(' ', tokens.Where(token => token != ""));
     }
 
+    /// <summary>The words outside literals and comments. The server runs a comment with a version, so that counts.</summary>
+    public static IEnumerable<string> Words(string text)
+    {
+        int After(string mark, int from) =>
+            text.IndexOf(mark, from, StringComparison.Ordinal) is >= 0 and int at ? at + mark.Length : text.Length;
+        for (int start = 0, end; start < text.Length; start = end)
+        {
+            end = text.AsSpan(start) switch
+            {
+                ['/', '*', '!', ..] or ['/', '*', 'M', '!', ..] => After("!", start),
+                ['/', '*', ..] => After("*/", start + 2),
+                ['#', ..] or ['-', '-', ..] => After("\n", start),
+                [>= '0' and <= '9', ..] => start + 1,
+                _ => EndOfToken(text, start),
+            };
+            if (char.IsLetter(text[start]))
+                yield return text[start..end];
+        }
+    }
+
     // MariaDB 11.8 prints the same statement in other words, such as WHERE with only a column.
     private static (string, string) AsInMariaDb10(string first, string second) =>
         (first, second) switch

@@ -145,6 +145,7 @@ internal sealed class Rounds(ServerPair servers, Ledger ledger, Channel channel,
         List<string> different = [.. found.Select(one => one.Name).Except(reworded)];
         // An object that a client is changing differs for a moment.
         ledger.IsCatalogCompared = different.Count == 0 || !IsChanging();
+        ledger.CatalogChangingSince = ledger.IsCatalogCompared ? null : ledger.CatalogChangingSince ?? DateTimeOffset.UtcNow;
         ledger.CatalogGaps =
         [
             .. source.Unknown.Union(target.Unknown),

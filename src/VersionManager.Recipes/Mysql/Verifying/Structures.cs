@@ -9,13 +9,13 @@ internal static class Structures
 {
     private const string Sizes = $"""
         SELECT table_schema, table_name, IFNULL(data_length, 0), table_type, engine FROM information_schema.tables
-        WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND table_schema {Catalog.OfUsers}
+        WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED', 'SEQUENCE') AND table_schema {Catalog.OfUsers} {InvokerViews.Skip}
         """;
 
     private const string Columns = $"""
         SELECT table_schema, table_name, column_name, IF(generation_expression = 'ROW END', '{Column.RowEnd}', data_type),
             column_type LIKE '%unsigned%', character_set_name, extra LIKE '%VIRTUAL GENERATED%'
-        FROM information_schema.columns WHERE table_schema {Catalog.OfUsers} ORDER BY ordinal_position
+        FROM information_schema.columns WHERE table_schema {Catalog.OfUsers} {InvokerViews.Skip} ORDER BY ordinal_position
         """;
 
     private static string Indexes(string isUsable) =>
