@@ -109,7 +109,7 @@ internal sealed class TrafficReport
             ? $"The copy to {target} waits for the operator. Run: Get-VmNode | Switch-AppVersion {application} {target}"
             : null;
 
-    private static TrafficInfo WithRollback(TrafficInfo traffic, FollowRecord follow, VersionView view, CommandProgress? rebuild)
+    private TrafficInfo WithRollback(TrafficInfo traffic, FollowRecord follow, VersionView view, CommandProgress? rebuild)
     {
         bool runs = view.Running.Contains(new ReleaseKey(follow.Application, follow.Version));
         FollowReport report = runs
@@ -119,10 +119,12 @@ internal sealed class TrafficReport
                 follow.Interruption is null ? follow.LastLag?.Bytes : null,
                 $"{follow.Version} is not running."
             );
-        string? warning = runs && rebuild is null ? follow.Warning : follow.Diagnosis;
-        // The hook of a version that is down fails, which says nothing about the replication until then.
-        if (!runs && follow is { Interruption: null } and not { Verification.Differences: [_, ..] })
-            warning = null;
+        string? warning = rebuild is null ? follow.Warning : follow.Diagnosis;
+        // Nothing can be copied from a version that is down, and the failures of its hook say nothing about the replication.
+        if (!runs && warning is not null)
+            warning =
+                follow.Interruption?.DescribeLoss(_self.Value)
+                ?? (follow.Verification?.Differences is [_, ..] ? follow.Diagnosis : null);
         return traffic with
         {
             RollbackReady = report.Ready,

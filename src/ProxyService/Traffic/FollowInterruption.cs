@@ -23,7 +23,7 @@ internal sealed record FollowInterruption(
         if (Before is null)
             return $"On {address}, {Follower} was not following at {Utc(Noticed)} UTC, nor at any earlier check. "
                 + $"Expect to lose every write since the switch.{reason}";
-        string lag = Before.Bytes > 0 ? Invariant($", with a lag of {Before.Bytes} bytes") : "";
+        string lag = Before.Bytes > 0 ? Invariant($", when it was already {Before.Bytes} bytes behind") : "";
         return $"On {address}, replication to {Follower} ended between {Utc(Before.Time)} and {Utc(Noticed)} UTC{lag}. "
             + $"Every later write will be lost.{reason}";
     }

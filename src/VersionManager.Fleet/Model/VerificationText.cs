@@ -15,14 +15,16 @@ internal static class VerificationText
             return "Nothing was compared.";
         // Later phases repeat a part of the data, and members hold the same data, so sums would overstate it.
         VerificationInfo largest = records.Reverse().MaxBy(record => (record.Items, record.Objects))!;
-        bool isPartial = largest.Coverage >= 1 && records.Any(record => record.NotCompared.Count > 0);
-        string share = isPartial ? "partly" : Percent(largest.Coverage);
+        // What a waiting copy leaves for the pause has been compared once that is over.
+        bool hasPaused = records.Any(record => record.Phase is "final" or "verify");
+        string? notCompared = Count(record => hasPaused && record.Phase == "waiting" ? [] : record.NotCompared, "not compared");
+        string share = largest.Coverage >= 1 && notCompared is not null ? "partly" : Percent(largest.Coverage);
         string?[] parts =
         [
             Invariant($"{largest.Items:N0} items in {largest.Objects:N0} objects, {share} verified"),
             Count(record => record.Differences, "different"),
             Count(record => record.Repaired, "repaired"),
-            Count(record => record.NotCompared, "not compared"),
+            notCompared,
         ];
         return string.Join(", ", parts.OfType<string>()) + ".";
 

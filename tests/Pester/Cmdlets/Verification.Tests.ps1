@@ -22,6 +22,12 @@ AfterAll { Stop-FakeNode $nodes }
 Describe 'The result of a cutover' -Tag Unit {
     BeforeEach { Reset-FakeNode $nodes }
 
+    It 'does not count what a waiting copy has left for the pause' {
+        Set-Outcome @{ verification = (New-FakeVerification @{ phase = 'waiting'; notCompared = @('v: later') }), $records[1] }
+
+        "$(Switch-AppVersion web -Node $node.name | Format-AtWidth 100)" | Should -BeLike '*100% verified.*'
+    }
+
     It 'has the records, a summary and a warning about repairs, also in a file' {
         Set-Outcome @{ verification = $records }
 

@@ -174,7 +174,7 @@ public sealed class FollowTests
         await next.UntilAsync(() => next.Traffic().RollbackStatus == "2.0 is not running.");
 
         Assert.Null(next.Traffic().RollbackLagBytes);
-        Assert.EndsWith("A view has changed.", next.Traffic().RollbackWarning, StringComparison.Ordinal);
+        Assert.Matches("will be lost.* A view has changed.$", next.Traffic().RollbackWarning);
         Assert.Contains(
             "vmproxy_rollback_broken{application=\"db\"} 1",
             next.Get<NodeMetrics>().Write(),

@@ -185,9 +185,11 @@ public sealed class EvidenceTests : IAsyncLifetime
         await SkipUntilAsync(() => _node.Traffic().Verification?.Items == 3);
         Assert.Equal(["10.0.0.1 precopy 1 ", "10.0.0.1 waiting 3 t"], _node.Traffic().Cutover!.Verification!.Select(Describe));
 
-        _results["waiting"] = new(0, Report(Differs) + Ready);
+        _results["waiting"] = new(0, Report(Differs) + """{"ready":true,"message":"The copy differs from its source in t."}""");
         await SkipUntilAsync(() => _node.Traffic().Cutover!.State == CutoverState.Aborted);
         Assert.Equal("10.0.0.1: The copy differs from its source in t.", _node.Traffic().Cutover!.Reason);
+        (_, byte[] plan) = await _node.SendAsync("POST", "/v1/traffic/db/plan", To(Two));
+        Assert.Matches("was discarded.* differs from its source in t", Encoding.UTF8.GetString(plan));
     }
 
     [Fact]

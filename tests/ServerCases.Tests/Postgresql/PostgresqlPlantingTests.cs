@@ -34,7 +34,7 @@ public sealed class PostgresqlPlantingTests(PlantingStory story) : IClassFixture
 
     [Fact]
     public void Compare_DifferenceInBusyTable_EndsTheQuickRollback() =>
-        story.AssertContains("busy", "Ready = False", "public.ledger of database postgres", "A rollback copies everything");
+        story.AssertContains("busy", "Ready = False", "public.ledger of database postgres", "NeedsRebuild = True");
 
     [Fact]
     public void Switches_UnderWrites_KeepEveryAcknowledgedOne() => story.AssertLines("writes", "t|t");

@@ -52,6 +52,8 @@ internal sealed class CopyProbe(
     public static string? WhyUnusable(FollowRun run) =>
         run switch
         {
+            { Verification.Differences: [_, ..] names, Report.Message: { } message }
+                when names.All(message.Contains) && message.StartsWith("The copy differs", StringComparison.Ordinal) => message,
             { Verification.Differences: [_, ..] names } =>
                 $"The copy differs from its source in {string.Join(", ", names)}. {run.Report.Message}".TrimEnd(),
             { IsReported: true, Report.Ready: false } => $"The copy is no longer usable. {run.Report.Message}".TrimEnd(),

@@ -40,7 +40,11 @@ internal sealed class CutoverChecks(
         CheckReport report = await CheckAsync(application, cutover, isChecked: false, cancellation);
         if (isComplete)
             plans.Add(application, cutover, report);
-        return report with { Clients = clients.Of(application, cutover, report.Clients) };
+        return report with
+        {
+            Clients = clients.Of(application, cutover, report.Clients),
+            Warnings = [.. report.Warnings, .. WarnOfDiscardedCopy(application, cutover)],
+        };
     }
 
     /// <summary>Returns the check hook's note and warnings.</summary>
@@ -51,6 +55,14 @@ internal sealed class CutoverChecks(
         CheckReport report = await CheckAsync(application, cutover, isChecked: planned is not null, cancellation);
         return report with { Warnings = [.. (planned?.Warnings ?? []).Union(report.Warnings)] };
     }
+
+    // The operator expects a switch that only catches up.
+    private string[] WarnOfDiscardedCopy(string application, Cutover cutover) =>
+        versions.View.TrafficOf(application) is { Pending: null, Last: { Cutover.CopyOnly: true, Failure: { } failure } last }
+        && last.Cutover.To == cutover.To
+        && !failure.Contains(CutoverRules.Cancelled, StringComparison.Ordinal)
+            ? [$"The earlier copy to {cutover.To} was discarded, so the data is copied again. {failure}"]
+            : [];
 
     private async Task<CheckReport> CheckAsync(
         string application,

@@ -53,7 +53,8 @@ internal static partial class BackupCheck
     );
     public static readonly Rule HostClientsTooOld = Rule.Warning(
         "The host's pg_dump and pg_basebackup are version {client}, and will refuse this server.",
-        "Have backup jobs run {bin}/pg_dump -h {socket}. Or, on Debian, install postgresql-client-{major} and put "
+        "Have backup jobs run {bin}/pg_dump -h {socket}, with Invoke-VmGuest if only the release has it. "
+            + "Or, on Debian, install postgresql-client-{major} and put "
             + "'* * {major} {socket}:{port} *' into /etc/postgresql-common/user_clusters."
     );
 

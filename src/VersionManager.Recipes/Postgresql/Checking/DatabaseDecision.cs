@@ -166,7 +166,7 @@ internal sealed class DatabaseDecision(PrimaryFacts facts, DatabaseFacts databas
         if (database.ViewBytes is long views)
             yield return Finding.Fact(
                 PlanTopic.Pause,
-                $"the pause copies materialized views that are refreshed meanwhile, up to {CopyMeter.Size(views)}"
+                $"the pause copies materialized views that are refreshed meanwhile (all have {CopyMeter.Size(views)})"
             );
     }
 

@@ -236,7 +236,7 @@ internal sealed class Follow(ServerPair servers)
     private void ReportEnd(FollowState state) =>
         _hook.Readiness(
             false,
-            $"Reverse replication has ended, because {state.Ended}. A rollback copies everything.",
+            $"Reverse replication has ended, because {state.Ended}.",
             isStalled: state.Stall is not null,
             needsRebuild: true
         );
