@@ -1,6 +1,5 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Postgresql.Checking;
-using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.CheckCases;
 
