@@ -143,7 +143,7 @@ Describe 'Sync-AppVersion -Data' -Tag Unit {
     It 'returns while the rebuild runs, and shows its progress' {
         Set-FakeCutover $node
         $rebuilding = @{ rollbackReady = $false; isRebuilding = $true; rollbackStatus = 'Rebuilding 1.0: Starting' }
-        $traffic = (New-FakeList traffic $rebuilding | ConvertFrom-Json).items[0]
+        $traffic = (New-FakeList traffic ($rebuilding + @{ cutover = New-FakeCutover }) | ConvertFrom-Json).items[0]
         Set-FakeAnswer $node 'POST /v1/traffic/web/rebuild' (ConvertTo-Json $traffic)
 
         "$(Sync-AppVersion web 1.0 -Data -Node $node.name | Format-AtWidth 120)" | Should -BeLike '*Rebuilding 1.0: Starting*'

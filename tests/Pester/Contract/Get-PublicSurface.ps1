@@ -98,7 +98,8 @@ function Get-RecipeFact([IO.DirectoryInfo] $Recipe) {
         ForEach-Object { "recipe $($Recipe.Name) option $_" }
     # A test keeps these pages equal to the declared rules. A rule may move from a recipe to the shared ones.
     $findings = Get-Content "$Root/docs/recipes/findings/$($Recipe.Name).md", "$Root/docs/recipes/findings/shared.md"
-    $findings -match '^\| `' -replace '^\| `(\w+)`.*', "recipe $($Recipe.Name) finding `$1"
+    $ids = $findings -match '^\| `' -replace '^\| ([^|]*) \|.*', '$1' -split ', '
+    $ids -replace '`(\w+)`', "recipe $($Recipe.Name) finding `$1"
 }
 
 function Find-Type([string] $Name) {
