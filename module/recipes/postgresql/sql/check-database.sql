@@ -29,9 +29,9 @@ SELECT to_json(facts) FROM (SELECT
         FROM pg_attribute JOIN user_relations ON relation = attrelid WHERE attgenerated = 'v') AS virtual_columns,
     -- Before 18, every publication omits generated columns.
     ARRAY(SELECT json_build_object('name', relation, 'parent', quote_ident(pubname))
-        FROM pg_publication JOIN pg_publication_tables USING (pubname),
-            to_regclass(format('%I.%I', schemaname, tablename)) published,
-            LATERAL (SELECT published UNION SELECT relid FROM pg_partition_tree(published)) members (relation)
+        -- The view pg_publication_tables would also expand the recipe's own publication, which is slow with many tables.
+        FROM pg_publication, pg_get_publication_tables(pubname::text) p,
+            LATERAL (SELECT p.relid::regclass UNION SELECT t.relid FROM pg_partition_tree(p.relid) t) members (relation)
             JOIN user_relations USING (relation) JOIN pg_attribute ON attrelid = relation AND attgenerated = 's'
         WHERE :SERVER_VERSION_NUM < 180000 AND (pubupdate OR pubdelete) AND pubname <> 'vmproxy_cutover'
             AND relkind = 'r' AND (relreplident = 'f'
