@@ -45,7 +45,8 @@ public sealed class SyncAppVersionCommand : VersionActionCmdlet
     private protected override string Activity => "Telling nodes of a version";
 
     private protected override string DetachAdvice =>
-        $"Nodes that got the request continue. See them with {(Data ? "Get-AppTraffic" : "Get-AppUpgrade")} -Application {Application}.";
+        "Nodes that got the request continue. "
+        + $"See them with {(Data ? "Get-AppTraffic" : "Get-AppUpgrade")} -Application {Application}.";
 
     private protected override void ProcessNode(NodeReference node)
     {
