@@ -84,6 +84,11 @@ internal static class Program
                     host.Say(string.Create(CultureInfo.InvariantCulture, $"dropped {reason} {count}"));
                 host.Say(string.Create(CultureInfo.InvariantCulture, $"memory {Environment.WorkingSet}"));
                 break;
+            case "users":
+                foreach (VersionUsage usage in router.Snapshot().Versions)
+                foreach (PeerUse peer in usage.Peers)
+                    host.Say($"peer {usage.Version} {peer.Address}");
+                break;
             case "resources":
                 long managed = GC.GetTotalMemory(forceFullCollection: true);
                 // Libraries are loaded by need, and stay open.

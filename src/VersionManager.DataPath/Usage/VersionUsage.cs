@@ -10,7 +10,7 @@ namespace VersionManager.DataPath.Usage;
 /// <param name="DatagramsIn">Datagrams to the guest.</param>
 /// <param name="DatagramsOut">Datagrams from the guest.</param>
 /// <param name="LastUse">When a byte was last carried, or null if none ever was.</param>
-/// <param name="Peers">The hosts that the version exchanged messages with, the latest first; at most 64.</param>
+/// <param name="Peers">The nodes whose guests the version exchanged messages with, the latest first; at most 64.</param>
 public sealed record VersionUsage(
     string Application,
     Version Version,

@@ -51,6 +51,8 @@ public abstract class TcpRoutingTests(RoutedNetwork network)
             Assert.StartsWith($"{server} {network.A.Address}:", await client.AskAsync("b"), StringComparison.Ordinal);
         }
 
+        Assert.Contains($"peer 2.0 {network.B.Address}", await network.A.Router.DoAsync("users"));
+        Assert.Contains($"peer 2.0 {network.A.Address}", await network.B.Router.DoAsync("users"));
         await Assert.ThrowsAsync<SocketException>(async () =>
         {
             using Socket client = await network.A["1.0"].ConnectAsync(network.B.Address, Port + 1);

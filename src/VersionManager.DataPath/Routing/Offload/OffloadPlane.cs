@@ -39,7 +39,7 @@ internal sealed class OffloadPlane : IDisposable
         var stale = new StaleDatagrams(context, rules, dump, _cached.Forget);
         _kernel = new SessionRules(context, rules, render, datagrams, stale, log);
         Sessions = new OffloadSessions(context, _offers, _kernel, log);
-        Usage = new OffloadUsage(context, rules, _cached, log, Sessions.Touched);
+        Usage = new OffloadUsage(context, rules, _cached, log, Sessions);
     }
 
     /// <summary>The sessions with peers.</summary>

@@ -105,6 +105,10 @@ internal sealed class OffloadSessions(RouterContext context, OwnOffers offers, S
             ? subscription.Agreement
             : Agreement.None(PathReason.NoFlow);
 
+    /// <inheritdoc cref="PeerSubscription.HasOffered"/>
+    public bool HasOffered(uint peer, string application) =>
+        _subscriptions.TryGetValue(peer, out PeerSubscription? subscription) && subscription.HasOffered(application);
+
     /// <inheritdoc/>
     public bool IsDeclinedBy(uint peer) => AgreementWith(peer).Reason == PathReason.PeerDeclines;
 

@@ -22,7 +22,7 @@ internal sealed class OffloadUsage(
     NodeRules rules,
     FlowCacheKeeper cached,
     OffloadLog log,
-    Action<uint> touched
+    OffloadSessions sessions
 ) : IDisposable
 {
     private const long DatagramHeaders = 28,
@@ -113,7 +113,7 @@ internal sealed class OffloadUsage(
         else if (datagrams)
             counted.Cell.DatagramsIn += packets;
         counted.Cell.LastUse = Environment.TickCount64;
-        touched(counted.Peer);
+        sessions.Touched(counted.Peer);
     }
 
     /// <summary>The counters that grew since they were read last: by how much, and for which guest.</summary>
@@ -158,7 +158,9 @@ internal sealed class OffloadUsage(
     {
         if (guest?.Counters is not { } counters)
             return null;
-        counters.Met(peer, Environment.TickCount64);
+        // The kernel also counts the flows of a node that is only a client.
+        if (sessions.HasOffered(peer, guest.Application))
+            counters.Met(peer, Environment.TickCount64);
         return new Counted(counters.Of(context.OffloadCell), fromGuest, peer);
     }
 

@@ -48,6 +48,9 @@ internal sealed class PeerSubscription(IOffload sessions, SessionRules kernel, R
     // About one probe per second in a large fleet.
     private TimeSpan ProbeInterval => TimeSpan.FromSeconds(Math.Clamp(context.Peers.Nodes().Count, 10, 60));
 
+    /// <summary>Whether the peer's last offers include an application, even if their session has ended.</summary>
+    public bool HasOffered(string application) => _offers.Any(offer => offer.Application == application);
+
     /// <summary>Records that a flow goes to the peer.</summary>
     public void Wanted(long now) => Volatile.Write(ref _wanted, now);
 

@@ -368,6 +368,7 @@ internal sealed unsafe class GuestFlow : TcpFlow
             return;
         }
 
+        RecordPeer(_destination);
         byte* block = _answer;
         _answer = null;
         In.Adopt(block, consumed, _answered - consumed);

@@ -243,6 +243,7 @@ internal sealed unsafe class PeerFlow : TcpFlow
             return;
         }
 
+        RecordPeer(_opening.Peer);
         _buffer.MoveTo(In);
         _phase = Phase.Answering;
         Deadline = Loop.Events.Now + AnswerMilliseconds;

@@ -127,13 +127,14 @@ internal abstract class TcpFlow
     {
         (_charged, _key) = (guest, new FlowKey(TransportProtocol.Tcp, peer, guestPort, peerPort));
         _traced = Loop.Context.Traces?.Of(guest)?.Follow(_key, isNew: true);
-        VersionCounters counters = guest.Counters!;
-        counters.Met(peer, Loop.Events.Now);
-        Counters = counters.Of(Loop.Index);
+        Counters = guest.Counters!.Of(Loop.Index);
         Counters.OpenFlows++;
         Counters.Flows++;
         Counters.LastUse = Loop.Events.Now;
     }
+
+    /// <summary>Records the other host as a peer. Call it only once both ends are known to be guests of the version.</summary>
+    protected void RecordPeer(uint peer) => _charged!.Counters!.Met(peer, Loop.Events.Now);
 
     /// <summary>Ends the opening and begins to relay.</summary>
     protected void BeginRelaying()

@@ -167,6 +167,42 @@ public sealed class OffloadTests(OffloadedNetwork network)
         Assert.Equal(there["Flows"] + 1, arrived["Flows"]);
         Assert.Equal(there["DatagramsIn"] + 1, arrived["DatagramsIn"]);
         Assert.InRange(arrived["BytesIn"] - there["BytesIn"], 150, 250);
+        Assert.Contains($"peer 2.0 {network.B.Address}", await network.A.Router.DoAsync("users"));
+        Assert.Contains($"peer 2.0 {network.A.Address}", await network.B.Router.DoAsync("users"));
+    }
+
+    [Fact]
+    public async Task Peers_OfAVersion_ExcludeDatabaseHostsAndClients()
+    {
+        const int Database = 55432,
+            Port = 7004;
+        using RoutedNode other = network.Add("p", IPAddress.Parse("10.77.9.41"));
+        await other.AddGuestAsync("1.0", 1);
+        await other.Router.DoAsync("start " + other.Table("1.0", "1.0").Replace("App", "Other", StringComparison.Ordinal));
+        using IDisposable plain = network.Host.ServeTagged(Database, "database"),
+            onNode = network.A.Namespace.ServeTagged(Database, "database"),
+            server = other["1.0"].ServeTagged(Port, "server");
+        foreach (IPAddress host in new[] { RoutedNetwork.HostAddress, network.A.Address })
+        {
+            using Socket query = await other["1.0"].ConnectAsync(host, Database);
+            Assert.StartsWith("database ", await query.AskAsync("x"), StringComparison.Ordinal);
+        }
+
+        // The kernel counts a node's flows once there is an offload session with it.
+        long relayed = (await other.UsageAsync("1.0"))["Flows"];
+        await Wait.UntilAsync(
+            async () =>
+            {
+                using Socket client = await network.A.Namespace.ConnectAsync(other.Address, Port);
+                await client.AskAsync("x");
+                return (await other.UsageAsync("1.0"))["Flows"] > relayed;
+            },
+            () => "The client's flows were not counted."
+        );
+
+        Assert.DoesNotContain(await other.Router.DoAsync("users"), line => line.StartsWith("peer ", StringComparison.Ordinal));
+        other.Router.Kill();
+        await network.A.Router.DoAsync($"forget {other.Address}");
     }
 
     /// <summary>The kernel would have ever more counters, the more nodes come and go.</summary>
