@@ -69,7 +69,8 @@ Describe 'A web server with -Keep' -Tag Long {
     It 'stops nothing while a node is down, and finishes after its reboot' {
         $outage = { if ($_.Phase -eq 'Canary') { Stop-TestNode 2 } }
         try {
-            { Invoke-AppUpgrade (New-Site '7.0') @quick -Gate $outage -FailureBudget 1 -Keep 2 } | Should -Throw '*not stopped*'
+            $null = Invoke-AppUpgrade (New-Site '7.0') @quick -Gate $outage -FailureBudget 1 -Keep 2 -WarningVariable warned
+            "$warned" | Should -BeLike '*Pruning waits for*'
         }
         finally { Restore-TestNode 2 }
         Wait-Until { (Get-AppVersion kept-site -Node $nodes[2] | Where-Object IsDefault).Version -eq '7.0' } -Because 'it follows'

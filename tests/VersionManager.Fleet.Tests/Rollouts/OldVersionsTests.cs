@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
+using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Tests.Rollouts;
@@ -34,6 +35,8 @@ public sealed class OldVersionsTests
     ];
 
     private static readonly AppVersionInfo[] WithData = [.. History.Select(known => known with { StatePath = ["/data"] })];
+
+    private static CancellationToken Token => TestContext.Current.CancellationToken;
 
     [Theory]
     [InlineData(0, " Pruned: 1.1, 1.2, 1.4, 1.5, 1.6.")]
@@ -98,6 +101,43 @@ public sealed class OldVersionsTests
             jobs => Assert.StartsWith("1.2, 1.4 will still run", jobs, StringComparison.Ordinal)
         );
         Assert.Empty(new FleetChecks(Fleets.Web, fleet, new() { Keep = 1 }).Warnings());
+    }
+
+    [Theory]
+    [InlineData("n1", null)]
+    [InlineData("n1", "192.0.2.1")]
+    [InlineData("n3", null)]
+    public void Plan_WithADeadNodeInTheBudget_DeploysWithoutPruning(string dead, string? address)
+    {
+        var options = new RolloutOptions { Keep = 2, FailureBudget = "1" };
+        FleetSnapshot fleet = new FleetSnapshot([
+            .. Fleets.Of(3).Nodes.Select(node => node with { Versions = History, SupportsPruning = true }),
+        ]).With(dead, _ => new(dead, address) { Error = "It is down." });
+        var checks = new FleetChecks(Fleets.Web, fleet, options);
+        var model = new ModelFleet(options, snapshot: fleet);
+        foreach (ModelNode node in model.Nodes)
+            node.IsPartitioned = node.Name == dead;
+
+        Assert.Empty(checks.Problems());
+        Assert.Contains(OldVersions.WaitsFor(dead), checks.Warnings());
+        Assert.Equal(RolloutState.Completed, model.Finish(new ModelShell(model).Driver().StartAsync(Token)).State);
+        Assert.DoesNotContain(model.Nodes, node => node.IsRetired);
+    }
+
+    [Fact]
+    public void Rollout_NodeDiesWithinTheBudget_PrunesAfterItsReturn()
+    {
+        var fleet = new ModelFleet(new() { Keep = 2, FailureBudget = "1" });
+        var shell = new ModelShell(fleet);
+        fleet.Nodes[4].IsPartitioned = true;
+
+        Assert.Equal(RolloutState.Completed, fleet.Finish(shell.Driver().StartAsync(Token)).State);
+        Assert.Contains(OldVersions.WaitsFor("n5"), shell.Warnings);
+        Assert.DoesNotContain(fleet.Nodes, node => node.IsRetired);
+
+        fleet.Nodes[4].IsPartitioned = false;
+        fleet.Finish(shell.Driver().TakeOverAsync(Token));
+        Assert.All(fleet.Nodes, node => Assert.True(node.IsRetired));
     }
 
     private static void AssertProblem(string text, FleetSnapshot fleet, ReleaseManifest release, RolloutOptions options) =>

@@ -18,6 +18,8 @@ internal sealed class FleetChecks(ReleaseManifest release, FleetSnapshot fleet, 
     {
         foreach (NodeSnapshot node in fleet.Nodes.Except(fleet.Reachable))
             yield return $"{node.Error} It counts against the failure budget.";
+        if (_planner.Old.Postponement is { } postponement)
+            yield return postponement;
         if (_planner.Pending.Length == 0)
         {
             if (Where(node => node.Active != _version) is { } behind)

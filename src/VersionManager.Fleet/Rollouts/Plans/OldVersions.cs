@@ -16,16 +16,20 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
     /// <summary>The versions that get a final migration and a tombstone.</summary>
     public Version[] Retired =>
         options.Retire ? Where(IsLive)
-        : options.Keep is null ? []
+        : options.Keep is null || PruningWaits ? []
         : [.. Where(NeedsTombstone).Except(Kept)];
 
-    /// <summary>Null without <c>-Keep</c>, or if it has nothing to do.</summary>
-    public PrunePlan? Pruning =>
-        options.Keep is not null && (Pruned.Length > 0 || _older.Any(IsLive)) ? new(Kept, Pruned, options.RemoveState) : null;
+    /// <summary>Null without <c>-Keep</c>, or if it has nothing to do or must wait.</summary>
+    public PrunePlan? Pruning => HasPruning && !PruningWaits ? new(Kept, Pruned, options.RemoveState) : null;
 
     /// <summary>The versions that still run after the rollout, and whose jobs nothing stops.</summary>
     public Version[] Working =>
         StopsAll || release.Hooks.Deactivate is not null ? [] : Where(known => Runs(known) && !known.StopsJobs);
+
+    private bool HasPruning => options.Keep is not null && (Pruned.Length > 0 || _older.Any(IsLive));
+
+    // An unreachable node may still serve an old version, and need it on its peers.
+    private bool PruningWaits => fleet.Nodes.Any(node => node.Error is not null);
 
     private bool StopsAll => options.Retire || options.Keep is not null;
 
@@ -34,6 +38,13 @@ internal sealed class OldVersions(ReleaseManifest release, FleetSnapshot fleet, 
 
     private Version[] Pruned =>
         [.. Where(known => !HasTombstone(known) || known.HasLog || known.ReleaseBytes > 0).Union(Retired).Except(Kept).Order()];
+
+    /// <summary>The warning for a plan that leaves out the work of <c>-Keep</c>; null for any other.</summary>
+    public string? Postponement =>
+        HasPruning && PruningWaits ? WaitsFor(NodeNames.Of(fleet.Nodes.Except(fleet.Reachable))) : null;
+
+    public static string WaitsFor(string nodes) =>
+        $"Pruning waits for {nodes}, so older versions keep running. Repeat the deployment when every node is reachable.";
 
     public IEnumerable<string> Problems()
     {

@@ -8,10 +8,14 @@ internal sealed class RetireStep(StepContext context)
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(15);
 
     // A member that has not confirmed the completion may hold a rollback, which would outrank it.
-    private IEnumerable<string> Behind =>
-        context
-            .Session.Links.Where(link => link is not { IsInSync: true, Status.Reached: MemberStage.Promoted })
-            .Select(link => link.Name);
+    private IEnumerable<MemberLink> Behind =>
+        context.Session.Links.Where(link => link is not { IsInSync: true, Status.Reached: MemberStage.Promoted });
+
+    // -Keep accepts the outages that the rollout did. The record stays at this step for a later run.
+    private bool MayPostpone =>
+        context.Plan.Pruning is not null
+        && Behind.All(link => link.IsUnreachable)
+        && Behind.Count() <= context.Plan.FailureBudget;
 
     private bool Prunes => context.Step.Kind == StepKind.Prune;
 
@@ -20,7 +24,13 @@ internal sealed class RetireStep(StepContext context)
     public async Task<RolloutRecord> RunAsync(CancellationToken cancellation)
     {
         if (!await context.Session.Changed.UntilAsync(() => !Behind.Any(), CatchUpTimeout, cancellation).ConfigureAwait(false))
-            throw NotRetired($"It may still be needed on {NodeNames.Of(Behind)}. {Waiting}".TrimEnd());
+        {
+            string names = NodeNames.Of(Behind.Select(link => link.Name));
+            if (!MayPostpone)
+                throw NotRetired($"It may still be needed on {names}. {Waiting}".TrimEnd());
+            context.Reporter.Warn(OldVersions.WaitsFor(names));
+            return context.Record;
+        }
         if (Prunes)
             await RequireAsync(() => context.Actions.PruneAsync(cancellation), cancellation).ConfigureAwait(false);
         else

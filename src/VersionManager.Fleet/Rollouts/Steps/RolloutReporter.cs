@@ -45,6 +45,8 @@ internal sealed class RolloutReporter(RolloutFleet fleet, RolloutRecord known, I
             output.WriteWarning($"{string.Join(", ", nodes)}: {nodes.Key}");
     }
 
+    public void Warn(string warning) => output.WriteWarning(warning);
+
     public void Waiting(string reason) => output.Progress(fleet.Application, reason);
 
     public void Judged(RolloutRecord record, IReadOnlyList<GateResult> results, ComparisonSummary? comparison = null)
