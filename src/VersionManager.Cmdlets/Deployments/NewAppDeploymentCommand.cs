@@ -147,7 +147,7 @@ public sealed class NewAppDeploymentCommand : VmCmdlet
                 # Parameters of Invoke-AppUpgrade.
                 Rollout     = @{
                     Keep = 2
-                    # MinimumSample = 0    # for a site without traffic, whose rollout would pause
+                    # MinimumSample = 50    # pauses the rollout if the site has too little traffic
                 }
             }
 

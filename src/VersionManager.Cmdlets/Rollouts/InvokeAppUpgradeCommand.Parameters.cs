@@ -196,7 +196,7 @@ public sealed partial class InvokeAppUpgradeCommand
         int startTimeout =
             StartTimeoutSec
             ?? Defaults.Times.StartTimeout + (int)(release.StartupTimeoutSeconds ?? 0) + (release.Migration?.TimeoutSeconds ?? 0);
-        return new RolloutOptions
+        var options = new RolloutOptions
         {
             Canary = Canary ?? [],
             Percentages = CanaryPercent ?? [],
@@ -228,5 +228,10 @@ public sealed partial class InvokeAppUpgradeCommand
                 FinishRequests: _drainSec is null
             ),
         };
+        // The values of the file's Rollout section are bound too.
+        bool demandsSample =
+            MyInvocation.BoundParameters.ContainsKey(nameof(MinimumSample))
+            || MyInvocation.BoundParameters.ContainsKey(nameof(SampleTimeoutSec));
+        return _deployment is null || demandsSample ? options : options.AcceptingQuietSite();
     }
 }

@@ -23,6 +23,9 @@ internal sealed record RolloutOptions
 
     /// <summary>Whether the canary gets only some of a node's clients.</summary>
     public bool SplitsClients => Percentages.Count > 0 || Clients != new CanaryRule();
+
+    /// <summary>Lets a quiet site pass without its sample, unless the operator has selected the clients to wait for.</summary>
+    public RolloutOptions AcceptingQuietSite() => this with { Times = Times with { AcceptsQuietSite = !SplitsClients } };
 }
 
 /// <summary>The durations of a rollout, in seconds.</summary>
@@ -38,5 +41,8 @@ internal sealed record RolloutTimes(
     bool FinishRequests = false
 )
 {
+    /// <summary>Whether a step stops waiting for a sample that the site's traffic cannot fill.</summary>
+    public bool AcceptsQuietSite { get; init; }
+
     public DrainLimit DrainLimit() => new(Drain, FinishRequests);
 }

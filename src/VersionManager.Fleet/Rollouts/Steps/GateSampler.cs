@@ -15,6 +15,7 @@ internal sealed class GateSampler
     private static readonly TimeSpan SampleLifetime = TimeSpan.FromSeconds(5);
 
     private readonly StepContext _context;
+    private readonly SiteTraffic _traffic;
     private readonly MemberLink[] _placed;
     private readonly Dictionary<MemberLink, Task> _requests;
     private readonly ConcurrentDictionary<MemberLink, (RolloutSample Sample, long Time)> _samples = [];
@@ -23,6 +24,7 @@ internal sealed class GateSampler
     public GateSampler(StepContext context)
     {
         _context = context;
+        _traffic = new(context.Record.Gates, context.Plan.Times.SampleTimeout, context.Clock);
         IReadOnlyList<MemberLink> links = context.Session.Links;
         _placed =
         [
@@ -58,6 +60,7 @@ internal sealed class GateSampler
             .OrderBy(entry => entry.Key.Name, StringComparer.Ordinal)
             .ToDictionary(entry => entry.Key.Name, entry => entry.Value.Sample);
         _evaluated = samples;
+        _traffic.Observe(samples);
         IReadOnlyList<GateResult> results = GateRules.Evaluate(_context.Record, samples, _context.Step.Nodes, isFinal);
         if (_context.Plan.FailureBudget > 0 && GateRules.Outcome(results) == GateOutcome.Failed)
             return [.. results, .. FailuresByNode(samples).Except(results)];
@@ -69,6 +72,22 @@ internal sealed class GateSampler
                 .. results,
                 new GateResult("Nodes", GateOutcome.Inconclusive, $"There is no sample from {NodeNames.Of(missing)}."),
             ];
+    }
+
+    /// <summary>The passed gates if the results lack only requests that a quiet site will not send; else null.</summary>
+    public IReadOnlyList<GateResult>? PassQuietSite(IReadOnlyList<GateResult> results, bool isFinal)
+    {
+        // A wave whose nodes are all down has no sample gate.
+        GateResult? lack = results.FirstOrDefault(result =>
+            result is { Gate: GateRules.Sample or GateRules.Errors, Outcome: GateOutcome.Inconclusive }
+        );
+        if (lack is null || lack.Sample >= _context.Record.Gates.MinimumSample || !_traffic.IsQuiet(isFinal))
+            return null;
+        if (_requests.Keys.Any(link => _context.IsHealthy(link) && !_evaluated.ContainsKey(link.Name)))
+            return null;
+        RolloutRecord relaxed = _context.Record with { Gates = _context.Record.Gates with { MinimumSample = 0 } };
+        IReadOnlyList<GateResult> others = GateRules.Evaluate(relaxed, _evaluated, _context.Step.Nodes, isFinal: true);
+        return GateRules.Outcome(others) == GateOutcome.Passed ? [.. others, SiteTraffic.Waive(lack)] : null;
     }
 
     /// <summary>What would speak against the version if the last evaluation had been the final one.</summary>

@@ -74,6 +74,8 @@ internal sealed class GateStep(StepContext context)
             bool isFinal = context.Clock.GetElapsedTime(started).TotalSeconds >= timeout;
             if (await EvaluateAsync(isFinal, cancellation).ConfigureAwait(false) is { } rejected)
                 return rejected;
+            if (context.Plan.Times.AcceptsQuietSite)
+                _results = _sampler.PassQuietSite(_results, isFinal) ?? _results;
             bool hasPassed = GateRules.Outcome(_results) == GateOutcome.Passed;
             string missing = Describe(_results);
             if (hasPassed || isFinal)
