@@ -11,7 +11,7 @@ namespace VersionManager.Cmdlets;
 /// and an upgrade or migration to it is cancelled. No node upgrades to it again until it is published again.
 /// </summary>
 /// <remarks>
-/// A version that Invoke-AppUpgrade -Keep has stopped is started first, and must become healthy on every node.
+/// An older version that is stopped, missing or has pending settings is started first, and must become healthy on every node.
 /// One prompt shows what each node will run. If nodes would run different versions, or one would run nothing, nothing is
 /// changed. Nodes that do not respond are reported and delay no other; they roll back when a peer reports the withdrawal.
 /// Gateway requests in flight get up to 300 s to finish. The command does not wait for them.
@@ -99,9 +99,9 @@ public sealed class UndoAppUpgradeCommand : CutoverCmdlet
     {
         if (plan.Restarts.Count == 0)
             return plan;
-        _advice = $"The kept version is still starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
+        _advice = $"The older version is still starting. Run Undo-AppUpgrade {plan.Application} {plan.From} again to finish.";
         RollbackPlan? ready = Prepare(
-            $"Starting the kept version of {plan.Application}",
+            $"Starting the older version of {plan.Application}",
             work => new KeptRestart(plan, Options, work).RunAsync(nodes, Obsolete, AllowMixed)
         );
         // The first question could not show the cutovers' pauses and losses.

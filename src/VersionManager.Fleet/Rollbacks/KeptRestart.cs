@@ -2,14 +2,17 @@ using System.Collections.Concurrent;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Health;
 using VersionManager.Fleet.Cutovers;
+using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Stopping;
 using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Fleet.Rollbacks;
 
-/// <summary>Starts the kept versions that a rollback returns to. They get no clients while the newer version serves.</summary>
+/// <summary>Starts or restarts the versions that a rollback returns to. They get no clients while the newer one serves.</summary>
 internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, FleetWork work)
 {
+    private const int StandbyDrainSeconds = 10;
+
     /// <summary>Starts them, and plans the rest of the rollback once all are healthy.</summary>
     /// <remarks>It stops them again before it throws, because -ErrorAction Stop ends the command at the first error.</remarks>
     public async Task<RollbackPlan?> RunAsync(IReadOnlyList<NodeReference> nodes, bool obsolete, bool allowMixed)
@@ -18,13 +21,18 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
         {
             // All start before any is waited for, because a cluster's members become healthy only together.
             await OnEachAsync(StartAsync).ConfigureAwait(false);
-            await OnEachAsync(WaitAsync).ConfigureAwait(false);
-            NodeReference[] taking = [.. nodes.ExceptBy(plan.Absent.Select(node => node.Name), node => node.Name)];
+            await OnEachAsync((node, step) => WaitAsync(node, step.To!)).ConfigureAwait(false);
+            NodeReference[] taking =
+            [
+                .. nodes.ExceptBy(plan.Absent.Select(node => node.Name).Concat(plan.NotReached), node => node.Name),
+            ];
             RollbackPlan? next = await work.RequireAsync(step =>
                     new RollbackPlanner(options, step).PlanUndoAsync(plan.Application, taking, [plan.From], obsolete, allowMixed)
                 )
                 .ConfigureAwait(false);
-            return next is { Restarts: [var exited, ..] } ? throw Failed(exited.Node.Name, exited.To!, "It exited again.") : next;
+            return next is { Restarts: [var exited, ..] }
+                ? throw Failed(exited.Node.Name, exited.To!, "It exited again, or its settings changed.")
+                : next;
         }
         catch (Exception error) when (error is NodeException or ProblemException)
         {
@@ -33,13 +41,17 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
         }
     }
 
-    /// <summary>Stops them again, except where one has taken over from a version that is down or unhealthy.</summary>
+    /// <summary>Stops those that did not run before, unless one has taken over from a failing version.</summary>
     public Task RevertAsync() =>
-        OnEachAsync(StopAsync, error => work.Output.WriteWarning($"{error.Message} The kept version may still run there."));
+        OnEachAsync(
+            (node, step) =>
+                step.Start is TargetStart.Kept or TargetStart.Fetch ? StopAsync(node, step.To!, 0) : Task.CompletedTask,
+            error => work.Output.WriteWarning($"{error.Message} The kept version may still run there.")
+        );
 
-    private async Task StopAsync(VmNode node, Version version)
+    private async Task StopAsync(VmNode node, Version version, int drainSeconds)
     {
-        var request = new StopVersionRequest(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: false);
+        var request = new StopVersionRequest(drainSeconds, Obsolete: false, RemoveState: false, Force: false);
         if (await FindAsync(node, version).ConfigureAwait(false) is { IsDefault: true })
             work.Output.WriteWarning($"{node.Name}: {version} has the clients, because {plan.From} does not serve them.");
         else
@@ -48,18 +60,34 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
                 .ConfigureAwait(false);
     }
 
-    private async Task StartAsync(VmNode node, Version version)
+    private async Task StartAsync(VmNode node, RollbackPlan.Step step)
     {
+        Version version = step.To!;
+        if (step.Start == TargetStart.Restart)
+            await StopAsync(node, version, StandbyDrainSeconds).ConfigureAwait(false);
         try
         {
-            await node
-                .Client.NewGuestAsync(new NewGuestRequest(plan.Application, version, null), work.Cancellation)
-                .ConfigureAwait(false);
+            Task starting = step.Start switch
+            {
+                TargetStart.Fetch => node.Client.SyncVersionAsync(new(plan.Application, version, step.Source), work.Cancellation),
+                TargetStart.Handover => HandOverAsync(node, version),
+                _ => node.Client.NewGuestAsync(new(plan.Application, version, null), work.Cancellation),
+            };
+            await starting.ConfigureAwait(false);
         }
         catch (ProblemException error) when (error.Code is ProblemCode.UpgradeInProgress or ProblemCode.VersionAlreadyRunning)
         {
             work.Output.WriteVerbose(error.Message);
         }
+    }
+
+    private async Task HandOverAsync(VmNode node, Version version)
+    {
+        var request = new HandoverRequest(HandoverKind.Restart, version) { ObserveSeconds = 0 };
+        PlannedHandover planned = await PlannedHandover
+            .OfAsync(node, plan.Application, request, work.Cancellation)
+            .ConfigureAwait(false);
+        await new HandoverDriver(work).RunAsync(planned).ConfigureAwait(false);
     }
 
     // The node enforces the release's startup timeout. The end of the upgrade would also wait for a newer version that is down.
@@ -94,7 +122,7 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
             $"{plan.Application} {version} did not start, so {plan.From} was not rolled back. {reason}"
         );
 
-    private async Task OnEachAsync(Func<VmNode, Version, Task> action)
+    private async Task OnEachAsync(Func<VmNode, RollbackPlan.Step, Task> action)
     {
         ConcurrentQueue<Exception> errors = [];
         await OnEachAsync(action, errors.Enqueue).ConfigureAwait(false);
@@ -102,12 +130,11 @@ internal sealed class KeptRestart(RollbackPlan plan, CutoverOptions options, Fle
             throw first;
     }
 
-    private Task OnEachAsync(Func<VmNode, Version, Task> action, Action<Exception> failed) =>
+    private Task OnEachAsync(Func<VmNode, RollbackPlan.Step, Task> action, Action<Exception> failed) =>
         work.ForEachAsync(
             plan.Restarts,
             async step =>
-                await action(await step.Node.ConnectAsync(work.Cancellation).ConfigureAwait(false), step.To!)
-                    .ConfigureAwait(false),
+                await action(await step.Node.ConnectAsync(work.Cancellation).ConfigureAwait(false), step).ConfigureAwait(false),
             (_, error) => failed(error)
         );
 }

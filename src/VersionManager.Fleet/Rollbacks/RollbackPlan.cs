@@ -23,16 +23,17 @@ internal sealed record RollbackPlan(
     /// <summary>The nodes that are still switching to the version. Their cutovers are cancelled first.</summary>
     public IReadOnlyList<NodeReference> Switching { get; init; } = [];
 
-    /// <summary>The nodes that must start a kept version first. Cutovers can be planned only after that.</summary>
-    public IReadOnlyList<Step> Restarts => [.. Nodes.Where(step => step.IsKept)];
+    /// <summary>The nodes that must start the older version first. Cutovers can be planned only after that.</summary>
+    public IReadOnlyList<Step> Restarts => [.. Nodes.Where(step => step.Start != TargetStart.None)];
 
     /// <summary>Makes the plan.</summary>
     /// <param name="survey">The nodes.</param>
     /// <param name="named">The version to leave; null for the newest that runs, is upgrading or failed on any node.</param>
     /// <param name="allowMixed">Whether the nodes may run different versions afterwards.</param>
+    /// <param name="hasOpenRollout">Whether the rollback aborts a rollout, which restores the standby's settings.</param>
     /// <exception cref="NodeException">The rollback is ambiguous, or a node would run nothing; the message says what to
     /// do.</exception>
-    public static RollbackPlan Make(TrafficSurvey survey, Version? named, bool allowMixed)
+    public static RollbackPlan Make(TrafficSurvey survey, Version? named, bool allowMixed, bool hasOpenRollout = false)
     {
         string application = survey.Application;
         NodeReference[] absent = [.. survey.Admitted.Where(a => !a.Versions.Any(IsLive)).Select(a => a.Node)];
@@ -63,9 +64,14 @@ internal sealed record RollbackPlan(
                     + $"They have {Names(TrafficSurvey.VersionsOf(survey.Admitted))}: name one of these."
             );
         }
-        Step[] steps = [.. taking.Select(a => StepOf(a, from))];
+        Step[] steps = [.. taking.Select(a => StepOf(a, from, restartsStandby: !survey.NeedsCutover && !hasOpenRollout))];
+        if (!survey.NeedsCutover)
+            steps = WithFetches(steps, taking);
         RefuseLoss(application, from, steps, taking);
-        if (steps.Any(step => step.IsKept) && Names(survey.Failures.Select(f => f.Node)) is { Length: > 0 } down)
+        if (
+            steps.Any(step => step.Start == TargetStart.Kept)
+            && Names(survey.Failures.Select(f => f.Node)) is { Length: > 0 } down
+        )
         {
             throw Refuse(
                 NodeErrorKind.NoOlderVersion,
@@ -109,8 +115,8 @@ internal sealed record RollbackPlan(
             : "withdraw it from every node, until it is published again";
         string[] cancel = Switching.Count == 0 ? [] : [$"Cancel the cutover to {From} on {Names(Switching)}."];
         IEnumerable<string> start = Restarts
-            .GroupBy(step => step.To, step => step.Node)
-            .Select(nodes => $"Start the kept version {nodes.Key} on {Names(nodes)}, and move the clients once it is healthy.");
+            .GroupBy(StartText, step => step.Node)
+            .Select(nodes => $"{nodes.Key} on {Names(nodes)}, and move the clients once it is healthy.");
         string stop =
             $"{(Cutovers.Count + Restarts.Count == 0 ? "Stop" : "Then stop")} {Application} {From}"
             + (Cutovers.Count == 0 ? $" after up to {StopVersionRequest.RequestSeconds} s for requests in flight," : "");
@@ -119,6 +125,14 @@ internal sealed record RollbackPlan(
             [.. start, .. cancel, .. Cutovers.Select(cutover => cutover.Describe()), $"{stop} and {fate}:", table]
         );
     }
+
+    private static string StartText(Step step) =>
+        step.Start switch
+        {
+            TargetStart.Kept => $"Start the kept version {step.To}",
+            TargetStart.Fetch => $"Fetch and start {step.To}",
+            _ => $"Restart {step.To} with its current settings",
+        };
 
     private static Version Newest(string application, NodeTraffic[] taking)
     {
@@ -139,7 +153,7 @@ internal sealed record RollbackPlan(
             );
     }
 
-    private static Step StepOf(NodeTraffic node, Version from)
+    private static Step StepOf(NodeTraffic node, Version from, bool restartsStandby)
     {
         IReadOnlyList<AppVersionInfo> versions = node.Versions;
         string now = string.Join(", ", versions.Where(RollbackTargets.Serves).Select(v => v.Version).Order());
@@ -149,14 +163,38 @@ internal sealed record RollbackPlan(
                 .Select(v => $" ({from} {v.State})")
         );
         Version? kept = RollbackTargets.Kept(versions, from);
-        return new Step(
+        var step = new Step(
             node.Node,
             (now.Length == 0 ? "nothing" : now) + apart,
             versions.Any(v => v.Version == from && RollbackTargets.Serves(v)),
             kept ?? RollbackTargets.Of(versions, from),
             RollbackTargets.Unused(versions, from),
-            IsKept: kept is not null
+            kept is null ? TargetStart.None : TargetStart.Kept
         );
+        if (!restartsStandby || RollbackTargets.StaleStandby(versions, from) is not { } stale)
+            return step;
+        return step with { To = stale.Version, Start = stale.IsRestartable ? TargetStart.Restart : TargetStart.Handover };
+    }
+
+    // A version with data of its own is not restartable. It would start empty on the added node.
+    private static Step[] WithFetches(Step[] steps, NodeTraffic[] nodes)
+    {
+        Version? target = steps.Max(step => step.To);
+        if (nodes.FirstOrDefault(node => node.Versions.Any(v => v.Version == target && v.IsRestartable)) is not { } source)
+            return steps;
+        return
+        [
+            .. steps.Select(step =>
+                step is { Loses: true, To: null }
+                    ? step with
+                    {
+                        To = target,
+                        Start = TargetStart.Fetch,
+                        Source = source.Address,
+                    }
+                    : step
+            ),
+        ];
     }
 
     private static void RefuseLoss(string application, Version from, Step[] steps, NodeTraffic[] nodes)
@@ -230,6 +268,10 @@ internal sealed record RollbackPlan(
     /// <param name="Loses">Whether the version to leave runs there.</param>
     /// <param name="To">The older version that gets clients then; null for none.</param>
     /// <param name="Unused">See <see cref="RollbackTargets.Unused"/>.</param>
-    /// <param name="IsKept">Whether <paramref name="To"/> has to be started first.</param>
-    internal sealed record Step(NodeReference Node, string Now, bool Loses, Version? To, Version? Unused, bool IsKept);
+    /// <param name="Start">How <paramref name="To"/> is started first.</param>
+    internal sealed record Step(NodeReference Node, string Now, bool Loses, Version? To, Version? Unused, TargetStart Start)
+    {
+        /// <summary>The address of the node to fetch the release from; null if this one has it.</summary>
+        public string? Source { get; init; }
+    }
 }

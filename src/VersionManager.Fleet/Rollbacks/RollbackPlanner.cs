@@ -32,8 +32,13 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         // For a cutover, its planner reports unreachable nodes.
         if (!survey.NeedsCutover)
             work.Fail(survey.Failures);
-        var plan = RollbackPlan.Make(survey, versions[0], allowMixed);
-        if (plan.Restarts is [var restart, ..])
+        RolloutStatus[] rollouts = await ReadRolloutsAsync(survey).ConfigureAwait(false);
+        bool hasOpenRollout =
+            rollouts.Select(status => status.Record?.Open()).MaxBy(record => record?.Number) is { IsOpen: true };
+        if (!hasOpenRollout)
+            RequireUnlocked(application, rollouts);
+        var plan = RollbackPlan.Make(survey, versions[0], allowMixed, hasOpenRollout);
+        if (plan.Restarts.FirstOrDefault(step => step.Start != TargetStart.Fetch) is { } restart)
             await RequireMembersAsync(survey, restart.Node).ConfigureAwait(false);
         NodeTraffic[] affected = [.. survey.Nodes.Where(node => !plan.Absent.Contains(node.Node))];
         if (!obsolete && !CanWithdraw(affected))
@@ -89,7 +94,31 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         }
     }
 
-    // A node that is left out would follow the withdrawal, but start no kept version.
+    // A node that cannot tell must not block a rollback.
+    private async Task<RolloutStatus[]> ReadRolloutsAsync(TrafficSurvey survey)
+    {
+        SurveyResult<RolloutStatus> result = await work.AskAsync(
+                survey.Nodes.Where(node => node.Capabilities.Has(Capability.Rollouts)).Select(node => node.Node),
+                (node, timeout) => node.Client.GetRolloutAsync(survey.Application, null, 0, timeout)
+            )
+            .ConfigureAwait(false);
+        return [.. result.Responses.Select(response => response.Value)];
+    }
+
+    // A minority of the nodes may have the lease of a command that has ended.
+    private static void RequireUnlocked(string application, RolloutStatus[] rollouts)
+    {
+        RolloutLock[] locks = [.. rollouts.Select(status => status.Lock).OfType<RolloutLock>()];
+        if (locks.Length * 2 > rollouts.Length)
+            throw new NodeException(
+                NodeErrorKind.RolloutLocked,
+                application,
+                $"Nothing was changed: {locks[0].Holder} has held the rollout lock of {application} since {locks[0].Acquired:u}. "
+                    + "Run this again when that command has ended."
+            );
+    }
+
+    // A node that is left out would follow the withdrawal, but not start or restart the older version.
     private async Task RequireMembersAsync(TrafficSurvey survey, NodeReference member)
     {
         VmNode node = await member.ConnectAsync(work.Cancellation).ConfigureAwait(false);
@@ -97,7 +126,11 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             .Client.GetRolloutAsync(survey.Application, null, 0, work.Cancellation)
             .ConfigureAwait(false);
         HashSet<string?> known = new(
-            [.. survey.Addresses, .. options.Exclude.SelectMany(left => new[] { left.Name, left.KnownAddress })],
+            [
+                .. survey.Addresses,
+                .. survey.Failures.Select(failure => failure.Node.Name),
+                .. options.Exclude.SelectMany(left => new[] { left.Name, left.KnownAddress }),
+            ],
             StringComparer.OrdinalIgnoreCase
         );
         IEnumerable<RolloutMember> missing = (status.Record?.Open().Members ?? []).Where(each =>
@@ -107,7 +140,7 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
             throw new NodeException(
                 NodeErrorKind.NoOlderVersion,
                 names,
-                $"Nothing was changed: the kept version must also be started on {names}. "
+                $"Nothing was changed: the older version must also be started on {names}. "
                     + "Give all nodes, or leave out those that are down with -Exclude."
             );
     }

@@ -25,6 +25,22 @@ internal static class RollbackTargets
                 .Max(v => v.Version)
             : null;
 
+    /// <summary>The standby that needs a restart before it gets the clients; null for none.</summary>
+    public static AppVersionInfo? StaleStandby(IReadOnlyList<AppVersionInfo> versions, Version from)
+    {
+        if (Of(versions, from) is not { } target || !versions.Any(v => v.Version == from && v.IsDefault))
+            return null;
+        // After a failed restart, a repeated rollback must not skip to an even older standby.
+        AppVersionInfo? failed = versions
+            .Where(v => v.Version > target && v.Version < from)
+            .Where(v => v is { IsRestartable: true, State: AppVersionState.Upgrading or AppVersionState.Failed })
+            .MaxBy(v => v.Version);
+        return failed
+            ?? versions.FirstOrDefault(v =>
+                v.Version == target && v is { State: AppVersionState.Running, PendingSettings: [_, ..] }
+            );
+    }
+
     /// <summary>Whether a version is stopped, and a rollback may start it.</summary>
     public static bool IsKept(AppVersionInfo version) =>
         version is { IsRestartable: true, State: AppVersionState.Available or AppVersionState.Failed };

@@ -81,6 +81,31 @@ public sealed class RollbackPlanTests
     public void Baseline_OfARollout_IsActiveOrElseOlder(string versions, string active, string? expected) =>
         Assert.Equal(expected, RollbackTargets.Baseline(ParseAll(versions), Version.Parse(active), new(2, 0))?.ToString());
 
+    [Theory]
+    [InlineData("1.1", true, false, "Restart")]
+    [InlineData("1.1", false, false, "Handover")]
+    [InlineData("1.1", true, true, "None")]
+    [InlineData("1.1:Upgrading", true, false, "Restart")]
+    public void Make_StandbyWithPendingSettings_RestartsUnlessItServes(
+        string standby,
+        bool isRestartable,
+        bool serves,
+        string start
+    )
+    {
+        AppVersionInfo stale = Parse(standby) with
+        {
+            PendingSettings = ["PASSWORD"],
+            IsRestartable = isRestartable,
+            IsDefault = serves,
+        };
+        AppVersionInfo[] versions = [Parse("1.0"), stale, Parse("2.0") with { IsDefault = !serves }];
+
+        RollbackPlan.Step step = Assert.Single(Make([versions]).Nodes);
+
+        Assert.Equal($"1.1 {start}", $"{step.To} {step.Start}");
+    }
+
     private static RollbackPlan Make(string fleet, string? named) =>
         Make([.. fleet.Split(" | ").Select(ParseAll)], named is null ? null : Version.Parse(named));
 

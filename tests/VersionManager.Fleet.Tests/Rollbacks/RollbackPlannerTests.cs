@@ -8,7 +8,11 @@ namespace VersionManager.Fleet.Tests.Rollbacks;
 
 public sealed class RollbackPlannerTests(CannedFleet fleet) : IClassFixture<CannedFleet>
 {
-    private RollbackPlanner Planner => new(new(null, false, false, [], []), fleet.Work);
+    private static readonly CutoverOptions Options = new(null, false, false, [], []);
+    private static readonly AppVersionInfo Active = Known("2.0") with { IsDefault = true };
+    private static readonly AppVersionInfo Standby = Known("1.0") with { IsRestartable = true };
+
+    private RollbackPlanner Planner => new(Options, fleet.Work);
 
     [Fact]
     public async Task Plan_VersionActiveOnOneNode_BothPlansSwitchOnlyThatOne()
@@ -51,6 +55,52 @@ public sealed class RollbackPlannerTests(CannedFleet fleet) : IClassFixture<Cann
 
         Assert.Equal("n2", Assert.IsType<ProblemException>(Assert.Single(fleet.Output.Errors)).Node);
     }
+
+    [Fact]
+    public async Task Restart_OnAnAddedNode_FetchesTheOlderVersion()
+    {
+        fleet.Reset();
+        fleet[0].On("GET /v1/versions", Versions(Standby, Active));
+        fleet[1].On("GET /v1/versions", Versions(Active), Versions(Standby, Active));
+        fleet[1].On("POST /v1/upgrades", new CannedAnswer(202, "{}"));
+
+        RollbackPlan? plan = await UndoAsync();
+
+        Assert.Equal("192.0.2.1", Assert.Single(plan!.Restarts).Source);
+        Assert.Empty((await RestartAsync(plan))!.Restarts);
+        Assert.Equal(["n2 upgrades"], fleet.Changes);
+    }
+
+    [Theory]
+    [InlineData(AppVersionState.Running, null)]
+    [InlineData(AppVersionState.Failed, "n1: web 1.0 did not start, so 2.0 was not rolled back.")]
+    public async Task Restart_OfAStandbyWithAnOldSecret_MustSucceedFirst(AppVersionState outcome, string? failure)
+    {
+        fleet.Reset();
+        CannedAnswer stale = Versions(Standby with { PendingSettings = ["PASSWORD"] }, Active);
+        CannedAnswer stopped = Versions(Standby with { State = AppVersionState.Available }, Active);
+        fleet[0].On("GET /v1/versions", stale, stale, stopped, Versions(Standby with { State = outcome }, Active));
+        fleet[0].On("POST /v1/versions/web/1.0/stop", new CannedAnswer(202, "{}"));
+        fleet[0].On("POST /v1/guests", new CannedAnswer(202, "{}"));
+
+        Exception? error = await Record.ExceptionAsync(async () => await RestartAsync((await UndoAsync())!));
+
+        Assert.Equal(failure, error?.Message.TrimEnd());
+        Assert.Equal(["n1 stop", "n1 guests"], fleet.Changes);
+    }
+
+    [Fact]
+    public async Task PlanUndo_WhileADeploymentHoldsTheLock_IsRefused()
+    {
+        fleet.Reset(hasRollouts: true);
+        foreach (NodeReference node in fleet.Nodes)
+            await node.Node!.Client.LockRolloutAsync("web", new("a1", "ada", 60), TestContext.Current.CancellationToken);
+
+        Assert.Equal(NodeErrorKind.RolloutLocked, (await Assert.ThrowsAsync<NodeException>(UndoAsync)).Kind);
+    }
+
+    private Task<RollbackPlan?> RestartAsync(RollbackPlan plan) =>
+        new KeptRestart(plan, Options, fleet.Work).RunAsync(fleet.Nodes, obsolete: false, allowMixed: false);
 
     private Task<RollbackPlan?> UndoAsync() => Planner.PlanUndoAsync("web", fleet.Nodes, [null], false, false);
 
