@@ -3,7 +3,7 @@
     Measures how making, publishing and spreading a release scale with its number of files.
 .DESCRIPTION
     Prints a Markdown table. Each size gets a new PowerShell process and a new testbed of two nodes.
-    docs/internals/resource-use.md describes the method. Needs root, and the output of 'build.ps1 Build'.
+    bench/results/scale.md describes the method. Needs root, and the output of 'build.ps1 Build'.
 .EXAMPLE
     ./build.sh bench scale
 .EXAMPLE
