@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Install;
 
 namespace VersionManager.Cmdlets;
 
@@ -16,6 +17,7 @@ internal static class ErrorRecords
             NodeException node => new ErrorRecord(error, node.Kind.ToString(), CategoryOf(node.Kind), target),
             ProblemException problem => new ErrorRecord(error, problem.Code.ToString(), CategoryOf(problem.Code), target),
             ReleaseException release => new ErrorRecord(error, release.Kind.ToString(), CategoryOf(release.Kind), target),
+            InstallArgumentException bad => OfInstall(bad.Argument, bad.InnerException!, bad.Value),
             OperationCanceledException => new ErrorRecord(error, "Cancelled", ErrorCategory.OperationStopped, target),
             _ => new ErrorRecord(error, "UnexpectedError", ErrorCategory.NotSpecified, target),
         };
@@ -46,6 +48,23 @@ internal static class ErrorRecords
             ErrorCategory.WriteError,
             path
         );
+
+    private static ErrorRecord OfInstall(InstallArgument argument, Exception cause, object? value) =>
+        argument switch
+        {
+            InstallArgument.Address => new ErrorRecord(
+                new PSArgumentException(cause.Message),
+                "AddressInvalid",
+                ErrorCategory.InvalidArgument,
+                value
+            ),
+            InstallArgument.Coordinator => new ErrorRecord(cause, "CoordinatorInvalid", ErrorCategory.InvalidArgument, value),
+            InstallArgument.Daemon => new ErrorRecord(cause, "DaemonFileNotFound", ErrorCategory.ObjectNotFound, value),
+            InstallArgument.Gateway => new ErrorRecord(cause, "GatewayFileNotFound", ErrorCategory.ObjectNotFound, value),
+            InstallArgument.Signers => new ErrorRecord(cause, "AllowedSignerInvalid", ErrorCategory.InvalidData, value),
+            InstallArgument.FleetKey => new ErrorRecord(cause, "FleetKeyInvalid", ErrorCategory.InvalidData, value),
+            _ => throw new ArgumentOutOfRangeException(nameof(argument)),
+        };
 
     private static ErrorCategory CategoryOf(NodeErrorKind kind) =>
         kind switch

@@ -64,7 +64,7 @@ public abstract partial class VmCmdlet
     }
 
     /// <summary>Ends the cmdlet because of a bad argument.</summary>
-    private protected void RefuseArgument(string message, string id, ErrorCategory category, object? target) =>
+    internal void RefuseArgument(string message, string id, ErrorCategory category, object? target) =>
         ThrowTerminatingError(new(new PSArgumentException(message), id, category, target));
 
     /// <summary>Reads the files that an argument names, and ends the cmdlet if that fails.</summary>
@@ -78,6 +78,20 @@ public abstract partial class VmCmdlet
         catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
         {
             ThrowTerminatingError(new(error, id, category, paths));
+            throw;
+        }
+    }
+
+    /// <summary>Prepares an installation, and ends the cmdlet if an argument is invalid.</summary>
+    private protected T PrepareInstall<T>(Func<T> prepare)
+    {
+        try
+        {
+            return prepare();
+        }
+        catch (Fleet.Install.InstallArgumentException error)
+        {
+            ThrowTerminatingError(ErrorRecords.Of(error, null));
             throw;
         }
     }

@@ -16,7 +16,7 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
 
     internal ProgressDisplay Progress { get; }
 
-    private protected CancellationToken Cancellation => _cancellation.Token;
+    internal CancellationToken Cancellation => _cancellation.Token;
 
     /// <summary>What goes on without the cmdlet, and how to follow it again; null where nothing does.</summary>
     private protected virtual string? DetachAdvice => null;
@@ -123,7 +123,7 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
     }
 
     /// <summary>Runs work that has a result. Returns the default if it is cancelled.</summary>
-    private protected T? Evaluate<T>(Func<PipelineOutput, Task<T>> work)
+    internal T? Evaluate<T>(Func<PipelineOutput, Task<T>> work)
     {
         T? result = default;
         Run(async output => result = await work(output).ConfigureAwait(false));
@@ -135,9 +135,12 @@ public abstract partial class VmCmdlet : PSCmdlet, IDisposable
     private protected bool Confirmed(string target, string action, bool force = false) =>
         force && !IsWhatIf ? true : ShouldProcess(target, action);
 
-    /// <summary>The value of a switch; null if it was not given.</summary>
-    private protected bool? Given(string name, SwitchParameter value) =>
-        MyInvocation.BoundParameters.ContainsKey(name) ? value.IsPresent : null;
+    /// <summary>The full form of a path that is relative to the shell's location.</summary>
+    [return: System.Diagnostics.CodeAnalysis.NotNullIfNotNull(nameof(path))]
+    internal string? FullPathOf(string? path) =>
+        path is null ? null : SessionState.Path.GetUnresolvedProviderPathFromPSPath(path);
+
+    internal string[]? FullPathsOf(IEnumerable<string>? paths) => paths?.Select(path => FullPathOf(path)).ToArray();
 
     private protected bool IsWhatIf =>
         MyInvocation.BoundParameters.TryGetValue("WhatIf", out object? bound)

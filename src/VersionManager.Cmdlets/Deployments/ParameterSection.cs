@@ -5,6 +5,7 @@ using System.Management.Automation.Language;
 using System.Reflection;
 using System.Security;
 using VersionManager.Contracts.Releases;
+using VersionManager.Fleet;
 
 namespace VersionManager.Cmdlets;
 
@@ -64,6 +65,8 @@ internal sealed class ParameterSection
 
     public Dictionary<string, object> ToArguments() => _values.ToDictionary(pair => pair.Key.Name, pair => pair.Value);
 
+    public ReleaseException Error(string message) => _file.Error(_file[_name], message);
+
     /// <summary>Replaces values with those from the command line, whose paths are relative to the current location.</summary>
     public void Override(IDictionary values)
     {
@@ -92,6 +95,34 @@ internal sealed class ParameterSection
             applied.Add(parameter.Name);
         }
         return [.. applied];
+    }
+
+    /// <summary>An instance of the section's cmdlet that only holds the arguments, from which it can make its request.</summary>
+    /// <param name="arguments">The values that were set, including those from $PSDefaultParameterValues.</param>
+    /// <param name="preferShell">Whether $PSDefaultParameterValues overrides the file.</param>
+    public T ToCommand<T>(out Dictionary<string, object> arguments, bool preferShell = false)
+        where T : VmCmdlet, new()
+    {
+        var command = new T();
+        arguments = ToArguments();
+        foreach (PropertyInfo parameter in _parameters)
+        {
+            try
+            {
+                if (
+                    (preferShell || !arguments.ContainsKey(parameter.Name))
+                    && ShellDefaults.Find(_caller, parameter) is { } preset
+                )
+                    arguments[parameter.Name] = Bind(parameter, preset, null, FromShell);
+            }
+            catch (ReleaseException error)
+            {
+                _caller.WriteWarning($"A value of $PSDefaultParameterValues is ignored. {error.Message}");
+            }
+            if (arguments.TryGetValue(parameter.Name, out object? value))
+                parameter.SetValue(command, value);
+        }
+        return command;
     }
 
     private string FromShell(string path) => _caller.SessionState.Path.GetUnresolvedProviderPathFromPSPath(path);

@@ -15,6 +15,26 @@ public sealed partial class ConnectVmNodeCommand
     internal static ParameterSection SectionOf(DeploymentFile file, PSCmdlet caller) =>
         new(file, caller, "Nodes", typeof(ConnectVmNodeCommand), [nameof(InputObject)], nameof(HostName));
 
+    /// <summary>Connects to the hosts of a deployment file for another cmdlet.</summary>
+    internal static SurveyResult<VmNode> Connect(DeploymentFile file, ParameterSection section, VmCmdlet caller)
+    {
+        using var values = section.ToCommand<ConnectVmNodeCommand>(out var arguments, preferShell: true);
+        values._deployment = file;
+        // The shell's defaults must not add hosts to a deployment.
+        values.HostName = (string[]?)section[nameof(HostName)] ?? [];
+        values.Inventory = (string[]?)section[nameof(Inventory)];
+        values.RequireHosts(file);
+        values.CheckArguments(caller, arguments);
+        values.AddHosts(caller);
+        return values.Connect(caller, arguments.Keys);
+    }
+
+    private void RequireHosts(DeploymentFile file)
+    {
+        if (HostName.Length == 0 && Inventory is null)
+            throw file.Error(file["Nodes"], "Nodes needs HostName or Inventory.");
+    }
+
     // A bare word is a host, even if a folder has that name.
     private static bool IsPath(string text) =>
         text is ['.' or '~', ..] or [.., '\\']
@@ -26,15 +46,14 @@ public sealed partial class ConnectVmNodeCommand
     {
         if (HostName is not [{ } text] || !IsPath(text))
             return;
-        string path = PathOf(text);
+        string path = FullPathOf(text);
         try
         {
             _deployment = new(DeploymentFile.Find(path) ?? Path.Combine(path, DeploymentFile.DefaultName), SessionState.Path);
             MyInvocation.BoundParameters.Remove(nameof(HostName));
             HostName = [];
             SectionOf(_deployment, this).ApplyDefaults();
-            if (HostName.Length == 0 && Inventory is null)
-                throw _deployment.Error(_deployment["Nodes"], "Nodes needs HostName or Inventory.");
+            RequireHosts(_deployment);
         }
         catch (ReleaseException error)
         {

@@ -14,8 +14,16 @@ public sealed partial class ConnectVmNodeCommand
     protected override void BeginProcessing()
     {
         ReadDeploymentFile();
+        CheckArguments(this, MyInvocation.BoundParameters);
+    }
+
+    /// <inheritdoc/>
+    protected override void ProcessRecord() => AddHosts(this);
+
+    private void CheckArguments(VmCmdlet caller, Dictionary<string, object> arguments)
+    {
         // Validation attributes would also reject blank lines and empty cells in the pipeline.
-        foreach ((string parameter, object? value) in MyInvocation.BoundParameters)
+        foreach ((string parameter, object? value) in arguments)
         {
             bool isEmpty = value switch
             {
@@ -24,7 +32,7 @@ public sealed partial class ConnectVmNodeCommand
                 _ => value is "" or 0,
             };
             if (isEmpty)
-                RefuseArgument(
+                caller.RefuseArgument(
                     $"-{parameter} must not be empty or 0.",
                     "ParameterArgumentValidationError",
                     ErrorCategory.InvalidData,
@@ -37,15 +45,16 @@ public sealed partial class ConnectVmNodeCommand
         }
         catch (ArgumentException error)
         {
-            ThrowTerminatingError(new ErrorRecord(error, "ParameterArgumentValidationError", ErrorCategory.InvalidData, null));
+            caller.ThrowTerminatingError(
+                new ErrorRecord(error, "ParameterArgumentValidationError", ErrorCategory.InvalidData, null)
+            );
         }
     }
 
-    /// <inheritdoc/>
-    protected override void ProcessRecord()
+    private void AddHosts(VmCmdlet caller)
     {
         if (Name is not null && HostName.Length > 1)
-            RefuseArgument(
+            caller.RefuseArgument(
                 "-Name is for one host. Connect to one host, or leave -Name out.",
                 "NameForManyHosts",
                 ErrorCategory.InvalidArgument,
@@ -60,7 +69,7 @@ public sealed partial class ConnectVmNodeCommand
             }
             catch (FormatException error)
             {
-                ThrowTerminatingError(
+                caller.ThrowTerminatingError(
                     ErrorRecords.Of(new NodeException(NodeErrorKind.InventoryInvalid, text ?? "", error.Message, error), text)
                 );
             }
@@ -93,21 +102,23 @@ public sealed partial class ConnectVmNodeCommand
     }
 
     /// <summary>All hosts, with unique names. Invalid input ends the cmdlet before it connects to any.</summary>
-    private IReadOnlyList<InventoryHost> CollectHosts()
+    private IReadOnlyList<InventoryHost> CollectHosts(VmCmdlet caller)
     {
         try
         {
-            string folder = _deployment?.Folder ?? SessionState.Path.CurrentFileSystemLocation.ProviderPath;
-            foreach (string path in (Inventory ?? []).Select(PathOf))
+            string folder = _deployment?.Folder ?? caller.SessionState.Path.CurrentFileSystemLocation.ProviderPath;
+            foreach (string path in caller.FullPathsOf(Inventory) ?? [])
             {
-                var listed = Evaluate(output => new InventoryReader(folder, output.WriteWarning).ReadAsync(path, Cancellation));
+                var listed = caller.Evaluate(output =>
+                    new InventoryReader(folder, output.WriteWarning).ReadAsync(path, caller.Cancellation)
+                );
                 _hosts.AddRange((listed ?? []).Select(WithDeploymentPaths).Select(WithDefaults));
             }
-            return HostSet.Merge(_hosts, WriteWarning);
+            return HostSet.Merge(_hosts, caller.WriteWarning);
         }
         catch (NodeException error)
         {
-            ThrowTerminatingError(ErrorRecords.Of(error, error.Node));
+            caller.ThrowTerminatingError(ErrorRecords.Of(error, error.Node));
             throw;
         }
     }

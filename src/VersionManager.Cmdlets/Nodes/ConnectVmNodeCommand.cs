@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Management.Automation;
 using System.Net;
 using VersionManager.Fleet;
@@ -146,96 +145,19 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
-        ListedNode[] nodes = [.. CollectHosts().Select(ListingOf)];
-        // A single mistyped argument must not become a member of the fleet.
-        bool isList = IsInventory || Tag is not null || nodes.Length > 1;
-        Progress.Begin("Connecting to nodes", nodes.Length);
-        ConcurrentDictionary<string, VmNode> connections = [];
-        Run(output =>
-            FleetRunner.RunAsync(
-                nodes,
-                ThrottleLimit,
-                async (node, cancellation) =>
-                {
-                    output.Progress(node.Name, "Connecting");
-                    VmNode connected = await ConnectAsync(node, cancellation).ConfigureAwait(false);
-                    await Describe.TryAsync(connected, output, cancellation).ConfigureAwait(false);
-                    connections[node.Name] = connected;
-                    KnownFleet.Learn(node.Name);
-                    output.Done(node.Name);
-                },
-                (node, error) =>
-                {
-                    if (isList && MayReplaceListing(node))
-                        NodeRegistry.Shared.Remember(node);
-                    output.Done(node.Name);
-                    output.WriteError(error, node.Name);
-                },
-                Cancellation
-            )
-        );
-        string[] names = [.. nodes.Select(node => node.Name)];
-        WriteObject(names.Where(connections.ContainsKey).Select(name => connections[name]), true);
-        OrderErrors(names);
+        SurveyResult<VmNode> result = Connect(this, MyInvocation.BoundParameters.Keys);
+        WriteObject(result.Responses.Select(response => response.Value), true);
+        foreach ((NodeReference node, Exception error) in result.Failures)
+            Report(ErrorRecords.Of(error, node.Name));
         base.EndProcessing();
     }
 
-    private async Task<VmNode> ConnectAsync(ListedNode node, CancellationToken cancellation)
+    private SurveyResult<VmNode> Connect(VmCmdlet caller, IEnumerable<string> given)
     {
-        // Another runspace's attempt may have other options, or have begun while the host was down.
-        await NodeRegistry.Shared.WaitForAttemptAsync(node.Name, cancellation).ConfigureAwait(false);
-        bool differs = await DiffersAsync(node.Name, node.Options, cancellation).ConfigureAwait(false);
-        bool hasNewPassword =
-            NodeRegistry.Shared.Find(node.Name) is { } there && _sudoPassword?.IsSameAs(there.Options.SudoPassword) == false;
-        // If this inventory's web1 is down, commands must not reach the previous inventory's web1 instead.
-        if (differs && IsInventory)
-            NodeRegistry.Shared.Disconnect(node.Name);
-        VmNode connected = await NodeRegistry
-            .Shared.ConnectAsync(node.Name, node.Options, Force || differs || hasNewPassword, cancellation)
-            .ConfigureAwait(false);
-        NodeRegistry.Shared.Remember(node with { Options = connected.Options });
-        return connected;
-    }
-
-    // Only an inventory replaces a node's tags. The bare name of its host means that host, whatever DNS makes of the name.
-    private ListedNode ListingOf(InventoryHost host)
-    {
-        if (IsInventory || NodeRegistry.Shared.FindListing(host.Name) is not { } known)
-            return new ListedNode(host.Name, OptionsOf(host), host.Tags, IsFromInventory: IsInventory)
-            {
-                AdvertisedAddress = host.AdvertisedAddress,
-            };
-        bool isBare =
-            host is { Alias: null, Port: null, User: null, KeyFiles: null, KnownHostsFiles: null }
-            && !MyInvocation.BoundParameters.Keys.Intersect(ConnectionParameters).Any();
-        string[] tags = [.. known.Tags.Union(host.Tags, StringComparer.OrdinalIgnoreCase)];
-        return isBare && known.IsFromInventory
-            ? known with
-            {
-                Tags = tags,
-                AdvertisedAddress = host.AdvertisedAddress ?? known.AdvertisedAddress,
-                Options = known.Options with { SudoPassword = _sudoPassword ?? known.Options.SudoPassword },
-            }
-            : new ListedNode(host.Name, OptionsOf(host), tags, IsFromInventory: false)
-            {
-                AdvertisedAddress = host.AdvertisedAddress,
-            };
-    }
-
-    // A failed attempt with other settings must not replace those of the inventory.
-    private static bool MayReplaceListing(ListedNode failed) =>
-        NodeRegistry.Shared.Find(failed.Name) is null
-        && (failed.IsFromInventory || NodeRegistry.Shared.FindListing(failed.Name) is not { IsFromInventory: true });
-
-    private NodeConnectOptions OptionsOf(InventoryHost host) =>
-        new()
+        var options = new NodeConnectOptions
         {
-            Host = host.Host,
-            Port = host.Port,
-            UserName = host.User,
-            KeyFiles = host.KeyFiles?.Select(PathOf).ToList(),
-            KnownHostsFiles = host.KnownHostsFiles?.Select(PathOf).ToList(),
-            ConfigurationFile = ConfigPath is null ? null : PathOf(ConfigPath),
+            Host = "",
+            ConfigurationFile = caller.FullPathOf(ConfigPath),
             Credential = new SshCredential(
                 Credential?.GetNetworkCredential().Password,
                 KeyPassphrase is null ? null : new NetworkCredential("", KeyPassphrase).Password
@@ -245,14 +167,27 @@ public sealed partial class ConnectVmNodeCommand : VmCmdlet
             Layout = Layout,
             SudoPassword = _sudoPassword,
         };
-
-    // The same name for another host or user is another node. Two SSH configurations may give a name to different hosts.
-    private static async Task<bool> DiffersAsync(string name, NodeConnectOptions options, CancellationToken cancellation) =>
-        NodeRegistry.Shared.Find(name) is VmNode there
-        && (
-            !there.IsAt(await options.ResolveAsync(name, cancellation).ConfigureAwait(false))
-            || there.Options.Layout != options.Layout
-        );
-
-    private string PathOf(string path) => SessionState.Path.GetUnresolvedProviderPathFromPSPath(path);
+        InventoryHost[] hosts =
+        [
+            .. CollectHosts(caller)
+                .Select(host =>
+                    host with
+                    {
+                        KeyFiles = caller.FullPathsOf(host.KeyFiles),
+                        KnownHostsFiles = caller.FullPathsOf(host.KnownHostsFiles),
+                    }
+                ),
+        ];
+        var request = new ConnectRequest(hosts, options)
+        {
+            IsInventory = IsInventory,
+            IsTagged = Tag is not null,
+            HasOptions = given.Intersect(ConnectionParameters).Any(),
+            Force = Force,
+        };
+        caller.Progress.Begin("Connecting to nodes", hosts.Length);
+        return caller.Evaluate(output =>
+                new FleetConnector(request).ConnectAsync(new FleetWork(output, ThrottleLimit, caller.Cancellation))
+            ) ?? throw new PipelineStoppedException();
+    }
 }

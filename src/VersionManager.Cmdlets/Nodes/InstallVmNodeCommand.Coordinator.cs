@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Fleet.Install;
 
 namespace VersionManager.Cmdlets;
 
@@ -43,41 +42,4 @@ public sealed partial class InstallVmNodeCommand
         NoCoordinator ? "; remove its coordinator"
         : Coordinator is null ? ""
         : $"; use etcd at {string.Join(", ", Coordinator)} as its coordinator";
-
-    private CoordinatorSetup? LoadCoordinator()
-    {
-        try
-        {
-            CoordinatorSetup? setup = ReadCoordinator();
-            return setup?.FindFault() is { } fault ? throw new InvalidDataException(fault) : setup;
-        }
-        catch (Exception error) when (error is InvalidDataException or IOException or UnauthorizedAccessException)
-        {
-            ThrowTerminatingError(new ErrorRecord(error, "CoordinatorInvalid", ErrorCategory.InvalidArgument, Coordinator));
-            throw;
-        }
-    }
-
-    private CoordinatorSetup? ReadCoordinator()
-    {
-        if (Coordinator is null && (CoordinatorPrefix ?? CoordinatorCA ?? CoordinatorCertificate ?? CoordinatorKey) is not null)
-            throw new InvalidDataException("Give the endpoints with -Coordinator too. The settings are replaced together.");
-        if (Coordinator is null)
-            return NoCoordinator ? CoordinatorSetup.None : null;
-        if (NoCoordinator)
-            throw new InvalidDataException("Give either -Coordinator or -NoCoordinator.");
-        if (CoordinatorKey is not null && CoordinatorCertificate is null)
-            throw new InvalidDataException("-CoordinatorKey needs -CoordinatorCertificate.");
-
-        Func<string, string> resolve = SessionState.Path.GetUnresolvedProviderPathFromPSPath;
-        return new CoordinatorSetup(
-            // ETCDCTL_ENDPOINTS is one comma-separated string.
-            [.. Coordinator.SelectMany(list => list.Split(',', StringSplitOptions.TrimEntries)).Distinct()],
-            CoordinatorPrefix,
-            CoordinatorCA is null ? null : PemFiles.ReadCertificates(resolve(CoordinatorCA)),
-            CoordinatorCertificate is null
-                ? null
-                : PemFiles.ReadPair(resolve(CoordinatorCertificate), resolve(CoordinatorKey ?? CoordinatorCertificate))
-        );
-    }
 }

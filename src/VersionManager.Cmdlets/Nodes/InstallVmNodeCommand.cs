@@ -1,5 +1,4 @@
 using System.Management.Automation;
-using VersionManager.Contracts;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Install;
 
@@ -37,8 +36,8 @@ namespace VersionManager.Cmdlets;
 [OutputType(typeof(NodeInstallation))]
 public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
 {
-    private readonly RestartTurns _turns = new();
-    private NodeSetup? _setup;
+    private readonly List<NodeReference> _given = [];
+    private FleetInstaller? _installer;
 
     /// <inheritdoc/>
     [Parameter(Mandatory = true, Position = 0, ValueFromPipeline = true, ValueFromPipelineByPropertyName = true)]
@@ -121,41 +120,12 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
         "Stopped between two steps of an installation. Run Install-VmNode again to complete it.";
 
     /// <inheritdoc/>
-    protected override void BeginProcessing()
-    {
-        if (Address is not null && !NodeAddress.TryParse(Address, out _))
-            RefuseArgument($"'{Address}' is not {NodeAddress.Form}.", "AddressInvalid", ErrorCategory.InvalidArgument, Address);
-        if (MetricsListen is not null && !MetricsAddress.IsValid(MetricsListen))
-            RefuseArgument(
-                $"-MetricsListen must be {MetricsAddress.Form}, not '{MetricsListen}'.",
-                "AddressInvalid",
-                ErrorCategory.InvalidArgument,
-                MetricsListen
-            );
-        var settings = new NodeSettings(Address, Given(nameof(IPv6), IPv6), MetricsListen)
-        {
-            RequireSignedRecords = Given(nameof(RequireSignedRecords), RequireSignedRecords),
-            Coordinator = LoadCoordinator(),
-        };
-        _setup = new NodeSetup(
-            new ModulePrograms(this, DaemonPath, GatewayPath).Load(isRequired: true),
-            LoadArgument(AllowedSigner, AllowedSigners.Load, "AllowedSignerInvalid", ErrorCategory.InvalidData),
-            LoadArgument(FleetKey, FleetKeys.Load, "FleetKeyInvalid", ErrorCategory.InvalidData),
-            settings == new NodeSettings() ? null : settings
-        )
-        {
-            Operators = LoadArgument(
-                AllowedOperator,
-                AllowedSigners.LoadOperators,
-                "AllowedSignerInvalid",
-                ErrorCategory.InvalidData
-            ),
-        };
-    }
+    protected override void BeginProcessing() =>
+        _installer = PrepareInstall(() => new FleetInstaller(ToRequest(this, MyInvocation.BoundParameters), WriteVerbose));
 
     private protected override void ProcessNode(NodeReference node)
     {
-        NodeSetup setup = WithAdvertisedAddress(_setup!, node);
+        NodeSetup setup = PrepareInstall(() => _installer!.SetupOf(node, AdvertisedAddress));
         _given.Add(node);
         if (
             !ShouldProcess(
@@ -173,37 +143,56 @@ public sealed partial class InstallVmNodeCommand : NodeActionCmdlet
             return;
         Enqueue(
             node,
-            async (target, output, cancellation) =>
-            {
-                if (_unchecked.GetValueOrDefault(node.Name) is { } failure)
-                    throw failure;
-                if (_isRefused)
-                    return;
-                NodeInstaller installer = new(target, setup, InstallDependencies, _turns) { Warn = output.WriteWarning };
-                output.Write(
-                    await installer
-                        .InstallAsync(Force, status => output.Progress(target.Name, status), cancellation)
-                        .ConfigureAwait(false)
-                );
-                if (NodeRegistry.Shared.FindTwin(target) is { } twin)
-                    output.WriteError(
-                        new NodeException(
-                            NodeErrorKind.AddressNotUnique,
-                            target.Name,
-                            $"{target.Name} has the address {target.IPAddress}, and so has {twin.Name}: neither reaches the other. "
-                                + "Run Install-VmNode with -Address and the network in which each host has its own address, "
-                                + "or with -AdvertisedAddress for hosts behind 1:1 NAT."
-                        ),
-                        target.Name
-                    );
-                if (AllowedOperator is not null && target.RequiresSignedRecords == false)
-                    output.WriteWarning($"{target.Name}: the operators' keys have no effect without -RequireSignedRecords.");
-                IEnumerable<NodeCheck> endpoints = await CoordinatorCheck.RunAsync(target, cancellation).ConfigureAwait(false);
-                foreach (NodeCheck failed in endpoints.Where(endpoint => !endpoint.Passed))
-                    output.WriteWarning($"{target.Name}: coordinator {failed.Detail}");
-                foreach (string warning in NodeRegistry.Shared.WarningsOf(target))
-                    output.WriteWarning($"{target.Name}: {warning}");
-            }
+            (target, output, cancellation) =>
+                _installer!.InstallAsync(
+                    target,
+                    setup,
+                    output,
+                    output.Write,
+                    error => output.WriteError(error, target.Name),
+                    cancellation
+                )
         );
     }
+
+    /// <inheritdoc/>
+    protected override void EndProcessing()
+    {
+        if (AllowedSigner is not null && _given.Count > 0)
+            Progress.Begin("Checking the signatures of running versions", _given.Count);
+        RunWorkflow(work => _installer!.CheckSignersAsync(_given, work));
+        base.EndProcessing();
+    }
+
+    /// <summary>The request of a deployment file's section. It reads no file until it is used.</summary>
+    internal static InstallRequest RequestOf(ParameterSection section, VmCmdlet caller)
+    {
+        using var values = section.ToCommand<InstallVmNodeCommand>(out var arguments);
+        return values.ToRequest(caller, arguments);
+    }
+
+    private InstallRequest ToRequest(VmCmdlet caller, Dictionary<string, object> given) =>
+        new()
+        {
+            DaemonPath = caller.FullPathOf(DaemonPath),
+            GatewayPath = caller.FullPathOf(GatewayPath),
+            CoordinatorCA = caller.FullPathOf(CoordinatorCA),
+            CoordinatorCertificate = caller.FullPathOf(CoordinatorCertificate),
+            CoordinatorKey = caller.FullPathOf(CoordinatorKey),
+            AllowedSigner = caller.FullPathsOf(AllowedSigner),
+            AllowedOperator = caller.FullPathsOf(AllowedOperator),
+            FleetKey = caller.FullPathsOf(FleetKey),
+            IPv6 = given.ContainsKey(nameof(IPv6)) ? IPv6.IsPresent : null,
+            RequireSignedRecords = given.ContainsKey(nameof(RequireSignedRecords)) ? RequireSignedRecords.IsPresent : null,
+            Address = Address,
+            AdvertisedAddress = AdvertisedAddress,
+            MetricsListen = MetricsListen,
+            Coordinator = Coordinator,
+            CoordinatorPrefix = CoordinatorPrefix,
+            NoCoordinator = NoCoordinator,
+            InstallDependencies = InstallDependencies,
+            AcceptUntrustedVersion = AcceptUntrustedVersion,
+            Force = Force,
+            ThrottleLimit = ThrottleLimit,
+        };
 }

@@ -43,7 +43,9 @@ public sealed class TestVmNodeCommand : NodeQueryCmdlet
 
     /// <inheritdoc/>
     protected override void BeginProcessing() =>
-        _programs = new ModulePrograms(this, DaemonPath, gatewayPath: null).Load(isRequired: false);
+        _programs = PrepareInstall(() =>
+            new ModulePrograms(FullPathOf(DaemonPath), gatewayPath: null, WriteVerbose).Load(isRequired: false)
+        );
 
     private protected override void ProcessNode(NodeReference node) =>
         Enqueue(

@@ -43,12 +43,14 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
         if (Directory.Exists(_folder))
             scratch?.Fill(_folder, exclude, cancellation);
         string target = scratch?.FullName ?? _folder;
-        arguments["Path"] = target;
-        arguments["Application"] = deployment.Application;
-        arguments["Version"] = version;
-        arguments["Exclude"] = exclude;
-        arguments["Force"] = true;
-        NestedCommand.Run<NewAppReleaseCommand>(caller, arguments);
+        var request = NewAppReleaseCommand.RequestOf(deployment.Release, caller) with
+        {
+            Application = deployment.Application,
+            Version = version,
+            Exclude = exclude,
+            Force = true,
+        };
+        NewAppReleaseCommand.Make(request, target, caller);
         var release = ReleaseFolder.Load(target);
         // The copy is outside the repository.
         if (scratch is not null)

@@ -87,21 +87,16 @@ public sealed partial class InvokeAppUpgradeCommand
             : []
         );
         if (_deployment.Nodes.IsPresent && Node?.All(node => node.Node is not null) != true)
-            Connect(path);
+            Connect(_deployment);
     }
 
-    private void Connect(string path)
+    private void Connect(Deployment file)
     {
-        List<ErrorRecord> errors = [];
-        object[] connected = NestedCommand.Run<ConnectVmNodeCommand>(this, new() { ["HostName"] = path }, errors);
-        if (connected.Length == 0 && Node is null && errors is [var first, ..])
-            ThrowTerminatingError(first);
+        SurveyResult<VmNode> hosts = ConnectVmNodeCommand.Connect(file.File, file.Nodes, this);
+        if (Node is null && hosts is { Responses: [], Failures: [var first, ..] })
+            ThrowTerminatingError(ErrorRecords.Of(first.Error, first.Node.Name));
         // The others count against the failure budget.
-        _listed =
-        [
-            .. connected.Cast<VmNode>().Select(node => new NodeReference(node)),
-            .. errors.Select(error => new NodeReference((string)error.TargetObject)),
-        ];
+        _listed = [.. hosts.Responses.Select(host => host.Node), .. hosts.Failures.Select(host => host.Node)];
     }
 
     private NodeReference[] MatchListed(NodeReference given)
@@ -157,7 +152,8 @@ public sealed partial class InvokeAppUpgradeCommand
         ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
         if (deployment.ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
         {
-            NestedCommand.Run<InstallVmNodeCommand>(this, new(_deployment!.Install.ToArguments()) { ["Node"] = bare });
+            var install = InstallVmNodeCommand.RequestOf(_deployment!.Install, this);
+            Execute((_, work) => install.InstallAsync(bare, work));
             WriteHost($"Installed the daemon on {NodeNames.Of(bare)}.");
             // The new daemons supply the addresses and ids that the plan lacked.
             prepared = Execute((_, work) => deployment.PrepareAsync(work));

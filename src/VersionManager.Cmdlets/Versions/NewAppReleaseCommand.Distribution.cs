@@ -37,7 +37,7 @@ public sealed partial class NewAppReleaseCommand
     // Returns null if the operator declines or cancels.
     private Recipe? InstallDistribution(string folder)
     {
-        var release = new DistributionRelease(LocalPath(From), Distribution);
+        var release = new DistributionRelease(LocalPath(this, From), Distribution);
         Recipe recipe = RecipeCatalog.BuiltIn.Load(release.RecipeName);
         string node = BuildNode[0].Name;
         DistributionRelease.Planned? planned = Evaluate(async output =>

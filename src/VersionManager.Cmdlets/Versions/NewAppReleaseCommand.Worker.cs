@@ -4,9 +4,6 @@ namespace VersionManager.Cmdlets;
 
 public sealed partial class NewAppReleaseCommand
 {
-    // Sidekiq returns its unfinished jobs to the queue 25 s after the signal.
-    private const int WorkerStopSeconds = 30;
-
     /// <summary>A command line that runs only while this version is active, such as a queue worker. It runs beside -Start, or
     /// alone without it. It gets SIGTERM when the version is replaced, and starts again after a rollback.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]

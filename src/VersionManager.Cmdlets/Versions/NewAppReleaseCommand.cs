@@ -3,6 +3,7 @@ using System.Management.Automation;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet;
+using VersionManager.Fleet.Building;
 using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Releases;
 
@@ -252,50 +253,64 @@ public sealed partial class NewAppReleaseCommand : VmCmdlet
             )
         )
             return;
-        Progress.Begin($"Making the release of {Application} {Version}", 1);
+        ReleaseRequest request = ToRequest(this, MyInvocation.BoundParameters);
         try
         {
-            ReleaseBuilder.TargetIn(folder, Force);
-            Recipe? recipe = Recipe is null ? null : RecipeCatalog.BuiltIn.Load(Recipe);
-            if (ParameterSetName == OfDistribution && (recipe = InstallDistribution(folder)) is null)
-                return;
-            ReleaseFolder release = recipe is null
-                ? Build(folder, null)
-                : RecipeCopy.Apply(recipe, folder, () => Build(folder, recipe));
-            if (release.Manifest is { Strategy: null, Gateway.Program: null })
-                WriteWarning(
-                    "Without a strategy, the gateway sends each write to every version. "
-                        + "If the versions share a database, use -Strategy Single. See docs/guides/strategies.md."
-                );
-            KnownFleet.Learn(Application, Version);
-            WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
-        }
-        catch (ReleaseFormatException error)
-        {
-            WriteError(new ErrorRecord(error, nameof(ReleaseErrorKind.InvalidRelease), ErrorCategory.InvalidData, Gateway));
-        }
-        catch (Exception error) when (error is ReleaseException or IOException or UnauthorizedAccessException)
-        {
-            WriteError(ErrorRecords.OfRelease(error, folder));
+            if (Make(request, folder, this, ParameterSetName == OfDistribution ? InstallDistribution : null) is { } release)
+                WriteObject(AppRelease.Of(release.Manifest, folder, release.Signature is not null));
         }
         catch (NodeException error)
         {
             WriteError(ErrorRecords.Of(error, BuildNode[0].Name));
         }
-        finally
-        {
-            Progress.End();
-        }
     }
 
-    private ReleaseFolder Build(string folder, Recipe? recipe) =>
-        new ReleaseBuilder(folder)
+    /// <summary>Makes a release with the caller's progress display. Returns null after an error, which it writes.</summary>
+    internal static ReleaseFolder? Make(
+        ReleaseRequest request,
+        string folder,
+        VmCmdlet caller,
+        Func<string, Recipe?>? distribution = null
+    )
+    {
+        caller.Progress.Begin($"Making the release of {request.Application} {request.Version}", 1);
+        try
         {
-            Overwrite = Force,
-            // A pattern such as *.py must not remove parts of the recipe.
-            Exclude = recipe is null ? Exclude ?? [] : [.. Exclude ?? [], $"!/{Fleet.Recipes.Recipe.FolderName}/**"],
-            Signer = SigningKey is null ? null : new(SessionState.Path.GetUnresolvedProviderPathFromPSPath(SigningKey)),
-            Progress = (done, total) => Progress.Report(folder, "Hashing files", total == 0 ? null : (double)done / total),
-            Warn = WriteWarning,
-        }.Build(ParameterSetName == OfImage ? ManifestOfImage(folder, recipe) : Manifest(recipe?.Defaults), Cancellation);
+            return new ReleaseMaker(request, folder, caller.Cancellation)
+            {
+                Resolve = path => LocalPath(caller, path),
+                Progress = (status, done) => caller.Progress.Report(folder, status, done),
+                Warn = caller.WriteWarning,
+                Verbose = caller.WriteVerbose,
+            }.Make(distribution);
+        }
+        catch (ReleaseFormatException error)
+        {
+            caller.WriteError(
+                new ErrorRecord(error, nameof(ReleaseErrorKind.InvalidRelease), ErrorCategory.InvalidData, request.Gateway)
+            );
+        }
+        catch (Exception error) when (error is ReleaseException or IOException or UnauthorizedAccessException)
+        {
+            caller.WriteError(ErrorRecords.OfRelease(error, folder));
+        }
+        finally
+        {
+            caller.Progress.End();
+        }
+        return null;
+    }
+
+    private static string LocalPath(VmCmdlet caller, string path)
+    {
+        try
+        {
+            return caller.FullPathOf(path);
+        }
+        catch (SessionStateException)
+        {
+            // PowerShell takes the text before a colon for a drive or a provider.
+            return System.IO.Path.Combine(caller.SessionState.Path.CurrentFileSystemLocation.ProviderPath, path);
+        }
+    }
 }

@@ -93,6 +93,15 @@ Describe 'A deployment file' -Tag Unit {
         "$((Invoke-Deployment).Errors)" | Should -BeLike "*deploy.psd1' is larger than the limit of 1 MiB*"
     }
 
+    It 'takes what it omits from $PSDefaultParameterValues' {
+        Set-File -Release "User = 'file'"
+        $PSDefaultParameterValues = @{ 'New-AppRelease:User' = 'shell'; 'New-App*:Memory' = { '64M' } }
+
+        $null = Invoke-AppUpgrade $folder 2.0 3>$null 6>$null
+
+        (Get-Manifest).user, (Get-Manifest).memory | Should -Be file, 64M
+    }
+
     It 'applies to piped nodes' {
         Set-File -Rollout 'BakeSec = 60'
 
@@ -136,6 +145,21 @@ Describe 'A deployment file' -Tag Unit {
             Should -BeLike 'Install.MetricsListen is not in effect on df1, df2*'
     }
 
+    It 'installs the daemon on a bare host, with the errors of Install-VmNode' -Tag Long {
+        $bare = Start-FakeNode -Bare
+        try {
+            $arguments = @{ Version = '2.0'; Node = Get-VmNode $bare.name }
+            Set-File -More "Install = @{ DaemonPath = '../vmproxy' }"
+            { Invoke-AppUpgrade $folder @arguments } | Should -Throw -ErrorId 'DaemonFileNotFound,*'
+            $null = New-FakeDaemonFile "$TestDrive/vmproxy"
+
+            (Invoke-Deployment $arguments).Lines | Should -Contain "Installed the daemon on $($bare.name)."
+
+            "$($bare.root)/usr/local/bin/vmproxy" | Should -Exist
+        }
+        finally { Stop-FakeNode $bare }
+    }
+
     It 'reports <Message>' -ForEach @(
         @{ File = @{ More = 'Setings = @{}' }; Message = "line 6: 'Setings'*Did you mean ?Settings" }
         @{ File = @{ Rollout = 'BakeSecs = 1' }; Message = "line 5: 'BakeSecs'*Did you mean ?BakeSec" }
@@ -146,6 +170,8 @@ Describe 'A deployment file' -Tag Unit {
         @{ File = @{ Rollout = 'Gate = { 1 }' }; Message = 'Gate is code' }
         @{ File = @{ Release = 'Label = "$(Get-Date)"' }; Message = 'line 4: The file is data' }
         @{ File = @{ Release = "Gateway = @{ listen = 'tcp/80'; upstrem = 1 }" }; Message = 'Did you mean ?upstream' }
+        @{ File = @{ Release = "Image = './image.tar'; Root = 'root.tar'" }; Message = 'line 4: Release.Root cannot' }
+        @{ File = @{ Release = "Architecture = 'arm64'" }; Message = 'needs Image' }
         @{ File = @{ More = '}; @{' }; Message = 'one table' }
         @{ File = @{ More = "Secrets = @{ TOKEN = 'x' }" }; Message = 'only names' }
         @{ File = @{ More = "Secrets = 'TOKEN'" }; Message = 'TOKEN on df1, df2*VM_SECRET_TOKEN' }

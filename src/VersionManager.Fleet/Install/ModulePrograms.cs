@@ -1,20 +1,20 @@
-using System.Management.Automation;
-using VersionManager.Fleet;
-using VersionManager.Fleet.Install;
-
-namespace VersionManager.Cmdlets;
+namespace VersionManager.Fleet.Install;
 
 /// <summary>Finds the node programs that -DaemonPath and -GatewayPath name, or else the module's own.</summary>
-internal sealed class ModulePrograms(PSCmdlet cmdlet, string? daemonPath, string? gatewayPath)
+internal sealed class ModulePrograms(string? daemonPath, string? gatewayPath, Action<string> verbose)
 {
-    private static readonly string Folder = Path.GetDirectoryName(typeof(ModulePrograms).Assembly.Location) ?? "";
+    // This assembly is in the module's bin/dependencies.
+    private static readonly string Folder = Path.GetFullPath(
+        "..",
+        Path.GetDirectoryName(typeof(ModulePrograms).Assembly.Location)!
+    );
 
-    /// <summary>Reads the files. One that cannot be read is a terminating error.</summary>
+    /// <summary>Reads the files. One that cannot be read causes an <see cref="InstallArgumentException"/>.</summary>
     /// <param name="isRequired">Whether a module without any daemon is such an error too.</param>
     public DaemonSource Load(bool isRequired)
     {
         if (daemonPath is not null)
-            return DaemonSource.Of(LoadFiles(Resolve(daemonPath)));
+            return DaemonSource.Of(LoadFiles(daemonPath));
         NodeArchitecture[] built = [.. NodeArchitecture.All.Where(architecture => File.Exists(PathFor(architecture)))];
         // Loading the usual one gives the error that names the missing file.
         if (isRequired && built.Length == 0)
@@ -27,21 +27,17 @@ internal sealed class ModulePrograms(PSCmdlet cmdlet, string? daemonPath, string
 
     private static string PathFor(NodeArchitecture architecture) => Path.Combine(Folder, architecture.Runtime, "vmproxy");
 
-    private string Resolve(string path) => cmdlet.SessionState.Path.GetUnresolvedProviderPathFromPSPath(path);
-
     private DaemonFiles LoadFiles(string daemon)
     {
         DaemonFile file = LoadFile(
             daemon,
             $"The daemon's file '{daemon}' cannot be read. Build the module with build.ps1, or give the file with -DaemonPath.",
-            missing => new ErrorRecord(missing, "DaemonFileNotFound", ErrorCategory.ObjectNotFound, daemon)
+            InstallArgument.Daemon
         );
-        string gateway = gatewayPath is null
-            ? Path.Combine(Path.GetDirectoryName(daemon) ?? "", "vmgateway")
-            : Resolve(gatewayPath);
+        string gateway = gatewayPath ?? Path.Combine(Path.GetDirectoryName(daemon) ?? "", "vmgateway");
         if (gatewayPath is null && !File.Exists(gateway))
         {
-            cmdlet.WriteVerbose($"There is no HTTP gateway at '{gateway}': none is installed.");
+            verbose($"There is no HTTP gateway at '{gateway}': none is installed.");
             return new DaemonFiles(file, null);
         }
         return new DaemonFiles(
@@ -50,12 +46,12 @@ internal sealed class ModulePrograms(PSCmdlet cmdlet, string? daemonPath, string
                 gateway,
                 $"The gateway's file '{gateway}' cannot be read. "
                     + "Build the module with build.ps1, or give the file with -GatewayPath.",
-                missing => new ErrorRecord(missing, "GatewayFileNotFound", ErrorCategory.ObjectNotFound, gateway)
+                InstallArgument.Gateway
             )
         );
     }
 
-    private DaemonFile LoadFile(string path, string message, Func<Exception, ErrorRecord> describe)
+    private static DaemonFile LoadFile(string path, string message, InstallArgument argument)
     {
         try
         {
@@ -63,8 +59,7 @@ internal sealed class ModulePrograms(PSCmdlet cmdlet, string? daemonPath, string
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
-            cmdlet.ThrowTerminatingError(describe(new FileNotFoundException(message, error)));
-            throw;
+            throw new InstallArgumentException(argument, path, new FileNotFoundException(message, error));
         }
     }
 }

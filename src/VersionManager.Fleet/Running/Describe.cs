@@ -1,7 +1,6 @@
 using VersionManager.Contracts;
-using VersionManager.Fleet;
 
-namespace VersionManager.Cmdlets;
+namespace VersionManager.Fleet;
 
 /// <summary>Updates the description of a connected node.</summary>
 internal static class Describe
@@ -9,7 +8,7 @@ internal static class Describe
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Asks the node's daemon; a node without a daemon, or with one that is silent, is still a node.</summary>
-    public static async Task TryAsync(VmNode node, PipelineOutput output, CancellationToken cancellation)
+    public static async Task TryAsync(VmNode node, IWorkOutput output, CancellationToken cancellation)
     {
         try
         {

@@ -1,0 +1,75 @@
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Images;
+using VersionManager.Fleet.Recipes;
+using VersionManager.Fleet.Registries;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Fleet.Building;
+
+/// <summary>Makes a release of a folder's files, an image and a recipe, on the caller's thread.</summary>
+internal sealed class ReleaseMaker(ReleaseRequest request, string folder, CancellationToken cancellation)
+{
+    /// <summary>Makes a path absolute.</summary>
+    public required Func<string, string> Resolve { get; init; }
+
+    public required Action<string, double?> Progress { get; init; }
+    public required Action<string> Warn { get; init; }
+    public required Action<string> Verbose { get; init; }
+
+    /// <summary>Writes the release.</summary>
+    /// <param name="distribution">Fills the folder and supplies the recipe. If it returns null, so does this.</param>
+    public ReleaseFolder? Make(Func<string, Recipe?>? distribution = null)
+    {
+        ReleaseBuilder.TargetIn(folder, request.Force);
+        Recipe? recipe = request.Recipe is null ? null : RecipeCatalog.BuiltIn.Load(request.Recipe);
+        if (distribution is not null && (recipe = distribution(folder)) is null)
+            return null;
+        ReleaseFolder release = recipe is null ? Build(null) : RecipeCopy.Apply(recipe, folder, () => Build(recipe));
+        if (release.Manifest is { Strategy: null, Gateway.Program: null })
+            Warn(
+                "Without a strategy, the gateway sends each write to every version. "
+                    + "If the versions share a database, use -Strategy Single. See docs/guides/strategies.md."
+            );
+        KnownFleet.Learn(request.Application, request.Version);
+        return release;
+    }
+
+    private ReleaseFolder Build(Recipe? recipe) =>
+        new ReleaseBuilder(folder)
+        {
+            Overwrite = request.Force,
+            // A pattern such as *.py must not remove parts of the recipe.
+            Exclude = recipe is null ? request.Exclude ?? [] : [.. request.Exclude ?? [], $"!/{Recipe.FolderName}/**"],
+            Signer = request.SigningKey is null ? null : new(request.SigningKey),
+            Progress = (done, total) => Progress("Hashing files", total == 0 ? null : (double)done / total),
+            Warn = Warn,
+        }.Build(request.Image is { } image ? ManifestOfImage(image, recipe) : request.Manifest(recipe?.Defaults), cancellation);
+
+    private ReleaseManifest ManifestOfImage(string image, Recipe? recipe)
+    {
+        ReleaseManifest given = request.Manifest(recipe?.Defaults) with
+        {
+            Path = request.GuestPath ?? ImageRelease.TreePath,
+            // A recipe's start script does not expect the image's signal.
+            StopSignal = request.StopSignal ?? (recipe is null ? null : recipe.Defaults.StopSignal ?? "SIGTERM"),
+        };
+        using PulledImage? pulled = ImageReference.UnlessPath(image, path => Path.Exists(Resolve(path))) is { } reference
+            ? new(reference, Resolve(DockerConfig.Folder), (status, done) => Progress(status, done), Warn, cancellation)
+            : null;
+        using ImageArchive archive = pulled?.Open() ?? new ImageArchive(Resolve(image));
+        if (archive.Reference is not null)
+            Verbose($"Pulling {archive.Reference}.");
+        ImageRelease release = ImageRelease.Write(
+            archive,
+            folder,
+            given,
+            request.User ?? recipe?.User,
+            done => Progress("Putting the image's layers together", done),
+            cancellation,
+            NodeArchitecture.Find(request.Architecture)
+        );
+        foreach (string warning in release.Warnings)
+            Warn(warning);
+        return release.Manifest;
+    }
+}

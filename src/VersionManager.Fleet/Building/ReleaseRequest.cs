@@ -1,0 +1,160 @@
+using System.Collections;
+using System.Globalization;
+using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Releases;
+
+namespace VersionManager.Fleet.Building;
+
+/// <summary>The arguments of New-AppRelease. A null leaves the value to the recipe or the image.</summary>
+internal sealed record ReleaseRequest
+{
+    // Sidekiq returns its unfinished jobs to the queue 25 s after the signal.
+    private const int WorkerStopSeconds = 30;
+
+    public required string Application { get; init; }
+    public required Version Version { get; init; }
+    public string? Label { get; init; }
+    public Version? Predecessor { get; init; }
+    public string[]? Start { get; init; }
+    public string[]? Worker { get; init; }
+    public string Architecture { get; init; } = NodeArchitecture.Amd64.Name;
+    public string? Recipe { get; init; }
+    public string? User { get; init; }
+    public string? GuestPath { get; init; }
+    public string? WorkingFolder { get; init; }
+    public string? Root { get; init; }
+    public ManagedPort[]? Port { get; init; }
+    public ManagedPort[]? HostPort { get; init; }
+    public string[]? State { get; init; }
+    public Isolation Isolation { get; init; }
+    public string? Memory { get; init; }
+    public double? Cpus { get; init; }
+    public string? StopSignal { get; init; }
+    public ReleaseStrategy? Strategy { get; init; }
+    public int? StartupTimeoutSec { get; init; }
+    public int? StopTimeoutSec { get; init; }
+    public int? MigrationTimeoutSec { get; init; }
+    public TimeSpan? MaxPause { get; init; }
+    public string[]? OncePerFleet { get; init; }
+    public DateTimeOffset? Expires { get; init; }
+    public string[]? Exclude { get; init; }
+    public IDictionary? Environment { get; init; }
+    public bool Force { get; init; }
+    public string? Image { get; init; }
+    public string? SigningKey { get; init; }
+    public bool? Clustered { get; init; }
+    public bool? ReadOnlyRoot { get; init; }
+    public bool? LoopbackClients { get; init; }
+    public MigrationStart? MigrationStart { get; init; }
+    public IReadOnlyDictionary<string, object?>? Gateway { get; init; }
+    public IReadOnlyDictionary<string, object?>? Asset { get; init; }
+    public ReleaseHooks Hooks { get; init; } = new();
+
+    /// <summary>The manifest without its files. Each argument overrides the recipe's default.</summary>
+    public ReleaseManifest Manifest(ReleaseManifest? defaults)
+    {
+        bool clustered = Clustered ?? defaults?.Clustered ?? false;
+        return new ReleaseManifest
+        {
+            Application = Application,
+            Version = Version,
+            Label = string.IsNullOrEmpty(Label) ? null : Label,
+            Predecessor = Predecessor,
+            Start = Start is { Length: > 0 } ? Start : defaults?.Start ?? StartWithoutRecipe(),
+            Worker = Worker,
+            User = User ?? defaults?.User,
+            Environment = Variables(defaults?.Environment),
+            Path = GuestPath,
+            WorkingFolder = WorkingFolder ?? defaults?.WorkingFolder,
+            Root = Root,
+            Usr = defaults?.Usr,
+            // The user's own start script may write where the recipe's does not.
+            ReadOnlyRoot = ReadOnlyRoot ?? (Start is not { Length: > 0 } && defaults?.ReadOnlyRoot == true),
+            Ports = Port?.Select(port => port.ToString()).ToArray() ?? defaults?.Ports,
+            HostPorts = HostPort?.Select(port => port.ToString()).ToArray() ?? defaults?.HostPorts,
+            // A start script of the user's own may admit local clients by their other address.
+            LoopbackClients =
+                LoopbackClients
+                ?? (defaults is { LoopbackClients: true } && Start is not { Length: > 0 } && Isolation != Isolation.Uml),
+            State = State ?? defaults?.State,
+            Isolation = Isolation,
+            Memory = Memory ?? defaults?.Memory,
+            Cpus = Cpus ?? defaults?.Cpus,
+            StopSignal = StopSignal ?? defaults?.StopSignal,
+            Clustered = clustered,
+            Strategy = Strategy ?? defaults?.Strategy,
+            StartupTimeoutSeconds = StartupTimeoutSec,
+            StopTimeoutSeconds = StopTimeoutSec ?? defaults?.StopTimeoutSeconds ?? (Worker is null ? null : WorkerStopSeconds),
+            Hooks = HooksOver(defaults?.Hooks),
+            Migration = Migration(defaults?.Migration ?? new ReleaseMigration(), clustered),
+            Gateway = GatewaySection(),
+            Expires = Expires,
+        };
+    }
+
+    private string[] StartWithoutRecipe() =>
+        Image is not null
+            ? []
+            : Worker ?? throw new ReleaseFormatException([new("start", "is missing. Give -Start, -Worker, -Image or -Recipe.")]);
+
+    private ReleaseHooks HooksOver(ReleaseHooks? defaults) =>
+        new()
+        {
+            Health = Hooks.Health ?? defaults?.Health,
+            Migrate = Hooks.Migrate ?? defaults?.Migrate,
+            Verify = Hooks.Verify ?? defaults?.Verify,
+            Compensate = Hooks.Compensate ?? defaults?.Compensate,
+            Stop = Hooks.Stop ?? defaults?.Stop,
+            Check = Hooks.Check ?? defaults?.Check,
+            Reverse = Hooks.Reverse ?? defaults?.Reverse,
+            Pause = Hooks.Pause ?? defaults?.Pause,
+            Resume = Hooks.Resume ?? defaults?.Resume,
+            Cleanup = Hooks.Cleanup ?? defaults?.Cleanup,
+            Rejoin = Hooks.Rejoin ?? defaults?.Rejoin,
+            Follow = Hooks.Follow ?? defaults?.Follow,
+            Activate = Hooks.Activate ?? defaults?.Activate,
+            Deactivate = Hooks.Deactivate ?? defaults?.Deactivate,
+            Repair = Hooks.Repair ?? defaults?.Repair,
+        };
+
+    private ReleaseMigration? Migration(ReleaseMigration defaults, bool clustered)
+    {
+        var migration = new ReleaseMigration
+        {
+            Start = MigrationStart ?? defaults.Start,
+            TimeoutSeconds = MigrationTimeoutSec ?? defaults.TimeoutSeconds,
+            MaxPauseMilliseconds = (long?)MaxPause?.TotalMilliseconds ?? defaults.MaxPauseMilliseconds,
+            OncePerFleet =
+                OncePerFleet?.Select(hook => hook.ToLowerInvariant()).ToArray() ?? (clustered ? defaults.OncePerFleet : null),
+        };
+        return migration == new ReleaseMigration() ? null : migration;
+    }
+
+    private Dictionary<string, string> Variables(IReadOnlyDictionary<string, string>? defaults)
+    {
+        Dictionary<string, string> variables = defaults?.ToDictionary() ?? [];
+        foreach (DictionaryEntry entry in Environment ?? new Hashtable())
+            variables[Text(entry.Key)] = Text(entry.Value);
+        return variables;
+    }
+
+    private static string Text(object? value) => Convert.ToString(value, CultureInfo.InvariantCulture) ?? "";
+
+    private GatewayManifest? GatewaySection()
+    {
+        if (Asset is not { Count: > 0 })
+            return Gateway is null ? null : GatewayFields.Read(Gateway);
+        if (Gateway is null)
+            throw new ReleaseFormatException([
+                new("gateway", "is missing. The gateway serves assets, so -Asset needs -Gateway."),
+            ]);
+
+        Dictionary<string, object?> assets = [];
+        foreach ((string prefix, object? folder) in Asset)
+            assets["/" + prefix.Trim('/')] = folder is string text ? Tidy(text.Replace('\\', '/').TrimEnd('/')) : folder;
+        return GatewayFields.Read(new Dictionary<string, object?>(Gateway) { ["assets"] = assets });
+
+        static string Tidy(string folder) => folder.StartsWith("./", StringComparison.Ordinal) ? folder[2..] : folder;
+    }
+}
