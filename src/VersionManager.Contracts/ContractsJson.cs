@@ -53,6 +53,7 @@ namespace VersionManager.Contracts;
 [JsonSerializable(typeof(IReadOnlyList<AppUsageInfo>))]
 [JsonSerializable(typeof(UpgradeList))]
 [JsonSerializable(typeof(MigrationList))]
+[JsonSerializable(typeof(SchemaMigration))]
 [JsonSerializable(typeof(StartMigrationRequest))]
 [JsonSerializable(typeof(IReadOnlyList<ShadowInfo>))]
 [JsonSerializable(typeof(Shadows.ShadowLease))]

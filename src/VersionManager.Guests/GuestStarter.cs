@@ -63,6 +63,8 @@ internal sealed class GuestStarter(
             await driver.CleanAsync(guest.Folders, both.Token);
             ReleaseRoot.DeleteLegacy(spec);
             HostFolders.Check(guest, spec.Predecessor);
+            if (spec.IsOneOff)
+                RequireUnusedState(guest);
             guest.HiddenDataWarning = HiddenData.Check(guest);
             await StateSeeder.SeedAsync(guest, user, tools, both.Token);
             guest.Folders.Create(spec.Manifest, user);
@@ -131,13 +133,8 @@ internal sealed class GuestStarter(
             return;
         try
         {
-            // A server's own lock file does not protect its data from a process in other namespaces.
-            string views = Path.Combine(GuestFolders.ViewsIn(options.RunFolder), guest.Application);
-            if (stage == GuestStage.Started && HostFolders.FindHostUser(guest.Folders.Storage, views) is { } other)
-                throw new GuestException(
-                    ProblemCode.GuestFailed,
-                    $"{guest.Application} {guest.Version} was not started, because its state is in use: {other}. Stop that first."
-                );
+            if (stage == GuestStage.Started)
+                RequireUnusedState(guest);
             CommandResult result = await commands.SendAsync(guest, command, command.Timeout, what, cancellation);
             if (result.Error is not null)
                 throw new GuestException(
@@ -151,6 +148,17 @@ internal sealed class GuestStarter(
             await supervisor.DiscardAsync(guest);
             throw GuestException.Of(guest, error);
         }
+    }
+
+    private void RequireUnusedState(Guest guest)
+    {
+        // A server's own lock file does not protect its data from a process in other namespaces.
+        string views = Path.Combine(GuestFolders.ViewsIn(options.RunFolder), guest.Application);
+        if (HostFolders.FindHostUser(guest.Folders.Storage, views) is { } other)
+            throw new GuestException(
+                ProblemCode.GuestFailed,
+                $"{guest.Application} {guest.Version} was not started, because its state is in use: {other}. Stop that first."
+            );
     }
 
     private async Task<Guest> AddAsync(GuestSpec spec)

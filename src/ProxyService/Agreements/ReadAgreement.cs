@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Peers;
 using VersionManager.Hosting;
 using VersionManager.ProxyService.Gateways;
@@ -187,7 +188,8 @@ internal sealed class ReadAgreement(
         // What other nodes wrote to the older version alone may be here, and newer than that migration.
         if (
             fleet.NodesOf(key.Application).Any()
-            && store.Find(key)?.Manifest.Hooks.Migrate is not null
+            && store.Find(key)?.Manifest is { Hooks.Migrate: not null } manifest
+            && !manifest.MigratesOnce()
             && await sources.FindAsync(key, cancellation) is { } from
         )
         {

@@ -4,8 +4,10 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.ShadowRecords;
+using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Control;
@@ -14,6 +16,9 @@ namespace VersionManager.ProxyService.Control;
 internal sealed class CommandEndpoints(
     IGuestHost guests,
     HookRunner runner,
+    OneOffGuests oneOffs,
+    ReleaseStore store,
+    UpgradeTable upgrades,
     ShadowTable shadows,
     SettingStore settings,
     VersionTable versions
@@ -126,6 +131,8 @@ internal sealed class CommandEndpoints(
     private async Task<GuestCommandOutput> RunAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation)
     {
         ReleaseKey inside = shadows.GuestOf(key);
+        if (inside == key && IsAtRest(key))
+            return await RunOneOffAsync(key, command, cancellation);
         if (guests.All.Concat(guests.Shadows).Of(inside) is not { State: GuestState.Running })
             throw GuestEndpoints.NoGuest(key);
         CommandResult? result = null;
@@ -149,6 +156,41 @@ internal sealed class CommandEndpoints(
                 TimedOut = result.TimedOut,
                 Warning = inside == key ? WarningIfStale(key) : null,
             };
+    }
+
+    // Whether the version is stored, and is neither running nor about to start or stop.
+    private bool IsAtRest(ReleaseKey key)
+    {
+        VersionView view = versions.View;
+        return store.Find(key) is not null
+            && !guests.HasLiveGuest(key)
+            && !view.Running.Contains(key)
+            && !view.StateOf(key).IsBeingStopped
+            && view.TrafficOf(key.Application).Handover is null
+            && upgrades.Find(key)?.Info.State is not (UpgradeState.Pending or UpgradeState.Running);
+    }
+
+    private async Task<GuestCommandOutput> RunOneOffAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation)
+    {
+        CommandResult? result = null;
+        // A handover moves state folders, and gives them to a service of the host.
+        await versions.RunWhileAsync(
+            view => view.TrafficOf(key.Application).Handover is null,
+            async token => result = await oneOffs.RunCommandAsync(key, command, token),
+            cancellation
+        );
+        if (result is null)
+            return new GuestCommandOutput
+            {
+                Error = $"{key} is being started, migrated or removed, which has stopped this command.\n",
+                ExitStatus = Killed,
+            };
+        return new GuestCommandOutput
+        {
+            ExitStatus = result.ExitCode,
+            TimedOut = result.TimedOut,
+            Warning = $"{key} is not running, so the command ran in a one-off guest. {WarningIfStale(key)}".TrimEnd(),
+        };
     }
 
     private string? WarningIfStale(ReleaseKey key) =>

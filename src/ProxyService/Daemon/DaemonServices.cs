@@ -149,6 +149,8 @@ internal static class DaemonServices
         services.AddHostedService<DissentEvents>().AddHostedService<RolloutEvents>();
         services.AddHostedService(provider => provider.GetRequiredService<SettingGuard>());
         services.AddHostedService(provider => provider.GetRequiredService<DeploymentKeeper>());
+        // Before a request or a peer can stop a version whose migration still runs.
+        services.AddHostedService(provider => provider.GetRequiredService<SchemaMigrationRunner>());
         services.AddHostedService<Carrying>();
         services.AddHostedService(provider =>
             ActivatorUtilities.CreateInstance<NetworkReconciler>(provider, parts.NextNetworkRemoval)

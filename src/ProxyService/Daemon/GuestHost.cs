@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Shadows;
 using VersionManager.Guests;
 using VersionManager.Guests.Launch;
@@ -68,6 +69,10 @@ internal sealed class GuestHost : IGuestHost
         [.. _guests.Guests.Where(guest => guest.Spec.Shadow is not null).Select(guest => guest.ToInfo())];
 
     /// <inheritdoc/>
+    public IReadOnlyList<GuestInfo> OneOffs =>
+        [.. _guests.Guests.Where(guest => guest.Spec.IsOneOff).Select(guest => guest.ToInfo())];
+
+    /// <inheritdoc/>
     public Version? PredecessorOf(ReleaseKey key) => _guests.Find(key.Application, key.Version)?.Spec.Predecessor?.Version;
 
     /// <inheritdoc/>
@@ -99,6 +104,14 @@ internal sealed class GuestHost : IGuestHost
             new GuestSpec(release.Manifest, release.Tree, release.Manifest.Isolation, predecessor?.Manifest) { Shadow = shadow },
             cancellation
         );
+
+    /// <inheritdoc/>
+    public Task BootOneOffAsync(Release release, CancellationToken cancellation)
+    {
+        // Empty state folders would make a version that never ran look like a source for migrations.
+        ReleaseManifest manifest = HasState(release.Key) ? release.Manifest : release.Manifest with { State = [] };
+        return BootAsync(new GuestSpec(manifest, release.Tree, manifest.Isolation) { IsOneOff = true }, cancellation);
+    }
 
     /// <inheritdoc/>
     public void KillShadow(ReleaseKey key) => _guests.Find(key.Application, key.Version)?.KillShadow();
@@ -142,7 +155,7 @@ internal sealed class GuestHost : IGuestHost
     /// <inheritdoc/>
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         ExplainAsync(() =>
-            _guests.Find(key.Application, key.Version) is { State: GuestState.Running } guest
+            _guests.Find(key.Application, key.Version) is ({ State: GuestState.Running } or { Spec.IsOneOff: true }) and var guest
                 ? _guests.EndCommandAsync(guest, name, grace, cancellation)
                 : Task.CompletedTask
         );
@@ -178,7 +191,8 @@ internal sealed class GuestHost : IGuestHost
     public Task RemoveStateAsync(ReleaseKey key, CancellationToken cancellation) =>
         Task.Run(() => _guests.DeleteState(key.Application, key.Version), cancellation);
 
-    private static bool IsVersion(Guest guest) => guest.Spec.Shadow is null && !PoolerName.IsPooler(guest.Application);
+    private static bool IsVersion(Guest guest) =>
+        guest.Spec is { Shadow: null, IsOneOff: false } && !PoolerName.IsPooler(guest.Application);
 
     private Task<Guest> BootAsync(GuestSpec spec, CancellationToken cancellation) =>
         ExplainAsync(() =>

@@ -50,6 +50,7 @@ internal static class StateCheck
             () => _ = new HandoverTable(folder, clock),
             () => _ = new ShadowTable(folder, clock),
             () => _ = new RolloutTable(folder, clock),
+            () => SchemaMigrationTable.Check(folder, clock),
             () => _ = new GatewayStore(folder, clock),
             () => _ = new GrantStore(folder, clock),
             () => _ = new SettingStore(folder, clock),

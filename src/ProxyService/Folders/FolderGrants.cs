@@ -256,7 +256,7 @@ internal sealed class FolderGrants(
 
     private void RequireNoGuest(ReleaseKey key)
     {
-        if (guests.HasLiveGuest(key))
+        if (guests.HasLiveGuest(key) || guests.OneOffs.Of(key) is not null)
             throw new RefusalException(ProblemCode.VersionInUse, $"{key} has a guest.", "Stop it first.");
     }
 

@@ -47,6 +47,13 @@ internal static partial class HookOutput
         return Shorten(lines.LastOrDefault(line => !IsWarning(line)) ?? lines.LastOrDefault() ?? "it wrote nothing.", limit);
     }
 
+    /// <summary>The end of the output, as one line of about <paramref name="limit"/> characters at most.</summary>
+    public static string Tail(CommandResult result, int limit)
+    {
+        string text = string.Join(" | ", Lines(result));
+        return text.Length <= limit ? text : $"...{text[^limit..]}";
+    }
+
     /// <summary>The lines for the daemon's log. The other hooks run every few seconds, or for single requests.</summary>
     public static IEnumerable<string> ToLog(string hook, CommandResult result) =>
         "check migrate reverse pause deactivate verify activate resume cleanup rejoin".Split(' ').Contains(hook)

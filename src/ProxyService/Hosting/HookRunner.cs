@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
@@ -15,6 +16,7 @@ internal sealed partial class HookRunner(ReleaseStore store, IGuestHost guests, 
     public bool IsDue(Hook hook) =>
         store.Find(hook.Release)?.Manifest is { } manifest
         && manifest.Hooks.Find(hook.Name) is not null
+        && !(hook.Name == "migrate" && manifest.MigratesOnce())
         && (hook.IsCoordinator || manifest.Migration?.OncePerFleet?.Contains(hook.Name) != true);
 
     /// <summary>Runs a hook if it is due.</summary>

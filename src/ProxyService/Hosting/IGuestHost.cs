@@ -18,7 +18,7 @@ internal interface IGuestHost
     /// <summary>A guest came, went, or changed its state.</summary>
     event Action? Changed;
 
-    /// <summary>Every guest at this moment, except shadows and poolers.</summary>
+    /// <summary>Every guest at this moment, except shadows, poolers and one-off guests.</summary>
     IReadOnlyList<GuestInfo> All { get; }
 
     /// <summary>The guests of shadows. Their keys, also in the other methods, have the
@@ -28,6 +28,10 @@ internal interface IGuestHost
     /// <summary>The guests of poolers. Their keys have the <see cref="PoolerName"/>. They do not raise
     /// <see cref="Ended"/>.</summary>
     IReadOnlyList<GuestInfo> Poolers => [];
+
+    /// <summary>The guests that only run commands. They have their version's key, and do not raise
+    /// <see cref="Ended"/>.</summary>
+    IReadOnlyList<GuestInfo> OneOffs { get; }
 
     /// <summary>The guests that get their clients from the host's listeners, except failed ones.</summary>
     IReadOnlyList<AcceptingGuest> Accepting => [];
@@ -63,6 +67,10 @@ internal interface IGuestHost
 
     /// <summary>Boots a shadow of the release, with the limits of its manifest.</summary>
     Task BootShadowAsync(Release release, Release? predecessor, ShadowSpec shadow, CancellationToken cancellation);
+
+    /// <summary>Boots a one-off guest of the release.</summary>
+    /// <exception cref="RefusalException">The version has a guest, or a process of the host uses its state.</exception>
+    Task BootOneOffAsync(Release release, CancellationToken cancellation);
 
     /// <summary>Kills every process of a shadow's guest, without waiting. Does nothing if there is none.</summary>
     void KillShadow(ReleaseKey key);

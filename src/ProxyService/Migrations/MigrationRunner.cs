@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Versions;
@@ -62,6 +63,12 @@ internal sealed class MigrationRunner : IAsyncDisposable
                 ProblemCode.HookMissing,
                 $"The release of {to} has no migrate hook.",
                 "Make a release whose release.json has hooks.migrate."
+            );
+        if (_store.Require(to).Manifest.MigratesOnce())
+            throw new RefusalException(
+                ProblemCode.InvalidRequest,
+                $"The migrate hook of {to} runs once for all nodes, as a step of Invoke-AppUpgrade.",
+                "To run it yourself, use Invoke-VmGuest on one node."
             );
         Version source = from is not null
             ? _sources.Check(to, from)

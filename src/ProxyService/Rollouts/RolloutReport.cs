@@ -16,6 +16,7 @@ internal sealed class RolloutReport
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(3);
 
     private readonly RolloutTable _table;
+    private readonly SchemaMigrationTable _migrations;
     private readonly VersionTable _versions;
     private readonly RolloutIntake _intake;
     private readonly IRolloutCoordinator _coordinator;
@@ -30,6 +31,7 @@ internal sealed class RolloutReport
 
     public RolloutReport(
         RolloutTable table,
+        SchemaMigrationTable migrations,
         VersionTable versions,
         RolloutIntake intake,
         IRolloutCoordinator coordinator,
@@ -47,6 +49,8 @@ internal sealed class RolloutReport
         versions.Changed += () => Publish(null);
         gateways.Changed += () => Publish(null);
         table.Changed += Publish;
+        _migrations = migrations;
+        migrations.Changed += () => Publish(null);
     }
 
     public async Task<IReadOnlyList<RolloutStatus>> ListAsync(CancellationToken cancellation) =>
@@ -73,7 +77,11 @@ internal sealed class RolloutReport
             view.States.Where(state => state.Key.Application == application && state.Value.Turn > 0)
                 .ToDictionary(state => state.Key.Version.ToString(), state => state.Value.Turn),
             _coordinator.IsShared
-        );
+        )
+        {
+            // Read after the record, which keeps earlier rollouts from starting theirs.
+            Migrations = _migrations.Of(application) is [_, ..] migrations ? migrations : null,
+        };
         if (stored is null)
             return status;
 

@@ -27,7 +27,8 @@ internal sealed class RouteTableBuilder(
         PortEntry[] managed = [.. ports.All];
         RouteGuest[] routed =
         [
-            .. from guest in traffic.Guests
+            // A one-off guest stays in the state Starting, so it can connect out and is never ready.
+            .. from guest in traffic.Guests.UnionBy(guests.OneOffs, guest => (guest.Application, guest.Version))
             where guest.State != GuestState.Failed && IPAddress.TryParse(guest.PrivateAddress, out _)
             let key = new ReleaseKey(guest.Application, guest.Version)
             select new RouteGuest(

@@ -31,7 +31,7 @@ internal sealed class ShadowPreparation(
     private RefusalException? _failure;
 
     // A hook of the single strategy changes the schema of a database that the shadow may share with the source.
-    private bool Migrates => manifest.Hooks.Migrate is not null && !shadow.Info.ReadsOnly;
+    private bool Migrates => manifest.Hooks.Migrate is not null && !manifest.MigratesOnce() && !shadow.Info.ReadsOnly;
 
     public override string ToString() => $"The shadow of {shadow.Key}";
 

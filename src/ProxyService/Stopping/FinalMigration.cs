@@ -34,7 +34,8 @@ internal sealed class FinalMigration(
                 && !versions.View.NeedsCutover(key)
                 && !versions.View.NeedsCutover(other.Key)
                 && !SharesData(other.Key)
-                && store.Find(other.Key)?.Manifest.Hooks.Migrate is not null
+                && store.Find(other.Key)?.Manifest is { Hooks.Migrate: not null } manifest
+                && !manifest.MigratesOnce()
             )
             .Select(other => other.Key)
             .OrderByDescending(versions.View.Running.Contains)

@@ -18,7 +18,7 @@ internal sealed class ReplacedVersion(
 ) : IReplacedVersion
 {
     /// <inheritdoc/>
-    public bool HasGuest(ReleaseKey key) => guests.HasLiveGuest(key);
+    public bool HasGuest(ReleaseKey key) => guests.HasLiveGuest(key) || guests.OneOffs.Of(key) is not null;
 
     /// <inheritdoc/>
     public bool MayChange(Release present) =>

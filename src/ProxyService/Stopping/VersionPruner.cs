@@ -18,6 +18,7 @@ internal sealed class VersionPruner(
     MigrationTable migrations,
     VersionRemoval removal,
     IGuestHost guests,
+    OneOffGuests oneOffs,
     DataFolder data
 )
 {
@@ -26,6 +27,9 @@ internal sealed class VersionPruner(
     public async Task RunAsync(ReleaseKey key, CancellationToken cancellation)
     {
         VersionStorage storage = data.StorageOf(key);
+        Check(key, storage);
+        using IDisposable reservation = await oneOffs.ReserveAsync(key, cancellation);
+        // A rollback may have started the version during the wait.
         Check(key, storage);
         versions.Apply(key.Application, new TrafficEvent.DataDiscarded(key.Version));
         upgrades.Remove([key]);

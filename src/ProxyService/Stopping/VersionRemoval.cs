@@ -17,6 +17,7 @@ internal sealed class VersionRemoval(
     VersionTable versions,
     ShadowRunner shadows,
     IGuestHost guests,
+    OneOffGuests oneOffs,
     PortRegistry ports,
     ReleaseStore store,
     MigrationTable migrations,
@@ -33,6 +34,7 @@ internal sealed class VersionRemoval(
     public async Task RunAsync(ReleaseKey key, CancellationToken cancellation)
     {
         await shadows.RemoveAsync(key, cancellation);
+        using IDisposable reservation = await oneOffs.ReserveAsync(key, cancellation);
         await guests.StopAsync(key, options.StopTimeout(store.Find(key)), cancellation);
         VersionState state = versions.View.StateOf(key);
         if (state.LosesState)

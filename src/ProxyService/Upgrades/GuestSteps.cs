@@ -13,6 +13,7 @@ namespace VersionManager.ProxyService.Upgrades;
 /// <summary>Steps 3 to 5, which bring up the version's guest, and their undo.</summary>
 internal sealed class GuestSteps(
     IGuestHost guests,
+    OneOffGuests oneOffs,
     ClientPathChoice paths,
     PortRegistry ports,
     MigrationSources sources,
@@ -26,9 +27,13 @@ internal sealed class GuestSteps(
 {
     private static readonly TimeSpan CleanupTimeout = TimeSpan.FromSeconds(20);
 
+    /// <inheritdoc cref="OneOffGuests.WaitAsync"/>
+    public Task WaitForOneOffAsync(ReleaseKey key, CancellationToken cancellation) => oneOffs.WaitAsync(key, cancellation);
+
     /// <summary>Step 3: the guest is booted.</summary>
     public async Task<string?> BootAsync(UpgradeContext context, CancellationToken cancellation)
     {
+        using IDisposable reservation = await oneOffs.ReserveAsync(context.Key, cancellation);
         // A daemon that was killed while it booted a guest may have left that guest behind.
         await guests.StopAsync(context.Key, options.StopGrace, cancellation);
         store.DropReplaced(context.Key);

@@ -61,6 +61,8 @@ internal sealed class MigrateStep(
         ReleaseManifest manifest = context.Release!.Manifest;
         if (manifest.Hooks.Migrate is null)
             return CaughtUp(key, "the release has no migrate hook");
+        if (manifest.MigratesOnce())
+            return CaughtUp(key, "only Invoke-AppUpgrade runs its migrate hook, once for all nodes");
         MigrationInfo? last = table.Find(key)?.Info;
         bool wasFilled = last is not null || versions.View.TrafficOf(key.Application).Generation > 0;
         if (wasFilled && versions.View.IsInSync(key) && !await sources.LacksWritesAsync(key, cancellation))

@@ -48,6 +48,9 @@ internal sealed class UpgradeOperation(
     {
         // A handover starts and stops guests itself, and a service of the host may have their data meanwhile.
         await versions.WaitAsync(view => view.TrafficOf(Key.Application).Handover is null, cancellation);
+        // An automatic retry must not kill the command with which an operator repairs the version.
+        if (Status.Attempt > 1)
+            await guest.WaitForOneOffAsync(Key, cancellation);
         if (store.Find(Key) is null)
             _turn = await sources.TakeTurnAsync(Key, Sources, cancellation);
         // A busy source is no failure: the sources are asked on in turn.

@@ -7,7 +7,8 @@ namespace VersionManager.Cmdlets;
 /// of its output.</summary>
 /// <remarks>Standard error is displayed, but not written to the pipeline. A command that fails is an error, with the exit status
 /// in <c>$Error[0].Exception.ExitStatus</c>. Ctrl-C stops the command and everything that it started. Secrets are redacted from
-/// lines and from standard error. -OutFile and -AsByteStream give the exact bytes, without redaction.</remarks>
+/// lines and from standard error. -OutFile and -AsByteStream give the exact bytes, without redaction. A version that is stored
+/// but not running gets a one-off guest for the command, without its application and without clients.</remarks>
 /// <example>
 /// <code>Invoke-VmGuest sourcerouter 2.0 -Node n1 cat /proc/loadavg</code>
 /// <para>Runs a program of the guest. Quote arguments that begin with a hyphen.</para>

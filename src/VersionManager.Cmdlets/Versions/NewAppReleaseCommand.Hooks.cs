@@ -37,7 +37,8 @@ public sealed partial class NewAppReleaseCommand
     public string[]? VerifyHook { get; set; }
 
     /// <summary>Whether nodes start the migration by themselves (Automatic, the default), or wait for Start-StateMigration
-    /// (Manual). A manual cutover waits for Switch-AppVersion.</summary>
+    /// (Manual). A manual cutover waits for Switch-AppVersion. With Once, for the strategy Single, Invoke-AppUpgrade runs the
+    /// hook on one node before the version starts anywhere.</summary>
     [Parameter(ValueFromPipelineByPropertyName = true)]
     public MigrationStart MigrationStart { get; set; }
 

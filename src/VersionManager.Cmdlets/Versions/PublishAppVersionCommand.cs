@@ -1,5 +1,6 @@
 using System.Management.Automation;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Signing;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Publishing;
@@ -117,7 +118,11 @@ public sealed partial class PublishAppVersionCommand : NodeActionCmdlet
     private void WarnOfDataLoss()
     {
         foreach (IGrouping<ReleaseFolder, NodeReference> nodes in _asked.GroupBy(asked => asked.Release, asked => asked.Node))
+        {
             RunWorkflow(work => new DataLossWarning(work).CheckAsync(nodes, nodes.Key.Manifest));
+            if (nodes.Key.Manifest.MigratesOnce())
+                WriteWarning($"{NameOf(nodes.Key)} starts without its migrate hook, which only Invoke-AppUpgrade runs.");
+        }
     }
 
     private bool IsConfirmed(NodeReference node, ReleaseFolder release) =>

@@ -73,6 +73,9 @@ public static class Capability
     /// <summary>Supports <c>metricsListen</c> in <c>vmproxy.json</c>.</summary>
     public const string MetricsListener = "metrics-listener";
 
+    /// <summary>Supports <c>once</c> as <c>migration.start</c> in <c>release.json</c>.</summary>
+    public const string MigrationOnce = "migration-once";
+
     /// <summary>Reports which versions a rollback can restart, and prunes stopped ones.</summary>
     public const string Prune = "prune";
 
@@ -174,6 +177,7 @@ public static class Capability
         HostFolders,
         Handovers,
         MetricsListener,
+        MigrationOnce,
         Prune,
         ReleaseClustered,
         ReleaseHostPorts,

@@ -26,6 +26,9 @@ public sealed record RolloutStatus(
     bool HasCoordinator
 )
 {
+    /// <summary>The application's recent schema migrations that the node knows of; null for none.</summary>
+    public IReadOnlyList<SchemaMigration>? Migrations { get; init; }
+
     /// <summary>The names of the settings that the node restored when the rollout failed; null for none.</summary>
     public IReadOnlyList<string>? RestoredSettings { get; init; }
 }

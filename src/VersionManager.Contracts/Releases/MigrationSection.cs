@@ -12,11 +12,16 @@ internal static class MigrationSection
         if (release.Section("migration", Fields) is not { } fields)
             return null;
         string? start = fields.String("start");
-        if (start is not (null or "automatic" or "manual"))
-            fields.Check("start", $"'{start}' is not a way to start. Write \"automatic\" or \"manual\".");
+        if (start is not (null or "automatic" or "manual" or "once"))
+            fields.Check("start", $"'{start}' is not a way to start. Write \"automatic\", \"manual\" or \"once\".");
         return new ReleaseMigration
         {
-            Start = start == "manual" ? MigrationStart.Manual : MigrationStart.Automatic,
+            Start = start switch
+            {
+                "manual" => MigrationStart.Manual,
+                "once" => MigrationStart.Once,
+                _ => MigrationStart.Automatic,
+            },
             TimeoutSeconds = fields.ClampedInteger("timeoutSeconds"),
             MaxPauseMilliseconds = fields.Integer("maxPauseMilliseconds"),
             OncePerFleet = fields.Strings("oncePerFleet"),
@@ -26,7 +31,15 @@ internal static class MigrationSection
     public static void Write(Utf8JsonWriter json, ReleaseMigration migration)
     {
         json.WriteStartObject("migration");
-        json.WriteString("start", migration.Start == MigrationStart.Manual ? "manual" : "automatic");
+        json.WriteString(
+            "start",
+            migration.Start switch
+            {
+                MigrationStart.Manual => "manual",
+                MigrationStart.Once => "once",
+                _ => "automatic",
+            }
+        );
         if (migration.TimeoutSeconds is { } seconds)
             json.WriteNumber("timeoutSeconds", seconds);
         if (migration.MaxPauseMilliseconds is { } pause)
@@ -40,6 +53,11 @@ internal static class MigrationSection
     {
         if (manifest is { Hooks.Migrate: null, Strategy: not ReleaseStrategy.Cutover })
             yield return new ReleaseFault("migration", "has no hook to start. Write hooks.migrate, or leave the section out.");
+        if (migration.Start == MigrationStart.Once && !manifest.CanMigrateOnce())
+            yield return new ReleaseFault(
+                "migration.start",
+                "is \"once\", which needs the single strategy and a migrate hook, without state folders or a verify hook."
+            );
         if (migration.TimeoutSeconds is < 1 or > ReleaseMigration.LongestTimeoutSeconds)
         {
             yield return new ReleaseFault(

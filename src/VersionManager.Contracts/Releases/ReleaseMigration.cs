@@ -34,4 +34,7 @@ public enum MigrationStart
 
     /// <summary>An operator, with <c>Start-StateMigration</c>.</summary>
     Manual,
+
+    /// <summary>A rollout, on one node, before the version starts anywhere. It needs the single strategy.</summary>
+    Once,
 }

@@ -15,4 +15,11 @@ public static class ReleaseTraits
 
     /// <summary>Whether the worker is its only program.</summary>
     public static bool IsWorkerOnly(this ReleaseManifest release) => release.Worker?.SequenceEqual(release.Start) == true;
+
+    /// <summary>Whether a rollout runs the migrate hook for all nodes, so that no node runs it by itself.</summary>
+    public static bool MigratesOnce(this ReleaseManifest release) => release.Migration?.Start == MigrationStart.Once;
+
+    /// <summary>Whether the release may have <see cref="MigrationStart.Once"/>: all of its data is shared.</summary>
+    public static bool CanMigrateOnce(this ReleaseManifest release) =>
+        release is { Strategy: ReleaseStrategy.Single, State.Count: 0, Hooks: { Migrate: not null, Verify: null } };
 }

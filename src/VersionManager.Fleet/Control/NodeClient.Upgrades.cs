@@ -48,6 +48,14 @@ internal sealed partial class NodeClient
     public Task StartMigrationAsync(StartMigrationRequest request, CancellationToken cancellation) =>
         PostAsync("/v1/migrations", request, cancellation);
 
+    /// <summary>Stores the assignment or the result of a rollout's migration.</summary>
+    public Task RecordSchemaMigrationAsync(string application, SchemaMigration migration, CancellationToken cancellation) =>
+        PutAsync($"/v1/migrations/{Escape(application)}/schema", migration, cancellation);
+
+    /// <summary>Starts the migration that is assigned to the node, unless it has been started.</summary>
+    public Task StartSchemaMigrationAsync(string application, SchemaMigration migration, CancellationToken cancellation) =>
+        PostAsync($"/v1/migrations/{Escape(application)}/schema", migration, cancellation);
+
     /// <summary>Cancels an application's migration.</summary>
     public Task CancelMigrationAsync(string application, CancellationToken cancellation) =>
         DeleteAsync($"/v1/migrations/{Escape(application)}", cancellation);

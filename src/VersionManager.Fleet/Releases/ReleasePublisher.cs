@@ -102,6 +102,8 @@ internal sealed class ReleasePublisher(ReleaseFolder release, Action<string> war
             capabilities.Require(Capability.ReleaseProcess, $"the user '{release.Manifest.User}' in release.json");
         if (release.Manifest.Environment.Keys.FirstOrDefault(name => !ReleaseRules.IsShellName(name)) is { } variable)
             capabilities.Require(Capability.ReleaseProcess, $"the variable name '{variable}' in release.json");
+        if (release.Manifest.MigratesOnce())
+            capabilities.Require(Capability.MigrationOnce, "a migration that runs once (MigrationStart Once)");
         if (release.Manifest.Worker is not null)
             capabilities.Require(Capability.ReleaseWorker, "'worker' in release.json");
         if (release.Manifest.WorkingFolder is not null)

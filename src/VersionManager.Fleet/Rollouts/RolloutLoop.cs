@@ -48,7 +48,7 @@ internal sealed class RolloutLoop(
             if (BudgetOf(record, next ?? record)?.Breach() is not { } breach)
                 return next;
             reporter.Judged(record, [new GateResult("Nodes", GateOutcome.Failed, breach)]);
-            return record.Abort(breach);
+            return record.Abort(breach + MigrationStep.RollbackAdvice(record));
         }
         finally
         {
@@ -85,6 +85,7 @@ internal sealed class RolloutLoop(
         {
             StepKind.Upload => new UploadStep(context).RunAsync(cancellation),
             StepKind.Shadow => new ShadowStep(context).RunAsync(cancellation),
+            StepKind.Migrate => new MigrationStep(context).RunAsync(cancellation),
             StepKind.Switch => new SwitchStep(context).RunAsync(cancellation),
             StepKind.Retire or StepKind.Prune => new RetireStep(context).RunAsync(cancellation),
             StepKind.Approval => new GateStep(context).RunAsync(cancellation),

@@ -192,8 +192,8 @@ public static class GuestApi
     {
         string text = $"{http.Request.RouteValues["protocol"]}/{http.Request.RouteValues["port"]}";
         Problem? problem = ManagedPort.TryParse(text, out ManagedPort port)
-            // A shadow's ports are those of its manifest, and the node registers none of them.
-            ? (guest.Spec.Shadow is null ? await change(guest, port, http.RequestAborted) : null)
+            // Shadows and one-off guests get no clients, so the node registers none of their ports.
+            ? (guest.Spec is { Shadow: null, IsOneOff: false } ? await change(guest, port, http.RequestAborted) : null)
             : Invalid($"'{text}' is not a port.", "Write tcp/PORT or udp/PORT with PORT from 1 to 65535.");
         if (problem is null)
             http.Response.StatusCode = StatusCodes.Status204NoContent;

@@ -39,14 +39,14 @@ internal static class GuestLayout
     {
         GuestOptions options = guest.Folders.Options;
         ReleaseManifest manifest = guest.Spec.Manifest;
-        bool isVersion = guest.Spec.Shadow is null && !PoolerName.IsPooler(guest.Application);
+        bool isVersion = guest.Spec is { Shadow: null, IsOneOff: false } && !PoolerName.IsPooler(guest.Application);
         List<LaunchBind> binds =
         [
             new(AgentFile.PathOf(options), Agent, ReadOnly: true),
             // The usual path, where a start script looks for `vmproxy register`.
             new(AgentFile.PathOf(options), WellKnown.DaemonPath, ReadOnly: true),
             .. AgentProgram.Needs(manifest),
-            // With the slash, a daemon that has lost its records does not adopt a shadow or a pooler as the real version.
+            // With the slash, a daemon that has lost its records does not adopt another kind of guest as the real version.
             new(guest.Spec.ReleaseTree + (isVersion ? "" : "/"), manifest.Path, ReadOnly: true),
             .. PoolerFolder.Binds(guest),
         ];

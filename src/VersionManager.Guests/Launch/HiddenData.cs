@@ -15,7 +15,7 @@ internal static class HiddenData
     public static string? Check(Guest guest)
     {
         GuestSpec spec = guest.Spec;
-        if (spec is not { Manifest.Root: null, Predecessor: null, Shadow: null })
+        if (spec is not { Manifest.Root: null, Predecessor: null, Shadow: null, IsOneOff: false })
             return null;
         IReadOnlyList<string> placed = HostFolders.PlacedPaths(guest);
         foreach ((int index, string folder) in spec.Manifest.State.Index())

@@ -13,7 +13,7 @@ internal static class PoolerFolder
 
     /// <summary>The guest's mount; none if its release cannot run a pooler.</summary>
     public static LaunchBind[] Binds(Guest guest) =>
-        guest.Spec is { Shadow: null, Isolation: Isolation.Namespace }
+        guest.Spec is { Shadow: null, IsOneOff: false, Isolation: Isolation.Namespace }
         && File.Exists(Path.Combine(guest.Spec.ReleaseTree, PoolerName.Program))
             ? [new LaunchBind(PathOf(guest.Folders.Options.RunFolder, guest.Application), GuestLayout.Pooler, ReadOnly: false)]
             : [];

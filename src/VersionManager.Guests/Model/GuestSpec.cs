@@ -27,6 +27,10 @@ public sealed record GuestSpec(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool UsesHostListeners { get; init; }
 
+    /// <summary>Whether it only runs commands. It takes the version's place, so the two never share a state folder.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsOneOff { get; init; }
+
     /// <summary>The application's name, or its <see cref="ShadowName"/>.</summary>
     public string Application => Shadow is null ? Manifest.Application : ShadowName.Of(Manifest.Application);
 

@@ -57,7 +57,7 @@ internal sealed record GuestRecords : IVersionedState
     /// <summary>The oldest format whose daemons can manage these guests.</summary>
     public static int FormatFor(IReadOnlyList<GuestSpec> guests)
     {
-        if (guests.Any(guest => guest.UsesHostListeners))
+        if (guests.Any(guest => guest.UsesHostListeners || guest.IsOneOff))
             return CurrentFormat;
         return guests.Any(guest => guest.Shadow is not null) ? FormatWithShadows : FormatWithoutShadows;
     }

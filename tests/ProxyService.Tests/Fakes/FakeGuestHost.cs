@@ -14,6 +14,7 @@ internal sealed class FakeGuestHost : IGuestHost
     private readonly Lock _lock = new();
     private ImmutableList<GuestInfo> _guests = [];
     private int _slot;
+    private ImmutableHashSet<int> _oneOffSlots = [];
     private ImmutableHashSet<ReleaseKey> _seen = [];
 
     public event Action<ReleaseKey, string>? Ended;
@@ -60,7 +61,10 @@ internal sealed class FakeGuestHost : IGuestHost
     /// <summary>Whether the next daemon finds this one's hooks running; otherwise they count as ended with it.</summary>
     public bool CommandsSurvive { get; set; }
 
-    public IReadOnlyList<GuestInfo> All => [.. _guests.Where(guest => !ShadowName.IsShadow(guest.Application))];
+    public IReadOnlyList<GuestInfo> All =>
+        [.. _guests.Where(guest => !ShadowName.IsShadow(guest.Application) && !_oneOffSlots.Contains(guest.Slot))];
+
+    public IReadOnlyList<GuestInfo> OneOffs => [.. _guests.Where(guest => _oneOffSlots.Contains(guest.Slot))];
 
     public IReadOnlyList<GuestInfo> Shadows => [.. _guests.Where(guest => ShadowName.IsShadow(guest.Application))];
 
@@ -81,6 +85,7 @@ internal sealed class FakeGuestHost : IGuestHost
         {
             _guests = _guests,
             _slot = _slot,
+            _oneOffSlots = _oneOffSlots,
             Address = Address,
             Predecessors = Predecessors,
             _seen = _seen,
@@ -129,6 +134,15 @@ internal sealed class FakeGuestHost : IGuestHost
             usesHostListeners: false,
             cancellation
         );
+
+    public async Task BootOneOffAsync(Release release, CancellationToken cancellation)
+    {
+        if (Of(release.Key) is { State: not GuestState.Failed })
+            throw new RefusalException(ProblemCode.VersionAlreadyRunning, "It has a guest.");
+        await StopAsync(release.Key, TimeSpan.Zero, cancellation);
+        _oneOffSlots = _oneOffSlots.Add(_slot + 1);
+        await BootAsync(release, predecessor: null, release.Manifest.Isolation, usesHostListeners: false, cancellation);
+    }
 
     public void KillShadow(ReleaseKey key)
     {

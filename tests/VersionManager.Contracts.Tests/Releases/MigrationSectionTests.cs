@@ -25,7 +25,11 @@ public class MigrationSectionTests
 
     [Theory]
     [InlineData("[]", "migration: is a list")]
-    [InlineData("""{"start":"later"}""", "migration.start: 'later' is not a way to start. Write \"automatic\" or \"manual\".")]
+    [InlineData(
+        """{"start":"later"}""",
+        "migration.start: 'later' is not a way to start. Write \"automatic\", \"manual\" or \"once\"."
+    )]
+    [InlineData("""{"start":"once"}""", "which needs the single strategy")]
     [InlineData("""{"start":true}""", "migration.start: is true")]
     [InlineData("""{"timeoutSeconds":0}""", "migration.timeoutSeconds: is 0. Write a whole number from 1 to 604800")]
     [InlineData("""{"timeoutSeconds":604801}""", "migration.timeoutSeconds: is 604801")]

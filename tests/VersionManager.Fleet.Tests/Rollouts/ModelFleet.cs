@@ -9,8 +9,6 @@ namespace VersionManager.Fleet.Tests.Rollouts;
 /// Everything runs on the test's thread, so a seed reproduces a run.</summary>
 internal sealed class ModelFleet
 {
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(20);
-
     public ModelFleet(RolloutOptions options, ReleaseManifest? release = null, int seed = 0, FleetSnapshot? snapshot = null)
     {
         SynchronizationContext.SetSynchronizationContext(null);
@@ -27,6 +25,13 @@ internal sealed class ModelFleet
     public RolloutEnvelope First { get; }
     public ModelNode[] Nodes { get; }
     public bool IsUploaded { get; set; }
+    public TimeSpan Tick { get; init; } = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>How often the migrate hook has changed the database. A hook that fails changes nothing.</summary>
+    public int MigrationRuns { get; set; }
+
+    public bool MigrationFails { get; set; }
+    public TimeSpan MigrationTime { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>The winning record among the nodes that can be reached.</summary>
     public RolloutEnvelope Latest =>

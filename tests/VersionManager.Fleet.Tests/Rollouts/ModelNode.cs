@@ -7,6 +7,7 @@ namespace VersionManager.Fleet.Tests.Rollouts;
 /// <summary>A daemon, reduced to how it treats records and the lock.</summary>
 internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
 {
+    private readonly Dictionary<string, SchemaMigration> _migrations = [];
     private RolloutLock? _lock;
     private DateTimeOffset _expiry;
 
@@ -36,24 +37,21 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
         : Stage;
 
     public RolloutStatus Status() =>
-        new(
-            "web",
-            Sequence,
-            Envelope,
-            Reached,
-            Active,
-            Failure,
-            null,
-            Lock,
-            new Dictionary<string, int>(),
-            HasCoordinator: false
-        );
+        new("web", Sequence, Envelope, Reached, Active, Failure, null, Lock, new Dictionary<string, int>(), HasCoordinator: false)
+        {
+            Migrations = [.. _migrations.Values],
+        };
 
     public RolloutStatus Accept(RolloutEnvelope envelope)
     {
         if (!envelope.Supersedes(Envelope))
             return Status();
+        string? previous = Record?.Id;
         (Envelope, Record) = (envelope, envelope.Open());
+        if (Record.Id != previous)
+            Stage = MemberStage.Waiting;
+        foreach (SchemaMigration ended in Own(SchemaMigrationState.Assigned).Where(migration => !IsRolloutOpen(migration)))
+            Store(ended with { State = SchemaMigrationState.Failed });
         MemberStage allowed =
             Record.State == RolloutState.Completed
                 ? MemberStage.Promoted
@@ -71,6 +69,34 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
     }
 
     public void Activate(Version version) => (Active, Sequence) = (version, Sequence + 1);
+
+    public bool Store(SchemaMigration migration)
+    {
+        if (_migrations.GetValueOrDefault(migration.Rollout)?.State >= migration.State)
+            return false;
+        if (migration.State <= SchemaMigrationState.Running && !IsRolloutOpen(migration))
+            throw new ProblemException(name, new(ProblemCode.InvalidRequest, "The rollout is not open.", null, 400));
+        _migrations[migration.Rollout] = migration;
+        Sequence++;
+        return true;
+    }
+
+    public SchemaMigration[] Own(SchemaMigrationState state) =>
+        [.. _migrations.Values.Where(migration => migration.Node == name && migration.State == state)];
+
+    /// <summary>Loses the lock and any running hook.</summary>
+    public void Reboot()
+    {
+        _lock = null;
+        foreach (SchemaMigration lost in Own(SchemaMigrationState.Running))
+            Store(lost with { State = SchemaMigrationState.Unknown });
+    }
+
+    public void LoseMigrations()
+    {
+        _migrations.Clear();
+        Sequence++;
+    }
 
     public RolloutLock Grant(RolloutLockRequest request)
     {
@@ -92,6 +118,9 @@ internal sealed class ModelNode(string name, bool isCutover, TimeProvider clock)
             Measure(Fleets.Old, fails: false),
             Failure
         );
+
+    private bool IsRolloutOpen(SchemaMigration migration) =>
+        Record is { IsOpen: true, IsAborted: false } && Record.Id == migration.Rollout;
 
     private VersionSample Measure(Version version, bool fails)
     {

@@ -26,7 +26,7 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
 
     public List<string> Disconnected { get; } = [];
 
-    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null)
+    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null, RolloutEnvelope? planned = null)
     {
         var author = new RolloutAuthor(RecordSigner.None, []) { Name = name };
         var members = new RolloutFleet(
@@ -36,14 +36,23 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
             author,
             fleet.Clock
         );
-        var reporter = new RolloutReporter(members, fleet.Latest.Open(), this, CancellationToken.None);
-        return new(members, fleet.Latest, this, reporter) { Force = force, ApprovalTimeout = approvalTimeout };
+        RolloutEnvelope known = planned ?? fleet.Latest;
+        var reporter = new RolloutReporter(members, known.Open(), this, CancellationToken.None);
+        return new(members, known, this, reporter) { Force = force, ApprovalTimeout = approvalTimeout };
     }
 
     public Task UploadAsync(string member, CancellationToken cancellation) =>
         CallAsync(Find(member), () => fleet.IsUploaded = true, cancellation);
 
     public Task<bool> LacksReleaseAsync(string member, CancellationToken cancellation) => Task.FromResult(false);
+
+    public Task RecordMigrationAsync(string member, SchemaMigration migration, CancellationToken cancellation) =>
+        CallAsync(Find(member), () => Find(member).Store(migration), cancellation);
+
+    public Task StartMigrationAsync(SchemaMigration migration, CancellationToken cancellation) =>
+        CallAsync(Find(migration.Node), () => RunHookAsync(Find(migration.Node), migration), cancellation);
+
+    public Task ReportToOutsidersAsync(SchemaMigration migration, CancellationToken cancellation) => Task.CompletedTask;
 
     public Task SwitchAsync(IReadOnlyList<string> members, Version target, CancellationToken cancellation) =>
         CallAsync(
@@ -80,6 +89,29 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
     public Task<ShadowOutcome> RunShadowAsync(IReadOnlyList<string> members, CancellationToken cancellation) => Shadow!(members);
 
     private ModelNode Find(string member) => fleet.Nodes.Single(node => node.Name == member);
+
+    // It runs on the node, whatever becomes of this shell.
+    private async Task RunHookAsync(ModelNode node, SchemaMigration migration)
+    {
+        if (!node.Own(SchemaMigrationState.Assigned).Contains(migration))
+            return;
+        SchemaMigration running = migration with { State = SchemaMigrationState.Running };
+        node.Store(running);
+        SchemaMigration result = fleet.MigrationFails
+            ? migration with
+            {
+                State = SchemaMigrationState.Failed,
+                Reason = "no such table",
+            }
+            : migration with
+            {
+                State = SchemaMigrationState.Succeeded,
+            };
+        fleet.MigrationRuns += fleet.MigrationFails ? 0 : 1;
+        await _time.SleepAsync(fleet.MigrationTime, CancellationToken.None);
+        if (node.Own(SchemaMigrationState.Running).Contains(running))
+            node.Store(result);
+    }
 
     // Either the request or the response can be lost.
     private async Task<T> CallAsync<T>(ModelNode node, Func<T> handle, CancellationToken cancellation)

@@ -47,6 +47,25 @@ internal sealed class RolloutActions(RolloutTarget target, FleetWork work, Drive
         );
     }
 
+    public Task RecordMigrationAsync(string member, SchemaMigration migration, CancellationToken cancellation) =>
+        target[member]
+            .SendAsync((client, token) => client.RecordSchemaMigrationAsync(_application, migration, token), cancellation);
+
+    public Task StartMigrationAsync(SchemaMigration migration, CancellationToken cancellation) =>
+        target[migration.Node]
+            .SendAsync((client, token) => client.StartSchemaMigrationAsync(_application, migration, token), cancellation);
+
+    public Task ReportToOutsidersAsync(SchemaMigration migration, CancellationToken cancellation) =>
+        Step(cancellation)
+            .AskAsync(
+                Plan.Migration!.Outsiders.Values.Select(MigrationSurvey.FindConnected).OfType<NodeReference>(),
+                async (node, timeout) =>
+                {
+                    await node.Client.RecordSchemaMigrationAsync(_application, migration, timeout).ConfigureAwait(false);
+                    return true;
+                }
+            );
+
     public async Task SwitchAsync(IReadOnlyList<string> members, Version version, CancellationToken cancellation)
     {
         bool isRollback = version != target.Record.Version;

@@ -81,6 +81,17 @@ internal sealed class RolloutNode(string application, RolloutMember member, Node
             );
     }
 
+    /// <summary>Sends a request that a working node responds to at once.</summary>
+    public Task SendAsync(Func<NodeClient, CancellationToken, Task> send, CancellationToken cancellation) =>
+        CallAsync(
+            async (client, token) =>
+            {
+                await send(client, token).ConfigureAwait(false);
+                return true;
+            },
+            cancellation
+        );
+
     private async Task<T> CallAsync<T>(
         Func<NodeClient, CancellationToken, Task<T>> call,
         CancellationToken cancellation,

@@ -29,6 +29,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     /// <summary>The problems so far, to which a caller may add its own.</summary>
     public List<string> Problems { get; } = [];
 
+    /// <summary>The names of a deployment's hosts, selected or not, which share one migration; null without a file.</summary>
+    public IEnumerable<string>? Hosts { get; init; }
+
     /// <exception cref="NodeException">The rollout cannot start. The message lists every problem.</exception>
     public async Task<PreparedUpgrade> RunAsync(IReadOnlyList<NodeReference> nodes) =>
         await CheckAsync(await InspectAsync(nodes).ConfigureAwait(false), nodes).ConfigureAwait(false);
@@ -82,6 +85,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
         var checks = new FleetChecks(release.Manifest, fleet, options);
         var shadows = new ShadowChecks(release.Manifest, fleet, options);
         Require([.. checks.Problems(), .. shadows.Problems(), .. new OptionChecks(release.Manifest, fleet, options).Problems()]);
+        var migrations = new MigrationSurvey(release, work);
+        fleet = await migrations.ExtendAsync(fleet, Hosts).ConfigureAwait(false);
+        Require(migrations.Problems);
         await new DataLossWarning(work)
             .CheckAsync(nodes.IntersectBy(fleet.Reachable.Select(node => node.Name), node => node.Name), release.Manifest)
             .ConfigureAwait(false);

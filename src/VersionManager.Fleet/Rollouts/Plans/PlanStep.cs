@@ -25,6 +25,7 @@ internal enum StepKind
 {
     Upload,
     Shadow,
+    Migrate,
     Start,
     Split,
     Promote,

@@ -60,6 +60,9 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
     /// <summary>The options of the <see cref="StepKind.Shadow"/> step; null if there is none.</summary>
     public ShadowPlan? Shadow { get; init; }
 
+    /// <summary>The input of the <see cref="StepKind.Migrate"/> step; null unless the release migrates once.</summary>
+    public MigrationPlan? Migration { get; init; }
+
     /// <summary>The last step that an operator approved.</summary>
     public int? Approved { get; init; }
 
@@ -126,6 +129,8 @@ internal sealed record RolloutPlan(string Release, IReadOnlyList<PlanStep> Steps
                 step?.Nodes?.All(names.Contains) == true && (step.Kind == StepKind.Split) == (step.Clients is not null)
             )
             && (Shadow is { Request: not null } || Steps.All(step => step.Kind != StepKind.Shadow))
+            && Migration?.IsValid() != false
+            && Steps.All(step => step.Kind != StepKind.Migrate || (step.Nodes.Count == 1 && Migration is not null))
             && Retired
                 .Concat(Baselines.Values)
                 .Concat(Pruning?.Kept.Concat(Pruning.Pruned) ?? [])

@@ -42,6 +42,12 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
         }
     }
 
+    /// <summary>Whether the plan has a migration step. A release that serves anywhere is past its migration.</summary>
+    public bool Migrates =>
+        release.MigratesOnce()
+        && Pending.Length > 0
+        && !fleet.Nodes.Concat(fleet.Others).Any(node => node.Active == release.Version && !node.HasOtherRelease);
+
     private bool StartsEverywhere =>
         options.StartEverywhere || release.Clustered || fleet.Nodes.Any(node => node.Peers.Count > 0);
 
@@ -72,6 +78,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             Retired = Old.Retired,
             Pruning = Old.Pruning,
             Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,
+            Migration = release.MigratesOnce() ? MigrationPlan.Of(fleet, digest) : null,
         };
         RolloutMember[] members =
         [
@@ -131,6 +138,8 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
         ];
         if (shadows.Length > 0)
             steps.Add(new PlanStep(StepKind.Shadow, Names(shadows)));
+        if (Migrates)
+            steps.Add(new PlanStep(StepKind.Migrate, [first.Name]));
         if (StartsEverywhere && (!SwitchesTogether || IsFirstDeployment))
             steps.Add(new PlanStep(StepKind.Start, Names(Pending)));
         if (options.SplitsClients && !IsFirstDeployment)

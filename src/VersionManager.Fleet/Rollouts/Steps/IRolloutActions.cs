@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Comparisons;
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Rollouts;
 
 namespace VersionManager.Fleet.Rollouts;
@@ -20,6 +21,15 @@ internal interface IRolloutActions
 
     /// <summary>Whether a member neither has the release nor is fetching it.</summary>
     Task<bool> LacksReleaseAsync(string member, CancellationToken cancellation);
+
+    /// <summary>Stores a migration's assignment or result on a member.</summary>
+    Task RecordMigrationAsync(string member, SchemaMigration migration, CancellationToken cancellation);
+
+    /// <summary>Has the assigned member start a migration. Its status shows the result.</summary>
+    Task StartMigrationAsync(SchemaMigration migration, CancellationToken cancellation);
+
+    /// <summary>Stores a result on those of <see cref="MigrationPlan.Outsiders"/> that respond.</summary>
+    Task ReportToOutsidersAsync(SchemaMigration migration, CancellationToken cancellation);
 
     /// <summary>Makes a version active by cutover, on one member or a whole cluster.
     /// Cancels a cutover in the other direction.</summary>
