@@ -3,6 +3,7 @@ using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Poolers;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Control;
 
@@ -12,6 +13,7 @@ internal sealed class SettingEndpoints(
     WorkingSettings working,
     IGuestHost guests,
     ReleaseStore releases,
+    VersionTable table,
     PoolerKeeper poolers
 ) : Endpoints
 {
@@ -39,14 +41,16 @@ internal sealed class SettingEndpoints(
             .ToLookup(found => (found.Guest.Application, found.Name), found => found.Guest.Version);
         return
         [
-            .. settings.All.Select(setting =>
-                pending[(setting.Application, setting.Name)].ToArray() is [_, ..] versions
-                    ? setting with
-                    {
-                        PendingIn = versions,
-                    }
-                    : setting
-            ),
+            .. settings
+                .Describe(application => table.View.TrafficOf(application).Active)
+                .Select(setting =>
+                    pending[(setting.Application, setting.Name)].ToArray() is [_, ..] versions
+                        ? setting with
+                        {
+                            PendingIn = versions,
+                        }
+                        : setting
+                ),
         ];
     }
 

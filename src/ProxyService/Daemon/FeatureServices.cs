@@ -283,6 +283,8 @@ internal static class FeatureServices
             .AddSingleton<DeploymentKeeper>()
             .AddSingleton<RolloutAdmission>()
             .AddSingleton<RolloutIntake>()
+            .AddSingleton<RolloutPeers>()
+            .AddSingleton<IRevisionCheck, RevisionCheck>()
             .AddSingleton<RolloutExchange>()
             .AddSingleton<RolloutGossip>()
             .AddSingleton<RolloutPlacement>()

@@ -135,7 +135,11 @@ internal sealed class ExportedUnit(
             ["VM_PATH"] = release.Path,
             ["VM_STATE"] = string.Join(':', release.State),
         };
-        foreach ((string name, string value) in release.Environment.Concat(settings.EnvironmentOf(release.Application)))
+        foreach (
+            (string name, string value) in release.Environment.Concat(
+                settings.EnvironmentOf(release.Application, release.Version)
+            )
+        )
             variables[name] = value;
         return variables;
     }

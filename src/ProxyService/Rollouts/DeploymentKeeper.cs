@@ -5,6 +5,7 @@ using VersionManager.ProxyService.Gateways;
 using VersionManager.ProxyService.Health;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Settings;
+using VersionManager.ProxyService.Versions;
 using VersionManager.Storage;
 
 namespace VersionManager.ProxyService.Rollouts;
@@ -16,21 +17,24 @@ internal sealed class DeploymentKeeper(
     GatewayConfigurator gateways,
     PortRegistry ports,
     RolloutTable rollouts,
+    VersionTable versions,
     TimeProvider clock,
     ILogger<DeploymentKeeper> log
 ) : SupervisedLoop(clock)
 {
     private readonly KeyedLock<string> _locks = new();
 
-    public DeploymentInfo Describe(string application, string salt) =>
-        new(
-            store.HistoryOf(application)?.Deployment,
-            store.HistoryOf(application)?.Checkpoint is not null,
-            store
-                .Of(application)
-                .Where(setting => setting.IsSecret)
-                .ToDictionary(secret => secret.Name, secret => SettingRules.Digest(salt, secret.Value))
-        );
+    public DeploymentInfo Describe(string application, string salt)
+    {
+        (SettingHistory history, IReadOnlyList<Setting> settings) = store.VersionsOf(application).ReturnTo(ActiveOf(application));
+        Dictionary<string, string> digests = settings
+            .Where(setting => setting.IsSecret)
+            .ToDictionary(secret => secret.Name, secret => SettingRules.Digest(salt, secret.Value));
+        return new(history.Deployment, history.Checkpoint is not null, digests)
+        {
+            Replaced = [.. (history.Releases ?? []).Select(change => change.Describe())],
+        };
+    }
 
     /// <exception cref="RefusalException">The record is incomplete.</exception>
     public async Task SaveAsync(string application, SetDeploymentRequest request, CancellationToken cancellation)
@@ -42,22 +46,20 @@ internal sealed class DeploymentKeeper(
             || hosts.Any(host => host is not { Id: not null, Name: not null, Host: not null })
         )
             throw new RefusalException(ProblemCode.InvalidRequest, "The deployment record has a missing or null field.");
+        if (request.Replaced?.All(IsValid) == false)
+            throw new RefusalException(
+                ProblemCode.InvalidRequest,
+                "The settings of older versions have an invalid name or value."
+            );
         using IDisposable held = await _locks.EnterAsync(application, cancellation);
         await SettleAsync(application, cancellation);
-        var now = new Checkpoint(
-            store.Of(application),
-            GatewayOf(application),
-            rollouts.Find(application)?.Id,
-            store.HistoryOf(application)?.Deployment
-        );
-        Revise(
+        SetGatewayRequest gateway = GatewayOf(application);
+        store.Deploy(
             application,
-            history =>
-                history with
-                {
-                    Deployment = request.Record,
-                    Checkpoint = request.Checkpoint ? history.Checkpoint ?? now : null,
-                }
+            settings =>
+                request.Checkpoint
+                    ? settings.Begin(request.Record, ActiveOf(application), gateway, rollouts.Find(application))
+                    : settings.Commit(request, Clock.GetUtcNow())
         );
     }
 
@@ -107,6 +109,7 @@ internal sealed class DeploymentKeeper(
         store.HistoryOf(application)?.Checkpoint is { } checkpoint
         && rollouts.Find(application) is ({ IsAborted: true } or { IsOpen: false }) and var rollout
         && rollout.Id != checkpoint.Rollout
+        && store.VersionsOf(application).HasSettingsOf(rollout)
             ? EndAsync(application, rollout.IsAborted, cancellation)
             : Task.CompletedTask;
 
@@ -124,21 +127,17 @@ internal sealed class DeploymentKeeper(
         finally
         {
             // An old certificate that has been deleted must not block every later deployment.
-            Revise(
-                application,
-                history =>
-                    history with
-                    {
-                        Checkpoint = null,
-                        Deployment = hasFailed ? history.Checkpoint!.Disown(history.Deployment!) : history.Deployment,
-                    }
-            );
+            store.Deploy(application, settings => hasFailed ? settings.Abandon() : settings.Commit());
         }
     }
 
     private SetGatewayRequest GatewayOf(string application) =>
         GatewayChanges.Of(gateways.All.FirstOrDefault(gateway => gateway.Application == application));
 
-    private void Revise(string application, Func<SettingHistory, SettingHistory> revise) =>
-        store.Revise(application, (history, settings) => (revise(history ?? new(application, [], [])), settings));
+    private Version? ActiveOf(string application) => versions.View.TrafficOf(application).Active;
+
+    private static bool IsValid(ReplacedSettings? replaced) =>
+        replaced is { Release: not null, Values: { } values, Added: { } added }
+        && added.Concat(values.Keys).All(name => name is not null && SettingRules.CheckName(name) is null)
+        && values.Values.All(value => value is not null && SettingRules.CheckValue(new(value)) is null);
 }

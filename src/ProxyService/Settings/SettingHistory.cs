@@ -25,6 +25,14 @@ internal sealed record SettingHistory(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Checkpoint? Checkpoint { get; init; }
 
+    /// <summary>What the deployments of releases have replaced, oldest first; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ReleaseChange>? Releases { get; init; }
+
+    /// <summary>A version that came from a peer without its settings; null for none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Version? Missed { get; init; }
+
     /// <summary>Every value that it keeps.</summary>
     [JsonIgnore]
     public IEnumerable<Setting> Kept =>
@@ -32,6 +40,7 @@ internal sealed record SettingHistory(
             .SelectMany(guest => guest.Actual.Concat(guest.Working))
             .Concat(Working ?? [])
             .Concat(Checkpoint?.Settings ?? [])
+            .Concat((Releases ?? []).SelectMany(change => change.Before))
             .Concat(Undone.Select(change => change.Setting).OfType<Setting>());
 
     /// <summary>The names that only one list has, or whose values differ, in order.</summary>
@@ -52,8 +61,11 @@ internal sealed record SettingHistory(
     /// <param name="noRollback">Whether rollbacks keep the change.</param>
     public SettingHistory After(string name, Setting? setting, bool noRollback)
     {
+        bool isDeployed = !noRollback && Checkpoint is not null && Deployment?.Settings.Contains(name) == true;
         return this with
         {
+            // A change by hand applies to all versions.
+            Releases = isDeployed ? Releases : Releases?.Select(change => change.Without([name])).ToArray(),
             Guests = [.. Guests.Select(guest => guest with { Working = Changed(guest.Working) })],
             Undone = [.. Undone.Where(change => change.Name != name)],
             Working = Working is null ? null : Changed(Working),
@@ -100,12 +112,18 @@ internal sealed record Checkpoint(
     DeploymentRecord? Deployment = null
 )
 {
+    /// <summary>The version that the settings belonged to; null for a first deployment.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Version? Version { get; init; }
+
     /// <summary>Drops what a failed run took over from the operator, so that reverting the file keeps it.</summary>
     public DeploymentRecord Disown(DeploymentRecord record) =>
         record with
         {
             Settings = [.. record.Settings.Except(Settings.Select(setting => setting.Name).Except(Deployment?.Settings ?? []))],
             Gateway = [.. record.Gateway.Intersect(Deployment?.Gateway ?? [])],
+            Version = Version,
+            Revision = Deployment?.Revision,
         };
 }
 
@@ -113,4 +131,9 @@ internal sealed record Checkpoint(
 /// <param name="Name">The setting's name.</param>
 /// <param name="Setting">The value that the operator had set; null for a removal.</param>
 /// <param name="Rollout">The rollout that failed; null for a restart.</param>
-internal sealed record UndoneChange(string Name, Setting? Setting = null, string? Rollout = null);
+internal sealed record UndoneChange(string Name, Setting? Setting = null, string? Rollout = null)
+{
+    /// <summary>The version whose deployment failed. It keeps the change, for a repair or a later start.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Version? Version { get; init; }
+}

@@ -31,10 +31,16 @@ internal sealed class SettingStore : IGuestSettings
     public event Action? Changed;
 
     /// <summary>All settings, without the values of secrets.</summary>
-    public IReadOnlyList<SettingInfo> All =>
+    public IReadOnlyList<SettingInfo> All => Describe(_ => null);
+
+    /// <summary>The same, but for an application that was rolled back, those of its active version.</summary>
+    public IReadOnlyList<SettingInfo> Describe(Func<string, Version?> activeOf) =>
         [
             .. _current
-                .State.Settings.OrderBy(setting => setting.Application, StringComparer.Ordinal)
+                .State.Settings.Select(setting => setting.Application)
+                .Union(Histories.Select(history => history.Application))
+                .SelectMany(application => VersionsOf(application).ReturnTo(activeOf(application)).Current)
+                .OrderBy(setting => setting.Application, StringComparer.Ordinal)
                 .ThenBy(setting => setting.Name, StringComparer.Ordinal)
                 .Select(setting => new SettingInfo(
                     setting.Application,
@@ -63,7 +69,23 @@ internal sealed class SettingStore : IGuestSettings
     public GatewaySettings GatewayOf(string application) =>
         Gateways.FirstOrDefault(gateway => gateway.Application == application) ?? new GatewaySettings(application, []);
 
+    /// <summary>An application's settings and history, as of one moment.</summary>
+    public VersionSettings VersionsOf(string application)
+    {
+        SettingsState state = _current.State;
+        return new(
+            state.Histories?.FirstOrDefault(history => history.Application == application) ?? new(application, [], []),
+            [.. state.Settings.Where(setting => setting.Application == application)]
+        );
+    }
+
     /// <inheritdoc/>
+    public IReadOnlyDictionary<string, string> EnvironmentOf(string application, Version version) =>
+        VersionsOf(application)
+            .Of(version)
+            .ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.Ordinal);
+
+    /// <summary>An application's current settings by name.</summary>
     public IReadOnlyDictionary<string, string> EnvironmentOf(string application) =>
         Of(application).ToDictionary(setting => setting.Name, setting => setting.Value, StringComparer.Ordinal);
 
@@ -113,7 +135,8 @@ internal sealed class SettingStore : IGuestSettings
         Changing?.Invoke(application);
         lock (_lock)
         {
-            if (!Of(application).Any(setting => setting.Name == name))
+            IEnumerable<Setting> ofOlder = HistoryOf(application)?.Releases?.SelectMany(change => change.Before) ?? [];
+            if (!Of(application).Concat(ofOlder).Any(setting => setting.Name == name))
                 throw new RefusalException(
                     ProblemCode.NotFound,
                     $"'{application}' has no setting {name} on this node.",
@@ -162,6 +185,20 @@ internal sealed class SettingStore : IGuestSettings
             _current = new Snapshot(next);
             Changed?.Invoke();
         }
+    }
+
+    /// <summary>The same for a deployment's change, after which a running guest's settings may be outdated.</summary>
+    public void Deploy(string application, Func<VersionSettings, VersionSettings> change)
+    {
+        Changing?.Invoke(application);
+        Revise(
+            application,
+            (_, _) =>
+            {
+                VersionSettings next = change(VersionsOf(application));
+                return (next.History, next.Current);
+            }
+        );
     }
 
     /// <summary>Replaces an application's gateway settings.</summary>

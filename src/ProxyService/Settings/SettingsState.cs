@@ -17,13 +17,6 @@ internal sealed record SettingsState(
     IReadOnlyList<SettingHistory>? Histories = null
 ) : IVersionedState;
 
-/// <summary>One environment variable of one application.</summary>
-internal sealed record Setting(string Application, string Name, string Value, bool IsSecret, DateTimeOffset Changed)
-{
-    /// <summary>Omits the value.</summary>
-    public override string ToString() => $"{Name} of {Application}";
-}
-
 /// <summary>The JSON serialization of <c>state/settings.json</c>.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,

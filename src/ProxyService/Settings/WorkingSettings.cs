@@ -14,7 +14,7 @@ internal sealed class WorkingSettings(SettingStore store)
     public IReadOnlyList<string> PendingIn(GuestInfo guest) =>
         guest.State == GuestState.Running
         && store.HistoryOf(guest.Application)?.Guests.FirstOrDefault(known => known.IsOf(guest)) is { } started
-            ? SettingHistory.Differences(started.Actual, store.Of(guest.Application))
+            ? SettingHistory.Differences(started.Actual, store.VersionsOf(guest.Application).Of(guest.Version))
             : [];
 
     /// <summary>Puts back the settings with which a version of the application last served successfully.</summary>
@@ -34,10 +34,14 @@ internal sealed class WorkingSettings(SettingStore store)
                     return (history, current);
                 IReadOnlyList<Setting> working = history.Working ?? current;
                 names = SettingHistory.Differences(working, current);
+                Version? failed = rollout is null || history.Checkpoint is null ? null : history.Deployment?.Version;
                 UndoneChange[] undone =
                 [
                     .. history.Undone.Where(change => !names.Contains(change.Name)),
-                    .. names.Select(name => new UndoneChange(name, current.FirstOrDefault(s => s.Name == name), rollout)),
+                    .. names.Select(name => new UndoneChange(name, current.FirstOrDefault(s => s.Name == name), rollout)
+                    {
+                        Version = failed,
+                    }),
                 ];
                 return (history with { Working = null, Undone = undone, Rollout = rollout ?? history.Rollout }, working);
             }
@@ -55,7 +59,9 @@ internal sealed class WorkingSettings(SettingStore store)
             {
                 if (history is null)
                     return (history, current);
-                IReadOnlyList<Setting> proven = history.Guests.FirstOrDefault(known => known.IsOf(guest))?.Working ?? current;
+                IReadOnlyList<Setting> proven =
+                    history.Guests.FirstOrDefault(known => known.IsOf(guest))?.Working
+                    ?? new VersionSettings(history, current).CommittedFor(guest.Version);
                 if (SettingHistory.Differences(proven, history.Working ?? current) is [])
                     return (history, current);
                 return (history with { Working = SettingHistory.Differences(proven, current) is [] ? null : proven }, current);
@@ -75,11 +81,17 @@ internal sealed class WorkingSettings(SettingStore store)
                 if (history is null && guests is [] && !hasServed)
                     return (history, current);
                 SettingHistory before = history ?? new SettingHistory(application, [], [], Rollout: failedRollout);
+                var versions = new VersionSettings(before, current);
                 GuestSettings[] started =
                 [
                     .. guests.Select(guest =>
                         before.Guests.FirstOrDefault(known => known.IsOf(guest))
-                        ?? new GuestSettings(guest.Version, guest.Started, current, current)
+                        ?? new GuestSettings(
+                            guest.Version,
+                            guest.Started,
+                            versions.Of(guest.Version),
+                            versions.CommittedFor(guest.Version)
+                        )
                     ),
                 ];
                 return (before with { Guests = started, Working = hasServed ? before.Working ?? current : null }, current);

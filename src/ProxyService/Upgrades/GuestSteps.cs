@@ -21,6 +21,7 @@ internal sealed class GuestSteps(
     VersionTable versions,
     IRoutePublisher routes,
     WorkingSettings settings,
+    IRevisionCheck revision,
     UpgradeOptions options,
     TimeProvider clock
 )
@@ -38,6 +39,8 @@ internal sealed class GuestSteps(
         await guests.StopAsync(context.Key, options.StopGrace, cancellation);
         store.DropReplaced(context.Key);
         Release release = context.Release!;
+        if (!context.IsRestart && !release.HasServed)
+            await revision.RequireAsync(context.Key, context.Source, cancellation);
         // The paper registers ports in step 6. Here it is done earlier, so that what the application sends while it starts
         // carries its version header.
         ports.Register(

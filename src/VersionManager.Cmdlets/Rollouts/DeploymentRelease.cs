@@ -1,4 +1,5 @@
 using VersionManager.Contracts;
+using VersionManager.Fleet.Building;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Releases;
 
@@ -29,7 +30,12 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             : throw deployment.File.Error(null, "Give the version to deploy with -Version.");
 
     /// <summary>Makes the release in the folder, or in <paramref name="scratch"/>.</summary>
-    public ReleaseFolder Make(Version version, ScratchFolder? scratch, CancellationToken cancellation)
+    public ReleaseFolder Make(
+        Version version,
+        ScratchFolder? scratch,
+        Func<ReleaseRequest, ReleaseRequest> addDefaults,
+        CancellationToken cancellation
+    )
     {
         Dictionary<string, object> arguments = deployment.Release.ToArguments();
         if (!arguments.ContainsKey("Image") && !arguments.ContainsKey("Recipe"))
@@ -50,7 +56,7 @@ internal sealed class DeploymentRelease(Deployment deployment, VmCmdlet caller, 
             Exclude = exclude,
             Force = true,
         };
-        NewAppReleaseCommand.Make(request, target, caller);
+        NewAppReleaseCommand.Make(addDefaults(request), target, caller);
         var release = ReleaseFolder.Load(target);
         // The copy is outside the repository.
         if (scratch is not null)

@@ -2,6 +2,7 @@ using System.Collections;
 using System.Management.Automation;
 using VersionManager.Fleet;
 using VersionManager.Fleet.Deployments;
+using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Inventories;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
@@ -17,7 +18,7 @@ public sealed partial class InvokeAppUpgradeCommand
     private string[] _fromFile = [];
 
     /// <summary>Makes a release with this version, as the deployment file describes it. Without a version here or in the file,
-    /// the folder's existing release is rolled out.</summary>
+    /// the folder's existing release is rolled out; if that was rolled back, the file applies to the active version.</summary>
     [Parameter(Position = 1)]
     [ValidateNotNull]
     [VersionTransformation]
@@ -40,6 +41,15 @@ public sealed partial class InvokeAppUpgradeCommand
     [SupportsWildcards]
     [ValidateNotNullOrEmpty]
     public string[]? RemoveNode { get; set; }
+
+    /// <summary>With a deployment file, how long to wait for another operator's deployment to finish, 0 to 86400 seconds. By
+    /// default, the command fails and changes nothing.</summary>
+    [Parameter]
+    [ValidateRange(0, 86400)]
+    [NumberTransformation]
+    public int LockTimeoutSec { get; set; }
+
+    private LockOptions Locking => new(Force, TimeSpan.FromSeconds(LockTimeoutSec));
 
     // Other nodes of the session may belong to another application or environment.
     private protected override IEnumerable<NodeReference> TargetNodes =>
@@ -68,10 +78,10 @@ public sealed partial class InvokeAppUpgradeCommand
     {
         if (DeploymentFile.Find(subject) is not { } path)
         {
-            if (Version is not null || Release is not null || UpdateSecret is not null)
+            if (Version is not null || Release is not null || UpdateSecret is not null || LockTimeoutSec > 0)
                 throw Refusal(
-                    $"-UpdateSecret, -Version and -Release need a {DeploymentFile.DefaultName} in '{subject}'. "
-                        + "See New-AppDeployment."
+                    $"-LockTimeoutSec, -UpdateSecret, -Version and -Release need a {DeploymentFile.DefaultName} "
+                        + $"in '{subject}'. See New-AppDeployment."
                 );
             return;
         }
@@ -118,7 +128,14 @@ public sealed partial class InvokeAppUpgradeCommand
             throw Refusal($"-UpdateSecret needs {unset} in Secrets, and its value in $env:{DesiredState.SecretPrefix}{unset}.");
         using ScratchFolder? scratch = IsWhatIf ? new ScratchFolder() : null;
         var source = new DeploymentRelease(file, this, KeyFiles());
-        ReleaseFolder release = Version is null ? source.Load() : source.Make(Version, scratch, Cancellation);
+        ReleaseFolder release = Version is null
+            ? source.Load()
+            : source.Make(
+                Version,
+                scratch,
+                request => Execute((_, work) => MigrationDefault.ApplyAsync(request, nodes, work)),
+                Cancellation
+            );
         string[] hosts = HostsOf(file);
         var desired = new DesiredState(
             release.Manifest,
@@ -134,8 +151,9 @@ public sealed partial class InvokeAppUpgradeCommand
             Untagged = [.. hosts.Where(name => !NodeSelector.HasTag(name, (string[]?)file.Rollout[nameof(Tag)]))],
             MayInstall = file.Install.IsPresent,
         };
-        using var deployment = new FleetDeployment(desired, release, author, nodes);
-        PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(work));
+        using var deployment = new FleetDeployment(desired, release, author, nodes) { HasVersion = Version is not null };
+        // -Force takes another operator's lock only for a plan that has passed its checks, and was confirmed.
+        PreparedDeployment prepared = Execute((_, work) => deployment.PrepareAsync(IsWhatIf || Force ? null : Locking, work));
         VmNode[] connected = [.. nodes.Select(node => NodeRegistry.Shared.Find(node.Name)).OfType<VmNode>()];
         foreach (string warning in InstallDrift.Warnings(file.Install.ToArguments(), connected).Concat(prepared.Warnings))
             WriteWarning(warning);
@@ -143,28 +161,23 @@ public sealed partial class InvokeAppUpgradeCommand
             WriteHost(note);
         if (prepared.Plan.Steps is [])
             WriteUnchanged(prepared.Upgrade!);
-        else if (ConfirmPlan(prepared.Heading(desired), prepared.Lines(desired)))
+        else if (ConfirmPlan(prepared.Heading(deployment.File), prepared.Lines(deployment.File)))
             Apply(deployment, prepared);
     }
 
     private void Apply(FleetDeployment deployment, PreparedDeployment prepared)
     {
         ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
-        if (deployment.ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
-        {
-            var install = InstallVmNodeCommand.RequestOf(_deployment!.Install, this);
-            Execute((_, work) => install.InstallAsync(bare, work));
-            WriteHost($"Installed the daemon on {NodeNames.Of(bare)}.");
-            // The new daemons supply the addresses and ids that the plan lacked.
-            prepared = Execute((_, work) => deployment.PrepareAsync(work));
-            ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
-        }
-        var driver = new DriverSettings(Force, ApprovalTimeoutSec);
+        InstallRequest? install = prepared.Plan.NodesOf(DeploymentAction.InstallDaemon) is []
+            ? null
+            : InstallVmNodeCommand.RequestOf(_deployment!.Install, this);
+        prepared = Execute((_, work) => deployment.BeginAsync(prepared, Locking, install, work));
+        ConfirmDrain(prepared.Plan.NodesOf(DeploymentAction.Drain));
+        var driver = new DriverSettings(ApprovalTimeoutSec: ApprovalTimeoutSec);
         WriteSuccess(
             Drive(
                 "The deployment holds its position. Run it again to finish. Stop-AppRollout rolls back an open rollout.",
-                (output, work) =>
-                    new DeploymentActions(deployment, prepared, driver with { Gates = output.Gates(Gate) }, work).RunAsync()
+                (output, work) => deployment.ApplyAsync(prepared, driver with { Gates = output.Gates(Gate) }, work)
             )
         );
     }

@@ -87,6 +87,6 @@ public sealed partial class InvokeAppUpgradeCommand : RolloutCmdlet
         RolloutTarget target = upgrade.Target;
         WriteHost($"{target.Name} is already rolled out on {target.MemberNames}. Nothing was changed.");
         if (!IsWhatIf)
-            WriteObject(RolloutView.Unchanged(target.Release!.Manifest, upgrade.Fleet));
+            WriteObject(RolloutView.Unchanged(target.Release!.Manifest, upgrade.Fleet) with { LockHolder = null });
     }
 }

@@ -12,7 +12,20 @@ public sealed record DeploymentRecord(
     IReadOnlyList<string> Settings,
     IReadOnlyList<string> Gateway,
     IReadOnlyList<DeployedHost> Hosts
-);
+)
+{
+    /// <summary>The version that the stored settings belong to; null before 0.5.0.</summary>
+    public Version? Version { get; init; }
+
+    /// <summary>Identifies the run whose settings the node has in full; null while they are being written.</summary>
+    public string? Revision { get; init; }
+}
+
+/// <summary>The plain settings that a release's deployment replaced. Older versions keep them.</summary>
+/// <param name="Release">The release's version.</param>
+/// <param name="Values">The values before it.</param>
+/// <param name="Added">The names that were not set before it.</param>
+public sealed record ReplacedSettings(Version Release, IReadOnlyDictionary<string, string> Values, IReadOnlyList<string> Added);
 
 /// <summary>How to reach a host after it has been deleted from a deployment file.</summary>
 /// <param name="Id">The node's id.</param>
@@ -26,10 +39,19 @@ public sealed record DeployedHost(string Id, string Name, string Host, int? Port
 /// <param name="Record">Null if no deployment file has been applied.</param>
 /// <param name="HasCheckpoint">Whether a change is unfinished.</param>
 /// <param name="Digests">For each secret, the hexadecimal HMAC-SHA256 of its value, keyed with the request's salt.</param>
-public sealed record DeploymentInfo(DeploymentRecord? Record, bool HasCheckpoint, IReadOnlyDictionary<string, string> Digests);
+public sealed record DeploymentInfo(DeploymentRecord? Record, bool HasCheckpoint, IReadOnlyDictionary<string, string> Digests)
+{
+    /// <summary>One entry for each release that upgraded the node, oldest first; null before 0.5.0.</summary>
+    public IReadOnlyList<ReplacedSettings>? Replaced { get; init; }
+}
 
 /// <summary>Stores a deployment record.</summary>
 /// <param name="Record">The record.</param>
 /// <param name="Checkpoint">True saves the application's settings and gateway settings for a restore, unless earlier ones are
 /// saved. False discards them, and so does the end of the next rollout.</param>
-public sealed record SetDeploymentRequest(DeploymentRecord Record, bool Checkpoint);
+public sealed record SetDeploymentRequest(DeploymentRecord Record, bool Checkpoint)
+{
+    /// <summary>Another node's <see cref="DeploymentInfo.Replaced"/>, for a node that missed releases; null to keep its
+    /// own.</summary>
+    public IReadOnlyList<ReplacedSettings>? Replaced { get; init; }
+}

@@ -119,7 +119,7 @@ public enum ProblemCode
     /// <summary>The data cannot be copied, and the request does not accept its loss.</summary>
     DataLossNotAccepted,
 
-    /// <summary>A rollout of the application is open, and does not allow the request.</summary>
+    /// <summary>A rollout is open and does not allow the request, or the node has missed its settings.</summary>
     RolloutInProgress,
 
     /// <summary>The node requires an operator's signature, and the request has none.</summary>

@@ -46,6 +46,9 @@ public sealed record RolloutRecord(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Observation { get; init; }
 
+    /// <summary>The revision that a node's deployment record needs before the version starts there; null for any.</summary>
+    public string? SettingsRevision { get; init; }
+
     /// <summary>Who wrote this revision, as <c>user@host</c>.</summary>
     public string? Operator { get; init; }
 

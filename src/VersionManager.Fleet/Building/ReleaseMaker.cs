@@ -43,7 +43,22 @@ internal sealed class ReleaseMaker(ReleaseRequest request, string folder, Cancel
             Signer = request.SigningKey is null ? null : new(request.SigningKey),
             Progress = (done, total) => Progress("Hashing files", total == 0 ? null : (double)done / total),
             Warn = Warn,
-        }.Build(request.Image is { } image ? ManifestOfImage(image, recipe) : request.Manifest(recipe?.Defaults), cancellation);
+        }.Build(ManifestOf(recipe), cancellation);
+
+    private ReleaseManifest ManifestOf(Recipe? recipe)
+    {
+        ReleaseManifest manifest = request.Image is { } image
+            ? ManifestOfImage(image, recipe)
+            : request.Manifest(recipe?.Defaults);
+        if (request.PrefersMigrationOnce && manifest.CanMigrateOnce())
+            return manifest with { Migration = (manifest.Migration ?? new()) with { Start = MigrationStart.Once } };
+        if (request.PrefersMigrationOnce)
+            Warn(
+                "The release has state folders or a verify hook, so every node runs the migrate hook, possibly at the same time. "
+                    + "If it should, set MigrationStart = 'Automatic'."
+            );
+        return manifest;
+    }
 
     private ReleaseManifest ManifestOfImage(string image, Recipe? recipe)
     {

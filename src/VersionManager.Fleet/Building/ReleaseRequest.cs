@@ -51,6 +51,9 @@ internal sealed record ReleaseRequest
     public IReadOnlyDictionary<string, object?>? Asset { get; init; }
     public ReleaseHooks Hooks { get; init; } = new();
 
+    /// <summary>Whether the migrate hook runs once if the release allows it. An image's volumes can rule that out.</summary>
+    public bool PrefersMigrationOnce { get; init; }
+
     /// <summary>The manifest without its files. Each argument overrides the recipe's default.</summary>
     public ReleaseManifest Manifest(ReleaseManifest? defaults)
     {

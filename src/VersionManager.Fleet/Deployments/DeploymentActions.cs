@@ -17,6 +17,7 @@ internal sealed class DeploymentActions(
     private readonly string _application = deployment.File.Release.Application;
     private readonly ProcessActions _processes = new(deployment, settings.Gates, work);
     private ObservedState _observed = prepared.Observed;
+    private bool _isOvertaken;
 
     /// <summary>Applies the plan. A completed result lists every node, also if there was no rollout.</summary>
     public async Task<AppRollout> RunAsync()
@@ -37,6 +38,7 @@ internal sealed class DeploymentActions(
         return (rollout ?? now) with
         {
             Nodes = (rollout?.Nodes ?? []).UnionBy(now.Nodes, node => node.Node).ToArray(),
+            LockHolder = null,
             CutRequests = (rollout?.CutRequests ?? 0) + _processes.CutRequests,
         };
     }
@@ -45,6 +47,24 @@ internal sealed class DeploymentActions(
     {
         FleetSnapshot fleet = await deployment.Preflight(work).ReadAsync(deployment.Nodes).ConfigureAwait(false);
         return _observed = await deployment.Reader.ReadAsync(fleet, work).ConfigureAwait(false);
+    }
+
+    // The lease lapses when this machine sleeps, or loses its network for ten seconds.
+    public async Task RequireLockAsync()
+    {
+        if (!_isOvertaken && !deployment.HasLock)
+        {
+            await deployment.LockAsync(await ObserveAsync().ConfigureAwait(false), new(), work).ConfigureAwait(false);
+            _isOvertaken =
+                !deployment.HasLock
+                || (await ObserveAsync().ConfigureAwait(false)).WasChangedSince(prepared.Observed, deployment.File.Nonce);
+        }
+        if (_isOvertaken)
+            throw new NodeException(
+                NodeErrorKind.RolloutInterrupted,
+                _application,
+                $"The deployment of {deployment.File.Name} lost its lock, and another may have changed the nodes. Run it again."
+            );
     }
 
     public async Task<AppRollout?> ApplyAsync(DeploymentStep step)
@@ -62,7 +82,7 @@ internal sealed class DeploymentActions(
         Exception? failure = null;
         await work.ForEachAsync(
                 step.Nodes.Where(node => node.Node.Snapshot.Error is null),
-                node => ApplyAsync(step.Action, node),
+                node => ApplyAsync(step, node),
                 (_, error) => failure ??= error
             )
             .ConfigureAwait(false);
@@ -93,8 +113,9 @@ internal sealed class DeploymentActions(
     private Task<VmNode> ConnectAsync(NodeChanges node) =>
         deployment.Nodes.First(given => given.Name == node.Node.Name).ConnectAsync(work.Cancellation);
 
-    private async Task ApplyAsync(DeploymentAction action, NodeChanges node)
+    private async Task ApplyAsync(DeploymentStep step, NodeChanges node)
     {
+        DeploymentAction action = step.Action;
         VmNode target = await (
             action == Drain ? deployment.Reader.ConnectAsync(node.Node.Host!, work) : ConnectAsync(node)
         ).ConfigureAwait(false);
@@ -105,6 +126,7 @@ internal sealed class DeploymentActions(
             Configure => ConfigureAsync(target.Client, node),
             Restart => _processes.RestartAsync(target, node, withGates: true),
             Start => _processes.StartAsync(target, node),
+            CopyOlderSettings => CopyOlderSettingsAsync(step.Source!, target.Client, node.Record),
             Checkpoint or Commit or Forget or Drain => target.Client.SetDeploymentAsync(
                 _application,
                 new(node.Record, action == Checkpoint),
@@ -127,5 +149,16 @@ internal sealed class DeploymentActions(
             await client.RemoveSettingAsync(_application, name, noRollback: false, work.Cancellation).ConfigureAwait(false);
         foreach ((string name, SetSettingRequest request) in node.Set)
             await client.SetSettingAsync(_application, name, request, work.Cancellation).ConfigureAwait(false);
+    }
+
+    private async Task CopyOlderSettingsAsync(NodeChanges source, NodeClient target, DeploymentRecord record)
+    {
+        VmNode node = await ConnectAsync(source).ConfigureAwait(false);
+        DeploymentInfo info = await node
+            .Client.GetDeploymentAsync(_application, deployment.File.Nonce, work.Cancellation)
+            .ConfigureAwait(false);
+        await target
+            .SetDeploymentAsync(_application, new(record, Checkpoint: false) { Replaced = info.Replaced }, work.Cancellation)
+            .ConfigureAwait(false);
     }
 }

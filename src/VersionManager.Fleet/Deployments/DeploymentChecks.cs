@@ -35,7 +35,8 @@ internal sealed class DeploymentChecks(DesiredState file, ObservedState observed
         foreach (string warning in settings.Warnings().Concat(OfNewHosts()))
             yield return warning;
         if (Names(observed.Nodes.Where(node => node.Snapshot.Error is not null)) is { } down)
-            yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run.";
+            yield return $"The file cannot be applied to {down}. A node that returns keeps its settings until the next run, "
+                + "and starts no version that needs others.";
         if (Names(observed.Nodes.Where(node => node is { Snapshot.Error: null, Deployment: null })) is { } outdated)
             yield return $"The daemons of {outdated} are too old to remove what is deleted from the file, and to gate or undo a "
                 + "rolling restart. Upgrade them with Install-VmNode.";

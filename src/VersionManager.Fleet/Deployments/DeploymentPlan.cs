@@ -15,18 +15,31 @@ internal sealed record DeploymentPlan(
     IReadOnlyList<string> Warnings
 )
 {
+    /// <summary>The revision that the rollout requires of its nodes; null if the file has no settings to add or remove.</summary>
+    public string? SettingsRevision =>
+        Steps
+            .Where(step => step.Action == DeploymentAction.Checkpoint)
+            .SelectMany(step => step.Nodes)
+            .FirstOrDefault(node => node.Record is { Revision: not null, Settings.Count: > 0 })
+            ?.Record.Revision;
+
     public NodeState[] NodesOf(DeploymentAction action) =>
         [.. Steps.Where(step => step.Action == action).SelectMany(step => step.Nodes).Select(change => change.Node)];
 }
 
 /// <summary>One action on some nodes. After an interruption, the next plan has what is left.</summary>
-internal sealed record DeploymentStep(DeploymentAction Action, IReadOnlyList<NodeChanges> Nodes);
+internal sealed record DeploymentStep(DeploymentAction Action, IReadOnlyList<NodeChanges> Nodes)
+{
+    /// <summary>The node that <see cref="DeploymentAction.CopyOlderSettings"/> reads.</summary>
+    public NodeChanges? Source { get; init; }
+}
 
 internal enum DeploymentAction
 {
     InstallDaemon,
 
-    /// <summary>Records what the file is about to add, and saves what a failure restores.</summary>
+    /// <summary>Records what the file is about to add, and saves what a failure restores. Repeated with the revision, it lets the
+    /// version start with the new settings.</summary>
     Checkpoint,
 
     /// <summary>Stores settings and gateway settings.</summary>
@@ -39,6 +52,9 @@ internal enum DeploymentAction
 
     /// <summary>Discards the checkpoint, and forgets the settings that were removed.</summary>
     Commit,
+
+    /// <summary>Gives nodes that missed releases the plain settings of those, for a rollback.</summary>
+    CopyOlderSettings,
 
     /// <summary>Applies -Keep or -Retire.</summary>
     CleanUp,

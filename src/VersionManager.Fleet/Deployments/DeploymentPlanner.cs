@@ -32,7 +32,11 @@ internal sealed class DeploymentPlanner
             [.. _file.Settings.Keys],
             GatewaySection.Keys(_file.Gateway),
             _hosts.All
-        );
+        )
+        {
+            Version = _file.Release.Version,
+            Revision = _file.Nonce,
+        };
         NodeChanges[] all =
         [
             .. _reachable.Select(node => new NodeChanges(
@@ -50,19 +54,34 @@ internal sealed class DeploymentPlanner
         bool rollsOut = _versions.RollsOut;
 
         Add(InstallDaemon, all.Where(change => change.Node.IsBare));
-        Change(
-            upgrading,
-            () =>
-            {
-                Add(Configure, upgrading.Where(change => change.Configures));
-                Add(RollOut, all.Where(change => _versions.TakesPart(change.Node.Snapshot) && rollsOut));
-            }
-        );
+        NodeChanges[] recorded = Begin(upgrading, always: rollsOut);
+        Add(Configure, upgrading.Where(change => change.Configures));
+        Add(Checkpoint, recorded.Select(change => WithOldNames(change, _file.Nonce)));
+        Add(RollOut, all.Where(change => _versions.TakesPart(change.Node.Snapshot) && rollsOut));
+        Add(Commit, recorded);
+
         // A node gets new values just before its restart, so that a crash elsewhere does not apply them without gates.
-        Change(running, () => OneByOne(running, Restart, restarting));
+        recorded = Begin(running, always: false);
+        foreach (NodeChanges node in running)
+        {
+            Add(Configure, node.Configures ? [node] : []);
+            if (!restarting.Contains(node))
+                continue;
+            Add(Checkpoint, recorded.Contains(node) ? [WithOldNames(node, _file.Nonce)] : []);
+            Add(Restart, [node]);
+        }
+        Add(Commit, recorded);
+
         // By now the settings have passed the gates.
-        Change(starting, () => OneByOne(starting, Start, starting));
-        Add(CleanUp, _versions.CleansUp ? all : []);
+        recorded = Begin(starting, always: true);
+        Add(Configure, starting.Where(change => change.Configures));
+        Add(Commit, recorded);
+        foreach (NodeChanges node in starting)
+            Add(Start, [node]);
+
+        AddOlderSettings(all);
+        bool pruningWaits = _file.Options.Keep is not null && _reachable.Length < _observed.Nodes.Count;
+        Add(CleanUp, _versions.CleansUp && !pruningWaits ? all : []);
         Add(
             Drain,
             _observed
@@ -112,44 +131,47 @@ internal sealed class DeploymentPlanner
             _steps.Add(new DeploymentStep(action, some));
     }
 
-    private void OneByOne(NodeChanges[] nodes, DeploymentAction action, NodeChanges[] affected)
-    {
-        foreach (NodeChanges node in nodes)
-        {
-            Add(Configure, node.Configures ? [node] : []);
-            Add(action, affected.Contains(node) ? [node] : []);
-        }
-    }
-
-    // Until the commit, the record has both the old and the new names, so an interrupted run leaves nothing unaccounted for.
-    private void Change(NodeChanges[] nodes, Action addSteps)
+    // Returns the nodes that get a checkpoint, and so need a commit.
+    private NodeChanges[] Begin(NodeChanges[] nodes, bool always)
     {
         NodeChanges[] recorded =
         [
             .. nodes.Where(change =>
                 change.Node.Deployment is { } stored
                 && (
-                    change.Configures
+                    always
+                    || change.Configures
                     || stored.HasCheckpoint
                     || !AreSame(stored.Record, change.Record)
                     || _reachable.Any(node => node.IsBare)
                 )
             ),
         ];
-        Add(
-            Checkpoint,
-            recorded.Select(change =>
-                change with
-                {
-                    Record = change.Record with
-                    {
-                        Settings = [.. change.Record.Settings.Union(change.Node.Record?.Settings ?? [])],
-                        Gateway = [.. change.Record.Gateway.Union(change.Node.Record?.Gateway ?? [])],
-                    },
-                }
-            )
-        );
-        addSteps();
-        Add(Commit, recorded);
+        Add(Checkpoint, recorded.Select(change => WithOldNames(change, revision: null)));
+        return recorded;
+    }
+
+    // Until the commit, the record has both the old and the new names, so an interrupted run leaves nothing unaccounted for.
+    private static NodeChanges WithOldNames(NodeChanges change, string? revision) =>
+        change with
+        {
+            Record = change.Record with
+            {
+                Settings = [.. change.Record.Settings.Union(change.Node.Record?.Settings ?? [])],
+                Gateway = [.. change.Record.Gateway.Union(change.Node.Record?.Gateway ?? [])],
+                Revision = revision,
+            },
+        };
+
+    private void AddOlderSettings(NodeChanges[] all)
+    {
+        NodeChanges[] able = [.. all.Where(change => change.Node.Deployment?.Replaced is not null)];
+        if (able.MaxBy(Seniority) is not { } source)
+            return;
+        if (able.Where(change => Seniority(change) != Seniority(source)).ToArray() is [_, ..] behind)
+            _steps.Add(new DeploymentStep(CopyOlderSettings, behind) { Source = source });
+
+        static (Version?, int) Seniority(NodeChanges change) =>
+            (change.Node.Snapshot.Active, change.Node.Deployment!.Replaced!.Count);
     }
 }

@@ -8,6 +8,9 @@ internal interface IDeploymentActions
 {
     Task<ObservedState> ObserveAsync();
 
+    /// <summary>Fails unless this run has the lock, and no other has changed the nodes.</summary>
+    Task RequireLockAsync();
+
     /// <summary>Carries out a step, and returns its rollout if it has one.</summary>
     Task<AppRollout?> ApplyAsync(DeploymentStep step);
 
@@ -27,7 +30,7 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
         AppRollout? first = null;
         foreach (DeploymentStep step in steps)
         {
-            AppRollout? rollout = await ApplyAsync(step).ConfigureAwait(false);
+            AppRollout? rollout = await ApplyAsync(Without(LeftBehind(first), step)).ConfigureAwait(false);
             if (rollout is { State: RolloutState.RolledBack })
                 await RestoreAsync(restarts: false).ConfigureAwait(false);
             if (rollout is { State: not RolloutState.Completed })
@@ -40,8 +43,19 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
         return first;
     }
 
+    // The rollout has warned of the nodes that its failure budget allowed it to leave behind.
+    private static HashSet<string> LeftBehind(AppRollout? rollout) =>
+        [.. (rollout?.Nodes ?? []).Where(node => node.Active != rollout!.Version).Select(node => node.Node)];
+
+    private static DeploymentStep Without(HashSet<string> names, DeploymentStep step) =>
+        step with
+        {
+            Nodes = [.. step.Nodes.Where(node => !names.Contains(node.Node.Name) && !names.Contains($"{step.Source}"))],
+        };
+
     private async Task<AppRollout?> ApplyAsync(DeploymentStep step)
     {
+        await actions.RequireLockAsync().ConfigureAwait(false);
         foreach (NodeChanges node in step.Action is Checkpoint or Configure ? step.Nodes : [])
             _uncommitted[node.Node.Name] = node;
         try
@@ -62,6 +76,7 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
         {
             try
             {
+                await actions.RequireLockAsync().ConfigureAwait(false);
                 await actions.RestoreAsync(node, restarts).ConfigureAwait(false);
             }
             catch (Exception error) when (error is NodeException or ProblemException)
@@ -73,11 +88,7 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
 
     private void Verify(ObservedState observed, AppRollout? rollout)
     {
-        // The rollout has warned of the nodes that its failure budget allowed it to leave behind.
-        HashSet<string> excused =
-        [
-            .. (rollout?.Nodes ?? []).Where(node => node.Active != rollout!.Version).Select(node => node.Node),
-        ];
+        HashSet<string> excused = LeftBehind(rollout);
         // Without digests, a replaced secret looks like the old one.
         DesiredState wanted = observed.Nodes.Any(node => node.Deployment is null) ? file with { ReplacedSecrets = [] } : file;
         DeploymentStep[] left =

@@ -8,7 +8,8 @@ namespace VersionManager.Fleet.Deployments;
 /// <param name="Release">The release.</param>
 /// <param name="Options">How to roll it out.</param>
 /// <param name="File">The file's name, without its folder.</param>
-/// <param name="Nonce">Random text: the salt of the secrets' digests, and the id of a new deployment.</param>
+/// <param name="Nonce">Random text: the salt of the secrets' digests, the id of a new deployment, and this run's revision and
+/// lock token.</param>
 internal sealed record DesiredState(ReleaseManifest Release, RolloutOptions Options, string File, string Nonce)
 {
     /// <summary>Starts the name of a secret's environment variable. Without it, a developer's own DATABASE_URL would replace the

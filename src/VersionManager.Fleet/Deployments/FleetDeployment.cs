@@ -1,28 +1,16 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Publishing;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Rollouts;
 
 namespace VersionManager.Fleet.Deployments;
 
-/// <summary>A plan that has passed the preflight checks.</summary>
-/// <param name="Observed">What it is based on.</param>
-/// <param name="Plan">The plan.</param>
-/// <param name="Upgrade">Its rollout, which may have nothing to do; null if all nodes only start the version.</param>
-internal sealed record PreparedDeployment(ObservedState Observed, DeploymentPlan Plan, PreparedUpgrade? Upgrade)
-{
-    public IEnumerable<string> Warnings => Plan.Warnings.Concat(Upgrade?.Warnings ?? []);
+/// <summary>What to do while another operator holds the lock: take it, or wait for a time and then fail.</summary>
+internal sealed record LockOptions(bool Force = false, TimeSpan Timeout = default);
 
-    public string Heading(DesiredState file) =>
-        Plan.NodesOf(DeploymentAction.RollOut) is [] ? $"Apply {file.File} to {file.Name}" : Upgrade!.Heading;
-
-    public IEnumerable<string> Lines(DesiredState file) => DeploymentText.Lines(file, Plan.Steps, RolloutLines).Concat(Warnings);
-
-    private IEnumerable<string> RolloutLines =>
-        Upgrade?.Target.Record is { } record && !record.IsFinished() ? PlanText.Lines(record) : ["Stop the older versions."];
-}
-
-/// <summary>Observes the nodes of a deployment file, and plans. It changes nothing.</summary>
+/// <summary>One run of a deployment file: it takes the lock, plans and applies. Disposing it releases the lock.</summary>
 internal sealed class FleetDeployment(
     DesiredState file,
     ReleaseFolder release,
@@ -30,6 +18,8 @@ internal sealed class FleetDeployment(
     IReadOnlyList<NodeReference> nodes
 ) : IDisposable
 {
+    private readonly DeploymentLock _lock = new();
+
     public DesiredState File => file;
 
     public ReleaseFolder Release => release;
@@ -38,17 +28,29 @@ internal sealed class FleetDeployment(
 
     public IReadOnlyList<NodeReference> Nodes => nodes;
 
-    public DeploymentReader Reader { get; } = new(file, nodes);
+    public DeploymentReader Reader => field ??= new(file, nodes);
+
+    /// <summary>Whether the operator named the version. Otherwise a release that was rolled back is not deployed again.</summary>
+    public required bool HasVersion { get; init; }
+
+    public bool HasLock => _lock.IsHeld;
 
     public UpgradePreflight Preflight(FleetWork work) => new(release, file.Options, author, work);
 
+    /// <summary>Plans and checks, and changes nothing. If there is something to do, it takes the lock first.</summary>
+    /// <param name="locking">Null for a plan that is only shown.</param>
+    /// <param name="work">The command's output and cancellation.</param>
     /// <exception cref="NodeException">The deployment cannot start. The message lists every problem.</exception>
-    public async Task<PreparedDeployment> PrepareAsync(FleetWork work)
+    public async Task<PreparedDeployment> PrepareAsync(LockOptions? locking, FleetWork work)
     {
         UpgradePreflight preflight = Preflight(work);
-        ObservedState observed = await Reader
-            .ReadAsync(await preflight.InspectAsync(nodes).ConfigureAwait(false), work)
-            .ConfigureAwait(false);
+        ObservedState observed = await ObserveAsync(preflight.InspectAsync(nodes), work).ConfigureAwait(false);
+        bool mayChange = observed.IsLocked || DeploymentPlanner.Plan(file, observed) is { Steps: [_, ..], Problems: [] };
+        if (locking is not null && !HasLock && mayChange && preflight.Problems is [])
+        {
+            await LockAsync(observed, locking, work).ConfigureAwait(false);
+            observed = await ObserveAsync(preflight.ReadAsync(nodes), work).ConfigureAwait(false);
+        }
         if (await IsRestartingAsync(observed, work).ConfigureAwait(false))
         {
             work.Output.WriteHost("Waiting for a restart that an earlier run began.");
@@ -58,13 +60,99 @@ internal sealed class FleetDeployment(
                     work.Cancellation
                 )
                 .ConfigureAwait(false);
-            return await PrepareAsync(work).ConfigureAwait(false);
+            return await PrepareAsync(locking, work).ConfigureAwait(false);
         }
+        if (!HasVersion && observed.RolledBackFrom(file.Release.Version) is { } holder)
+        {
+            await UseActiveReleaseAsync(holder, work).ConfigureAwait(false);
+            return await PrepareAsync(locking, work).ConfigureAwait(false);
+        }
+        return await CheckAsync(preflight, observed, work).ConfigureAwait(false);
+    }
+
+    /// <summary>Takes the lock on the nodes whose daemons respond, in the same order for every operator.</summary>
+    public Task LockAsync(ObservedState observed, LockOptions options, FleetWork work)
+    {
+        string application = file.Release.Application;
+        NodeState[] able =
+        [
+            .. observed
+                .Nodes.Where(node => node.Snapshot.Status is not null)
+                .OrderBy(node => node.Snapshot.Address, StringComparer.Ordinal),
+        ];
+        if (able is [])
+            return Task.CompletedTask;
+        var fleet = new RolloutFleet(
+            application,
+            [
+                .. able.Select(node => new RolloutNode(
+                    application,
+                    new(node.Name, node.Snapshot.Address!, default),
+                    ReferencesOf([node])[0]
+                )),
+            ],
+            able.All(node => node.Snapshot.Status!.HasCoordinator),
+            author,
+            TimeProvider.System
+        )
+        {
+            DeploymentToken = file.Nonce,
+        };
+        return _lock.AcquireAsync(fleet, options.Force, options.Timeout, work.Output, work.Cancellation);
+    }
+
+    /// <summary>Installs the daemons of a confirmed plan, and returns the final plan, made under the lock.</summary>
+    public async Task<PreparedDeployment> BeginAsync(
+        PreparedDeployment prepared,
+        LockOptions locking,
+        InstallRequest? install,
+        FleetWork work
+    )
+    {
+        if (!HasLock && prepared.Observed.Nodes.Any(node => node.Snapshot.Status is not null))
+            prepared = await PrepareAsync(locking, work).ConfigureAwait(false);
+        if (install is not null && ReferencesOf(prepared.Plan.NodesOf(DeploymentAction.InstallDaemon)) is [_, ..] bare)
+        {
+            await install.InstallAsync(bare, work).ConfigureAwait(false);
+            work.Output.WriteHost($"Installed the daemon on {NodeNames.Of(bare)}.");
+            // The new daemons must grant the lock too.
+            await _lock.DisposeAsync().ConfigureAwait(false);
+            prepared = await PrepareAsync(locking, work).ConfigureAwait(false);
+        }
+        return prepared;
+    }
+
+    /// <summary>Applies the final plan.</summary>
+    public Task<AppRollout> ApplyAsync(PreparedDeployment prepared, DriverSettings settings, FleetWork work) =>
+        new DeploymentActions(this, prepared, settings with { DeploymentToken = file.Nonce }, work).RunAsync();
+
+    public void Dispose()
+    {
+        _lock.DisposeAsync().AsTask().GetAwaiter().GetResult();
+        Reader.Dispose();
+    }
+
+    public NodeReference[] ReferencesOf(IEnumerable<NodeState> some) =>
+        [.. nodes.IntersectBy(some.Select(node => node.Name), node => node.Name)];
+
+    private async Task<ObservedState> ObserveAsync(Task<FleetSnapshot> fleet, FleetWork work) =>
+        await Reader.ReadAsync(await fleet.ConfigureAwait(false), work).ConfigureAwait(false);
+
+    private async Task<PreparedDeployment> CheckAsync(UpgradePreflight preflight, ObservedState observed, FleetWork work)
+    {
         DeploymentPlan plan = DeploymentPlanner.Plan(file, observed);
+        NodeState[] upgrading = plan.NodesOf(DeploymentAction.RollOut);
         preflight.Problems.AddRange(plan.Problems);
-        IEnumerable<NodeState> reachable = observed.Nodes.Where(node => node.Snapshot.Active is not null);
+        preflight.SettingsRevision = plan.SettingsRevision;
+        if (release.Source is not null && upgrading.Length > 0)
+            preflight.Problems.Add($"Not all nodes run {file.Name}, and the folder has another release. Use -Version.");
+        else if (upgrading.Length > 0 && observed.RolledBackFrom(file.Release.Version) is not null)
+            work.Output.WriteHost($"{file.Name} was rolled back, and this deploys it again.");
+        else if (upgrading.Length > 0 && !HasVersion)
+            work.Output.WriteHost($"Without -Version, this deploys the folder's release, {file.Name}.");
+        IEnumerable<NodeState> serving = observed.Nodes.Where(node => node.Snapshot.Active is not null);
         await StorageWarning
-            .WriteAsync(work, ReferencesOf(reachable.Except(plan.NodesOf(DeploymentAction.RollOut))), file.Release.Application)
+            .WriteAsync(work, ReferencesOf(serving.Except(upgrading)), file.Release.Application)
             .ConfigureAwait(false);
         if (plan.Fleet.Nodes.Count > 0)
             return new(observed, plan, await preflight.CheckAsync(plan.Fleet, nodes).ConfigureAwait(false));
@@ -72,10 +160,18 @@ internal sealed class FleetDeployment(
         return new(observed, plan, null);
     }
 
-    public void Dispose() => Reader.Dispose();
-
-    public NodeReference[] ReferencesOf(IEnumerable<NodeState> some) =>
-        [.. nodes.IntersectBy(some.Select(node => node.Name), node => node.Name)];
+    private async Task UseActiveReleaseAsync(NodeState holder, FleetWork work)
+    {
+        (string application, Version active) = (file.Release.Application, holder.Snapshot.Active!);
+        VmNode node = await ReferencesOf([holder])[0].ConnectAsync(work.Cancellation).ConfigureAwait(false);
+        byte[] bytes = await node.Client.GetManifestAsync(application, active, work.Cancellation).ConfigureAwait(false);
+        ReleaseManifest manifest = ReleaseManifestReader.Read(bytes);
+        if ((manifest.Application, manifest.Version) != (application, active))
+            throw NodeErrorKind.PreflightFailed.At(node.Name, $"it returned another release for {application} {active}.");
+        work.Output.WriteWarning($"{file.Name} was rolled back, so the file applies to {active}. -Version deploys the folder.");
+        release = new ReleaseFolder(release.Path, manifest, bytes, Signature: null) { Source = holder.Snapshot.Address };
+        file = file with { Release = manifest };
+    }
 
     // Its gates may yet restore the node's settings.
     private async Task<bool> IsRestartingAsync(ObservedState observed, FleetWork work)

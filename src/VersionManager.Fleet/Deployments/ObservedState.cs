@@ -12,6 +12,31 @@ internal sealed record ObservedState(IReadOnlyList<NodeState> Nodes, RolloutReco
     /// <summary>The hosts of <see cref="HostChanges.Deleted"/>.</summary>
     public IReadOnlyList<NodeState> Deleted { get; init; } = [];
 
+    /// <summary>Whether an operator holds the rollout lock, so that the nodes may be changing.</summary>
+    public bool IsLocked => Nodes.Any(node => node.Snapshot.Status?.Lock is not null);
+
+    /// <summary>A node with the version that a rollback from this one left active; null if it was not rolled back.</summary>
+    public NodeState? RolledBackFrom(Version version)
+    {
+        bool isWithdrawn =
+            (Latest is { State: RolloutState.RolledBack } && Latest.Version == version)
+            || Nodes.Any(node => int.IsOddInteger(node.Snapshot.Status?.Generations.GetValueOrDefault($"{version}") ?? 0));
+        return isWithdrawn && Latest is not { IsOpen: true }
+            ? Nodes.Where(node => node.Snapshot.Active is { } active && active < version).MaxBy(node => node.Snapshot.Active)
+            : null;
+    }
+
+    /// <summary>Whether another run than that of a revision has written to a node since an earlier observation.</summary>
+    public bool WasChangedSince(ObservedState earlier, string revision) =>
+        Nodes
+            .Zip(earlier.Nodes)
+            .Any(node =>
+                node.First.Revision is { } now
+                && node.Second.Deployment is not null
+                && now != revision
+                && now != node.Second.Revision
+            );
+
     public FleetSnapshot FleetOf(IEnumerable<NodeSnapshot> nodes) => new([.. nodes]) { Latest = Latest };
 }
 
@@ -38,17 +63,24 @@ internal sealed record NodeState(NodeSnapshot Snapshot)
 
     public DeploymentRecord? Record => Deployment?.Record;
 
+    /// <summary>The revision of its record, also if another file wrote that.</summary>
+    public string? Revision { get; init; }
+
     /// <summary>A host without a daemon, as it will be after the installation. Its position stands in for its address.</summary>
     public static NodeState Bare(NodeSnapshot snapshot, int position) =>
         new(snapshot with { Address = $"0.0.{position / 256}.{position % 256}", Error = null, SupportsPruning = true })
         {
             IsBare = true,
-            Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()),
+            Deployment = new(null, HasCheckpoint: false, new Dictionary<string, string>()) { Replaced = [] },
         };
 
     /// <summary>Without a record that another file wrote, so that nothing of that file is removed.</summary>
     public NodeState SeenBy(DesiredState file) =>
-        Record is null || Record.File == file.File ? this : this with { Deployment = Deployment! with { Record = null } };
+        this with
+        {
+            Revision = Record?.Revision,
+            Deployment = Record is null || Record.File == file.File ? Deployment : Deployment! with { Record = null },
+        };
 
     public override string ToString() => Name;
 }

@@ -31,10 +31,7 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
         )
             await StopAsync(node, _key.Version).ConfigureAwait(false);
         var limit = TimeSpan.FromSeconds(_times.StartTimeout);
-        TombstoneSignature? signature = await deployment
-            .Author.Signer.SignPublicationAsync(node, _key, work.Cancellation)
-            .ConfigureAwait(false);
-        await new Publication(deployment.Release, work).SendAsync(node, node.Name, start: true, signature).ConfigureAwait(false);
+        await SendAsync(node).ConfigureAwait(false);
         await new UpgradeFollower(node, work.Output)
             .StartedAsync(_key.Application, _key.Version, limit, work.Cancellation)
             .ConfigureAwait(false);
@@ -107,6 +104,20 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
         )
             await StopAsync(node, version.Version).ConfigureAwait(false);
         work.Output.WriteHost($"{node.Name}: {_key.Application} is stopped. Its data, releases and settings stay.");
+    }
+
+    private async Task SendAsync(VmNode node)
+    {
+        if (deployment.Release.Source is { } source)
+        {
+            var request = new SyncVersionRequest(_key.Application, _key.Version, source == node.IPAddress ? null : source);
+            await node.Client.SyncVersionAsync(request, work.Cancellation).ConfigureAwait(false);
+            return;
+        }
+        TombstoneSignature? signature = await deployment
+            .Author.Signer.SignPublicationAsync(node, _key, work.Cancellation)
+            .ConfigureAwait(false);
+        await new Publication(deployment.Release, work).SendAsync(node, node.Name, start: true, signature).ConfigureAwait(false);
     }
 
     private async Task StopAsync(VmNode node, Version version)

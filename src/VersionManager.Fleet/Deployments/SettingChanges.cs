@@ -22,7 +22,8 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
 
     /// <summary>Whether the running version lacks a value of the file, now or after the changes.</summary>
     public bool NeedsRestart(NodeState node) =>
-        ToRemove(node).Length > 0
+        HidesChanges(node)
+        || ToRemove(node).Length > 0
         || ToSet(node).Any(change => Has(node, change.Key, change.Value.Value) != true)
         || (node.Snapshot.Find(file.Release.Version)?.PendingSettings ?? [])
             .Intersect(file.Settings.Keys.Concat(node.Record?.Settings ?? []))
@@ -63,6 +64,11 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
 
     private SettingInfo? Find(NodeState node, string name) =>
         HasMissedRotation(node, name) ? null : node.Settings.FirstOrDefault(setting => setting.Name == name);
+
+    // An interrupted run's values are stored, but not pending until they are complete and meant for this version.
+    private bool HidesChanges(NodeState node) =>
+        node.Deployment is { HasCheckpoint: true, Replaced: not null }
+        && (node.Record?.Revision is null || node.Record.Version != file.Release.Version);
 
     // A drained host keeps its secrets, and must not return with one that the others have replaced since.
     private bool HasMissedRotation(NodeState node, string name) =>

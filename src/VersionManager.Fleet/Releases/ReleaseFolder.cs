@@ -13,6 +13,9 @@ internal sealed record ReleaseFolder(string Path, ReleaseManifest Manifest, byte
     /// <summary>Files in the folder that are not part of the tree.</summary>
     public static IReadOnlyCollection<string> NotInTree { get; } = [WellKnown.ManifestName, ReleaseSignature.FileName];
 
+    /// <summary>The address of a node that has the files, if the folder does not; otherwise null.</summary>
+    public string? Source { get; init; }
+
     /// <summary>Reads a release.</summary>
     /// <param name="path">The folder, or its <c>release.json</c>.</param>
     /// <exception cref="ReleaseException">The folder is no release.</exception>

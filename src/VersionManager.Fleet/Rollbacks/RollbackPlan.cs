@@ -66,7 +66,7 @@ internal sealed record RollbackPlan(
         }
         Step[] steps = [.. taking.Select(a => StepOf(a, from, restartsStandby: !survey.NeedsCutover && !hasOpenRollout))];
         if (!survey.NeedsCutover)
-            steps = WithFetches(steps, taking);
+            steps = WithFetches(steps, taking, allowMixed);
         RefuseLoss(application, from, steps, taking);
         if (
             steps.Any(step => step.Start == TargetStart.Kept)
@@ -177,22 +177,24 @@ internal sealed record RollbackPlan(
     }
 
     // A version with data of its own is not restartable. It would start empty on the added node.
-    private static Step[] WithFetches(Step[] steps, NodeTraffic[] nodes)
+    private static Step[] WithFetches(Step[] steps, NodeTraffic[] nodes, bool allowMixed)
     {
         Version? target = steps.Max(step => step.To);
         if (nodes.FirstOrDefault(node => node.Versions.Any(v => v.Version == target && v.IsRestartable)) is not { } source)
             return steps;
         return
         [
-            .. steps.Select(step =>
-                step is { Loses: true, To: null }
-                    ? step with
-                    {
-                        To = target,
-                        Start = TargetStart.Fetch,
-                        Source = source.Address,
-                    }
-                    : step
+            .. steps.Zip(
+                nodes,
+                (step, node) =>
+                    step.Loses && (step.To is null || (!allowMixed && !node.Versions.Any(v => v.Version == target)))
+                        ? step with
+                        {
+                            To = target,
+                            Start = TargetStart.Fetch,
+                            Source = source.Address,
+                        }
+                        : step
             ),
         ];
     }

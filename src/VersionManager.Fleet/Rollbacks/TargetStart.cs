@@ -9,7 +9,7 @@ internal enum TargetStart
     /// <summary>It is stopped, and the node has its release.</summary>
     Kept,
 
-    /// <summary>The node was added later, and fetches the release from another.</summary>
+    /// <summary>The node was added later or missed the version, and fetches the release from another.</summary>
     Fetch,
 
     /// <summary>A standby with outdated settings stops and starts. Unlike a handover, a failure restores no old secret.</summary>

@@ -44,7 +44,10 @@ internal static class HiddenData
     }
 
     private static IEnumerable<string> Values(Guest guest) =>
-        (guest.Folders.Options.Settings?.EnvironmentOf(guest.Application) ?? new Dictionary<string, string>())
+        (
+            guest.Folders.Options.Settings?.EnvironmentOf(guest.Application, guest.Spec.Manifest.Version)
+            ?? new Dictionary<string, string>()
+        )
             .UnionBy(guest.Spec.Manifest.Environment, variable => variable.Key)
             .Select(variable => variable.Value)
             .Concat(guest.Spec.Manifest.Start.Skip(1).Select(argument => argument.Split('=', 2)[^1]))

@@ -84,7 +84,7 @@ public sealed class Guest
 
     /// <summary>Adds the application's current settings to a command's environment.</summary>
     internal GuestCommand WithSettings(GuestCommand command) =>
-        Folders.Options.Settings?.EnvironmentOf(Spec.Manifest.Application) is { Count: > 0 } settings
+        Folders.Options.Settings?.EnvironmentOf(Spec.Manifest.Application, Spec.Manifest.Version) is { Count: > 0 } settings
             ? command with
             {
                 Environment = command.Environment.UnionBy(settings, variable => variable.Key).ToDictionary(),

@@ -118,14 +118,25 @@ Describe 'A deployment file' -Tag Unit {
         "$((Invoke-Deployment).Errors)" | Should -BeLike 'Nothing was changed*df2*'
     }
 
-    It 'sends settings and secrets before the release, and notices that the fakes do not store them' {
+    It 'locks, sends settings and secrets before the release, and notices that the fakes do not store them' {
         $env:VM_SECRET_TOKEN = 'hunter2'
         Set-File -More "Settings = @{ RATE = 1.50 }; Secrets = 'TOKEN'"
 
         "$((Invoke-Deployment).Errors)" | Should -BeLike 'The nodes do not match the file*Set RATE on df1, df2.*'
 
-        (Get-FakeRequest $nodes[1] -Changing)[0, 1].body |
+        $requests = Get-FakeRequest $nodes[1] -Changing
+        $requests[0].line | Should -Be 'PUT /v1/rollouts/web/lock'
+        ($requests | Where-Object line -NotLike */lock*)[0, 1].body |
             Should -Be '{"value":"1.50","isSecret":false}', '{"value":"hunter2","isSecret":true}'
+    }
+
+    It 'writes nothing while another operator has the lock' {
+        Set-File -More 'Settings = @{ RATE = 2 }'
+        Set-FakeAnswer $nodes 'PUT /v1/rollouts/web/lock' ((1, 2) -replace '\d', '{"token":"b","holder":"bob","renewals":$0}')
+
+        "$((Invoke-Deployment).Errors)" | Should -BeLike '*bob has held*-LockTimeoutSec*'
+
+        Get-FakeRequest $nodes -Changing | Where-Object line -NotLike */lock* | Should -BeNullOrEmpty
     }
 
     It 'replaces a stored secret only when told to' {

@@ -19,6 +19,7 @@ public sealed class DeploymentPlannerTests
         ["other file"] = m => m.File = m.File with { File = "deploy.one.psd1" },
         ["n2 taken over"] = m => m["n2"].Record = m["n2"].Record! with { Id = "staging" },
         ["n2 stopped"] = m => m["n2"].Running.Clear(),
+        ["n1 standby"] = m => m["n1"].Start(Fleets.Old),
         ["no records"] = m => m["n1"].Record = m["n2"].Record = null,
         ["version"] = m => m.File = m.File with { Release = m.File.Release with { Version = new(3, 0) } },
         ["cluster"] = m => m.File = m.File with { Release = m.File.Release with { Clustered = true } },
@@ -60,6 +61,8 @@ public sealed class DeploymentPlannerTests
     [InlineData("delete n2, n2 down", "^Forget n2,")]
     [InlineData("delete n2, delete setting, other file", "^Record the")]
     [InlineData("delete n2, n2 taken over", "^Record the")]
+    [InlineData("n1 standby", @"^Roll out\.$")]
+    [InlineData("n1 standby, n2 down", "^Record the")]
     [InlineData("rename n2", "^Record the")]
     public async Task Plan_AfterAnEdit_HasItsStepsAndNoSecret(string edits, string pattern)
     {
@@ -146,7 +149,7 @@ public sealed class DeploymentPlannerTests
 
         await model.RunAsync();
 
-        Assert.Equal("hunter3", model["n2"].Stored.Settings["TOKEN"].Value);
+        Assert.Equal("hunter3", model["n2"].Settings["TOKEN"].Value);
     }
 
     [Fact]
@@ -192,12 +195,12 @@ public sealed class DeploymentPlannerTests
     public async Task Run_WhoseSecondRestartFails_RestoresBothNodesAndStartsNoOther()
     {
         ModelDeployment model = await EditedAsync("delete setting, other secret, update, delete gateway, add n3");
-        Configuration[] before = [.. model.Hosts.Select(host => host.Stored)];
+        var before = model.Hosts.Select(host => (host.Store.Current, host.Gateway)).ToArray();
         model.Failing = "n2";
 
         await Assert.ThrowsAsync<NodeException>(model.RunAsync);
 
-        Assert.Equal(before, model.Hosts.Select(host => host.Stored));
+        Assert.Equal(before, model.Hosts.Select(host => (host.Store.Current, host.Gateway)));
         Assert.Empty(model["n1"].Pending(model.File.Release.Version));
         Assert.Null(model["n3"].Active);
     }
@@ -220,12 +223,48 @@ public sealed class DeploymentPlannerTests
         model.BeforeChange = () =>
         {
             model["n1"].Running.Clear();
-            model["n1"].Running[Fleets.Old] = model["n1"].Stored.Settings;
+            model["n1"].Running[Fleets.Old] = model["n1"].Settings;
         };
 
         NodeException error = await Assert.ThrowsAsync<NodeException>(model.RunAsync);
 
         Assert.EndsWith("Roll out web 2.0.", error.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Run_ThatLosesTheLock_WritesNothingMore()
+    {
+        ModelDeployment model = await EditedAsync("setting");
+        model.BeforeChange = () => model.HasLock = false;
+
+        await Assert.ThrowsAsync<NodeException>(model.RunAsync);
+
+        Assert.Equal(["a", "a"], model.Hosts[..2].Select(host => host.Settings["MODE"].Value));
+    }
+
+    [Fact]
+    public async Task Nodes_ThatAnotherRunHasWrittenTo_CountAsChanged()
+    {
+        ModelDeployment model = await EditedAsync("setting");
+        ObservedState before = model.Observe();
+        Assert.False(model.Observe().WasChangedSince(before, "asleep"));
+
+        await model.RunAsync();
+
+        Assert.True(model.Observe().WasChangedSince(before, "asleep"));
+        Assert.False(model.Observe().WasChangedSince(before, model.File.Nonce));
+    }
+
+    [Fact]
+    public async Task Release_ThatAGateRolledBack_GivesWayToTheActiveOne()
+    {
+        ModelDeployment model = await EditedAsync("version");
+        Assert.Null(model.Observe().RolledBackFrom(new(3, 0)));
+        model.Failing = "n2";
+
+        await model.RunAsync();
+
+        Assert.Equal(new(2, 0), model.Observe().RolledBackFrom(new(3, 0))!.Snapshot.Active);
     }
 
     private static async Task<ModelDeployment> EditedAsync(string edits)

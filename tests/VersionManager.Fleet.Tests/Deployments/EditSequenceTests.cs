@@ -46,7 +46,7 @@ public sealed class EditSequenceTests
             deployed = model.File.Hosts;
             Assert.Empty(model.Plan().Steps);
             Assert.All(model.Hosts, host => AssertMatches(model.File, host));
-            Assert.Equal("stays", model["n1"].Stored.Settings["BY_HAND"].Value);
+            Assert.Equal("stays", model["n1"].Settings["BY_HAND"].Value);
         }
     }
 
@@ -98,10 +98,10 @@ public sealed class EditSequenceTests
         Assert.True(file.Options.Keep is null || host.Running.Count == 1);
         Assert.Equal(
             file.Settings.Select(s => (s.Key, s.Value!)).OrderBy(s => s.Key),
-            host.Stored.Settings.Remove("BY_HAND").Select(s => (s.Key, s.Value)).OrderBy(s => s.Key)
+            host.Settings.Remove("BY_HAND").Select(s => (s.Key, s.Value)).OrderBy(s => s.Key)
         );
         Assert.Empty(host.Pending(file.Release.Version));
-        (SetGatewayRequest wanted, SetGatewayRequest actual) = (file.Gateway, host.Stored.Gateway);
+        (SetGatewayRequest wanted, SetGatewayRequest actual) = (file.Gateway, host.Gateway);
         Assert.Equal(
             (wanted.CertificatePath, wanted.KeyPath ?? wanted.CertificatePath, wanted.HttpsPort ?? 443, wanted.Journal == true),
             (actual.CertificatePath, actual.KeyPath, actual.HttpsPort ?? 443, actual.Journal == true)

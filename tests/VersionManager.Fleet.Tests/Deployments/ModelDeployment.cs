@@ -10,6 +10,7 @@ namespace VersionManager.Fleet.Tests.Deployments;
 internal sealed class ModelDeployment : IDeploymentActions
 {
     private int _runs;
+    private string? _revision;
 
     public ModelHost[] Hosts { get; } = [.. Enumerable.Range(1, 5).Select(number => new ModelHost(number))];
 
@@ -26,6 +27,8 @@ internal sealed class ModelDeployment : IDeploymentActions
 
     /// <summary>The node on which gates fail; null for none.</summary>
     public string? Failing { get; set; }
+
+    public bool HasLock { get; set; } = true;
 
     public ModelHost this[string name] => Hosts.Single(host => host.Name == name);
 
@@ -45,6 +48,7 @@ internal sealed class ModelDeployment : IDeploymentActions
         foreach (NodeState bare in shown.NodesOf(InstallDaemon))
             Change(() => this[bare.Name].IsInstalled = true);
         Assert.Equal(Summary(shown.Steps.Where(step => step.Action != InstallDaemon)), Summary(Plan().Steps));
+        _revision = shown.SettingsRevision;
         return await new DeploymentRunner(File, this, new RecordedOutput()).RunAsync(Plan().Steps);
 
         static string Summary(IEnumerable<DeploymentStep> steps) =>
@@ -53,12 +57,15 @@ internal sealed class ModelDeployment : IDeploymentActions
 
     public Task<ObservedState> ObserveAsync() => Task.FromResult(Observe());
 
+    public Task RequireLockAsync() =>
+        HasLock ? Task.CompletedTask : throw NodeErrorKind.RolloutLocked.At("web", "another operator has the lock.");
+
     public Task<AppRollout?> ApplyAsync(DeploymentStep step)
     {
         if (step.Action == RollOut)
             return Task.FromResult<AppRollout?>(RunRollout([.. step.Nodes.Select(node => this[node.Node.Name])]));
         foreach (NodeChanges node in step.Nodes.Where(node => node.Node.Snapshot.Error is null))
-            Change(() => Apply(step.Action, node, this[node.Node.Name]));
+            Change(() => Apply(step, node, this[node.Node.Name]));
         return Task.FromResult<AppRollout?>(null);
     }
 
@@ -67,7 +74,7 @@ internal sealed class ModelDeployment : IDeploymentActions
         ModelHost host = this[node.Node.Name];
         Change(host.Restore);
         if (restarts && host.Active == Version)
-            Change(() => host.Running[Version] = host.Stored.Settings);
+            Change(() => host.Start(Version));
         return Task.CompletedTask;
     }
 
@@ -86,9 +93,9 @@ internal sealed class ModelDeployment : IDeploymentActions
         change();
     }
 
-    private void Apply(DeploymentAction action, NodeChanges node, ModelHost host)
+    private void Apply(DeploymentStep step, NodeChanges node, ModelHost host)
     {
-        switch (action)
+        switch (step.Action)
         {
             case Configure:
                 if (node.Gateway is { } gateway)
@@ -108,10 +115,11 @@ internal sealed class ModelDeployment : IDeploymentActions
                 Assert.DoesNotContain(host.Name, File.Hosts);
                 Assert.All(File.Hosts, name => Assert.Equal(Version, this[name].Active));
                 host.Running.Clear();
-                Change(() => (host.Record, host.Checkpoint) = (node.Record, null));
+                Change(() => host.Save(new(node.Record, Checkpoint: false)));
                 break;
             default:
-                (host.Record, host.Checkpoint) = (node.Record, action == Checkpoint ? host.Checkpoint ?? host.Stored : null);
+                var replaced = step.Source is null ? null : this[step.Source.Node.Name].Observe("").Deployment!.Replaced;
+                host.Save(new(node.Record, step.Action == Checkpoint) { Replaced = replaced });
                 break;
         }
     }
@@ -119,8 +127,8 @@ internal sealed class ModelDeployment : IDeploymentActions
     // A process that lacks one of the file's settings would fail its requests.
     private void Serve(ModelHost host)
     {
-        Assert.Empty(File.Settings.Keys.Except(host.Stored.Settings.Keys));
-        host.Running[Version] = host.Stored.Settings;
+        host.Start(Version);
+        Assert.Empty(File.Settings.Keys.Except(host.Running[Version].Keys));
     }
 
     private void StopOlder(ModelHost host)
@@ -137,16 +145,20 @@ internal sealed class ModelDeployment : IDeploymentActions
         bool isNew = Latest is not { IsOpen: true };
         RolloutMember[] members = [.. hosts.Select(host => new RolloutMember(host.Name, host.Address, MemberStage.Promoted))];
         if (isNew)
-            Change(() => Latest = new("web", "", 1, Version, 0, RolloutState.Running, members, new()));
+            Change(() =>
+                Latest = new("web", "", 1, Version, 0, RolloutState.Running, members, new()) { SettingsRevision = _revision }
+            );
         foreach (ModelHost host in hosts.Where(host => host.Active != Version))
-            Change(isNew ? () => Serve(host) : () => host.Running[Version] = host.Stored.Settings);
+            Change(isNew ? () => Serve(host) : () => host.Start(Version));
+        Assert.All(hosts, host => Assert.True(host.Store.HasSettingsOf(Latest!)));
         bool fails = hosts.Any(host => host.Name == Failing);
         Change(() => Latest = Latest! with { State = fails ? RolloutState.RolledBack : RolloutState.Completed });
         foreach (ModelHost host in hosts)
         {
             if (fails && host.Running.Remove(Version))
                 host.Restore();
-            host.Checkpoint = null;
+            else if (host.Store.HasSettingsOf(Latest!))
+                host.Store = host.Store.Commit();
         }
         foreach (ModelHost host in fails ? [] : hosts)
             Change(() => StopOlder(host));

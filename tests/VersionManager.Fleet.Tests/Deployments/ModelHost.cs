@@ -3,10 +3,9 @@ using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Deployments;
 using VersionManager.Fleet.Rollouts;
 using VersionManager.Fleet.Tests.Rollouts;
+using VersionManager.ProxyService.Settings;
 
 namespace VersionManager.Fleet.Tests.Deployments;
-
-internal sealed record Configuration(ImmutableDictionary<string, SetSettingRequest> Settings, SetGatewayRequest Gateway);
 
 /// <summary>What a daemon stores and runs of one application.</summary>
 internal sealed class ModelHost(int number)
@@ -15,9 +14,15 @@ internal sealed class ModelHost(int number)
     public string Address { get; } = $"192.0.2.{number}";
     public bool IsInstalled { get; set; }
     public bool IsDown { get; set; }
-    public Configuration Stored { get; set; } = new([], GatewayChanges.Of(null));
-    public Configuration? Checkpoint { get; set; }
-    public DeploymentRecord? Record { get; set; }
+    public VersionSettings Store { get; set; } = new(new("web", [], []), []);
+    public SetGatewayRequest Gateway { get; private set; } = GatewayChanges.Of(null);
+    public ImmutableDictionary<string, SetSettingRequest> Settings => ByName(Store.ReturnTo(Active).Current);
+
+    public DeploymentRecord? Record
+    {
+        get => Store.ReturnTo(Active).History.Deployment;
+        set => Store = Store with { History = Store.History with { Deployment = value } };
+    }
 
     /// <summary>The settings with which each running version was started. The highest version is active.</summary>
     public Dictionary<Version, ImmutableDictionary<string, SetSettingRequest>> Running { get; } = [];
@@ -39,18 +44,21 @@ internal sealed class ModelHost(int number)
                 }
             ),
         ];
-        var secrets = Stored.Settings.Where(entry => entry.Value.IsSecret);
+        var secrets = Settings.Where(entry => entry.Value.IsSecret);
         return new(snapshot with { Versions = versions, Active = Active })
         {
             Host = new(Address, Name, Name),
             Deployment = new(
                 Record,
-                Checkpoint is not null,
+                Store.History.Checkpoint is not null,
                 secrets.ToDictionary(s => s.Key, s => SettingRules.Digest(salt, s.Value.Value))
-            ),
+            )
+            {
+                Replaced = [.. (Store.ReturnTo(Active).History.Releases ?? []).Select(change => change.Describe())],
+            },
             Settings =
             [
-                .. Stored.Settings.Select(s => new SettingInfo(
+                .. Settings.Select(s => new SettingInfo(
                     "web",
                     s.Key,
                     s.Value.IsSecret ? null : s.Value.Value,
@@ -58,35 +66,48 @@ internal sealed class ModelHost(int number)
                     default
                 )),
             ],
-            Gateway = Stored.Gateway,
+            Gateway = Gateway,
         };
     }
 
     public string[] Pending(Version version) =>
-        [
-            .. Stored
-                .Settings.Keys.Union(Running[version].Keys)
-                .Where(name => Stored.Settings.GetValueOrDefault(name)?.Value != Running[version].GetValueOrDefault(name)?.Value),
-        ];
+        SettingHistory.Differences(Store.Of(version), [.. Running[version].Select(s => ToSetting(s.Key, s.Value))]);
 
-    public void Set(string name, SetSettingRequest? value) =>
-        Stored = Stored with { Settings = value is null ? Stored.Settings.Remove(name) : Stored.Settings.SetItem(name, value) };
+    public void Start(Version version) => Running[version] = ByName(Store.Of(version));
+
+    public void Set(string name, SetSettingRequest? value)
+    {
+        Setting? setting = value is null ? null : ToSetting(name, value);
+        Store = new(
+            Store.History.After(name, setting, noRollback: false),
+            [.. Store.Current.Where(s => s.Name != name).Append(setting).OfType<Setting>()]
+        );
+    }
 
     public void Set(SetGatewayRequest change)
     {
-        SetGatewayRequest old = Stored.Gateway,
-            https = change.DisableHttps || change.CertificatePath is not null ? change : old;
-        SetGatewayRequest journal = change.Journal is null ? old : change;
-        Stored = Stored with
+        SetGatewayRequest https = change.DisableHttps || change.CertificatePath is not null ? change : Gateway;
+        SetGatewayRequest journal = change.Journal is null ? Gateway : change;
+        Gateway = new(https.CertificatePath, https.KeyPath, https.HttpsPort, change.TrustedProxies ?? Gateway.TrustedProxies)
         {
-            Gateway = new(https.CertificatePath, https.KeyPath, https.HttpsPort, change.TrustedProxies ?? old.TrustedProxies)
-            {
-                Journal = journal.Journal,
-                JournalBytes = journal.JournalBytes,
-                Voting = false,
-            },
+            Journal = journal.Journal,
+            JournalBytes = journal.JournalBytes,
+            Voting = false,
         };
     }
 
-    public void Restore() => (Stored, Checkpoint) = (Checkpoint ?? Stored, null);
+    public void Save(SetDeploymentRequest request) =>
+        Store = request.Checkpoint ? Store.Begin(request.Record, Active, Gateway, null) : Store.Commit(request, default);
+
+    public void Restore()
+    {
+        if (Store.History.Checkpoint is { } checkpoint)
+            (Store, Gateway) = (Store.Abandon() with { Current = checkpoint.Settings }, checkpoint.Gateway);
+    }
+
+    private static Setting ToSetting(string name, SetSettingRequest value) =>
+        new("web", name, value.Value, value.IsSecret, default);
+
+    private static ImmutableDictionary<string, SetSettingRequest> ByName(IEnumerable<Setting> settings) =>
+        settings.ToImmutableDictionary(s => s.Name, s => new SetSettingRequest(s.Value, s.IsSecret));
 }

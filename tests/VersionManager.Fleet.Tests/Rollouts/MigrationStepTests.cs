@@ -1,4 +1,3 @@
-using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Contracts.Rollouts;
 using VersionManager.Fleet.Rollouts;
@@ -135,7 +134,8 @@ public sealed class MigrationStepTests
         Array.ForEach(shells, shell => shell.IsCutOff = false);
         fleet.MigrationFails = false;
         // The gates after the migration have their own tests.
-        bool HasStarted() => fleet.Nodes.Any(node => node is { Stage: > MemberStage.Waiting, Failure: null, Record.IsAborted: false });
+        bool HasStarted() =>
+            fleet.Nodes.Any(node => node is { Stage: > MemberStage.Waiting, Failure: null, Record.IsAborted: false });
         fleet.Until(() => runs.All(run => run.IsCompleted) || HasStarted());
         Assert.All(runs.Where(run => run.IsFaulted), run => Assert.IsType<NodeException>(run.Exception!.InnerException));
         int confirmations = 0;

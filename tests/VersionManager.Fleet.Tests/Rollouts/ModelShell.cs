@@ -26,16 +26,23 @@ internal sealed class ModelShell(ModelFleet fleet, string name = "ada@laptop") :
 
     public List<string> Disconnected { get; } = [];
 
-    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null, RolloutEnvelope? planned = null)
-    {
-        var author = new RolloutAuthor(RecordSigner.None, []) { Name = name };
-        var members = new RolloutFleet(
+    public string? DeploymentToken { get; init; }
+
+    public RolloutFleet Members =>
+        new(
             "web",
             [.. fleet.Nodes.Select(node => new Connection(this, node))],
             HasCoordinator: false,
-            author,
+            new RolloutAuthor(RecordSigner.None, []) { Name = name },
             fleet.Clock
-        );
+        )
+        {
+            DeploymentToken = DeploymentToken,
+        };
+
+    public RolloutDriver Driver(bool force = false, TimeSpan? approvalTimeout = null, RolloutEnvelope? planned = null)
+    {
+        RolloutFleet members = Members;
         RolloutEnvelope known = planned ?? fleet.Latest;
         var reporter = new RolloutReporter(members, known.Open(), this, CancellationToken.None);
         return new(members, known, this, reporter) { Force = force, ApprovalTimeout = approvalTimeout };

@@ -9,4 +9,7 @@ internal sealed record DriverSettings(
 )
 {
     public IReadOnlyList<GateScript> Gates { get; init; } = [];
+
+    /// <inheritdoc cref="RolloutFleet.DeploymentToken"/>
+    public string? DeploymentToken { get; init; }
 }

@@ -58,7 +58,7 @@ internal sealed class RolloutTarget
     {
         var reporter = new RolloutReporter(Fleet, Record, work.Output, work.Cancellation);
         var actions = new RolloutActions(this, work, settings);
-        var driver = new RolloutDriver(Fleet, Envelope, actions, reporter)
+        var driver = new RolloutDriver(Fleet with { DeploymentToken = settings.DeploymentToken }, Envelope, actions, reporter)
         {
             Force = settings.TakesLock,
             ApprovalTimeout = settings.ApprovalTimeoutSec * TimeSpan.FromSeconds(1),

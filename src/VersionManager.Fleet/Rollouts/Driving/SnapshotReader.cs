@@ -27,6 +27,7 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
 
     public async Task<FleetSnapshot> ReadAsync(FleetWork work, IReadOnlyList<NodeReference> nodes)
     {
+        _unsigned = 0;
         SurveyResult<NodeSnapshot> result = await work.AskAsync(nodes, ReadAsync).ConfigureAwait(false);
         Dictionary<NodeReference, NodeSnapshot> snapshots = result.Responses.ToDictionary();
         foreach ((NodeReference node, Exception error) in result.Failures)
@@ -114,7 +115,7 @@ internal sealed class SnapshotReader(ReleaseFolder release, RecordSigner signer)
         }
         if (node.RequiresSignature != true)
             Interlocked.Increment(ref _unsigned);
-        else if (release.Signature is null)
+        else if (release is { Signature: null, Source: null })
             _problems.Enqueue($"{node.Name} runs only signed releases. Use New-AppRelease -SigningKey.");
         if (!node.Isolations.Contains(release.Manifest.Isolation))
             _problems.Enqueue($"{node.Name} does not support the isolation {release.Manifest.Isolation}. See Test-VmNode.");

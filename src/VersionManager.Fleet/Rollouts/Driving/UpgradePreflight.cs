@@ -26,6 +26,9 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     private readonly SnapshotReader _reader = new(release, author.Signer) { ReadsShadows = options.Shadow is not null };
     private RolloutEnvelope? _latest;
 
+    /// <inheritdoc cref="RolloutRecord.SettingsRevision"/>
+    public string? SettingsRevision { get; set; }
+
     /// <summary>The problems so far, to which a caller may add its own.</summary>
     public List<string> Problems { get; } = [];
 
@@ -40,7 +43,7 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
     public async Task<FleetSnapshot> InspectAsync(IReadOnlyList<NodeReference> nodes)
     {
         Task<FleetSnapshot> reading = ReadAsync(nodes);
-        Problems.AddRange(InspectRelease());
+        Problems.AddRange(release.Source is null ? InspectRelease() : []);
         FleetSnapshot fleet = await reading.ConfigureAwait(false);
         Problems.AddRange(_reader.Problems);
         return fleet;
@@ -121,7 +124,14 @@ internal sealed class UpgradePreflight(ReleaseFolder release, RolloutOptions opt
             RandomNumberGenerator.GetHexString(16, lowercase: true),
             _digest
         );
-        var envelope = RolloutEnvelope.Of(record with { Operator = author.Name, Updated = DateTimeOffset.UtcNow });
+        var envelope = RolloutEnvelope.Of(
+            record with
+            {
+                Operator = author.Name,
+                Updated = DateTimeOffset.UtcNow,
+                SettingsRevision = SettingsRevision,
+            }
+        );
         if (RolloutChecks.Fault(record) is { } fault)
             Require([$"Invalid rollout: {fault}"]);
         // Later revisions add failures, and a rollback must always fit.

@@ -14,6 +14,9 @@ internal sealed record RolloutFleet(
     TimeProvider Clock
 )
 {
+    /// <summary>The token of the deployment that holds the lock; null outside a deployment.</summary>
+    public string? DeploymentToken { get; init; }
+
     /// <summary>Whether enough members agree, given a vote for each. The first member breaks a tie.</summary>
     public bool IsQuorum(IEnumerable<bool> votes) =>
         HasCoordinator ? votes.Contains(true) : (2 * votes.Count(vote => vote)) + (votes.First() ? 1 : 0) > Nodes.Count;

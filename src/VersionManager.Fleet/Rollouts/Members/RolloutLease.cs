@@ -13,7 +13,7 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
     private static readonly TimeSpan AcquireTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ReleaseTimeout = TimeSpan.FromSeconds(1);
 
-    private readonly string _token = Guid.NewGuid().ToString("N");
+    private readonly string _token = fleet.DeploymentToken ?? Guid.NewGuid().ToString("N");
     private readonly Grant?[] _grants = new Grant?[fleet.Nodes.Count];
     private readonly ChangeSignal _signal = new(fleet.Clock);
     private readonly CancellationTokenSource _stopRenewing = new();
@@ -23,6 +23,12 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
     private volatile string? _error;
     private volatile bool _isAcquired;
     private volatile bool _isLost;
+
+    /// <summary>Whether it is a deployment's lock. Every node must grant that, because settings are written without a quorum.
+    /// The first node is asked first, so that one of two simultaneous operators wins.</summary>
+    public bool IsOfDeployment { get; init; }
+
+    private bool NeedsAll => IsOfDeployment && !fleet.HasCoordinator;
 
     /// <summary>Whether the lock has been held without a gap since it was acquired.</summary>
     public bool IsHeld()
@@ -37,8 +43,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
     public async Task AcquireAsync(CancellationToken cancellation)
     {
         _holding = Task.WhenAll(fleet.Nodes.Select(HoldAsync));
-        await _signal.UntilAsync(() => HasQuorum() || _rival is not null, AcquireTimeout, cancellation).ConfigureAwait(false);
-        _isAcquired = HasQuorum();
+        await _signal.UntilAsync(() => IsGranted() || _rival is not null, AcquireTimeout, cancellation).ConfigureAwait(false);
+        _isAcquired = IsGranted();
         if (_isAcquired)
             return;
         throw _rival is { } rival
@@ -46,7 +52,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
                 NodeErrorKind.RolloutLocked,
                 fleet.Application,
                 $"{rival.Holder} has held the rollout lock of {fleet.Application} since {rival.Acquired:u}. "
-                    + "Follow the rollout with Get-AppRollout, or take over with -Force."
+                    + (IsOfDeployment ? "Wait for it with -LockTimeoutSec" : "Follow the rollout with Get-AppRollout")
+                    + ", or take over with -Force."
             )
             : fleet.Interrupted(
                 $"Too few nodes granted the rollout lock of {fleet.Application}, so the rollout holds its position. "
@@ -63,6 +70,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
         _stopRenewing.Dispose();
         _abandon.Dispose();
     }
+
+    private bool IsGranted() => HasQuorum() && !(NeedsAll && _grants.Contains(null));
 
     // The monotonic clock stops while a laptop sleeps, and the wall clock can be set back.
     private bool HasQuorum()
@@ -90,6 +99,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
                     stop
                 )
                 .ConfigureAwait(false);
+        if (NeedsAll && index > 0)
+            await _signal.UntilAsync(() => _grants[0] is not null, stop).ConfigureAwait(false);
         RolloutLock? previous = null;
         bool isDenied = false;
         while (!stop.IsCancellationRequested)
@@ -98,6 +109,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
             RolloutLock? current = await RequestAsync(node, abandon).ConfigureAwait(false);
             bool isGranted = current?.Token == _token;
             isDenied = current is not null && !isGranted;
+            if (_isAcquired && isDenied && IsOfDeployment)
+                _isLost = true;
             // A late renewal must not hide a gap.
             if (_isAcquired && !IsHeld())
                 break;
@@ -111,6 +124,11 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
             }
             await _signal.SleepAsync(isGranted ? RenewalInterval : RetryInterval, stop).ConfigureAwait(false);
         }
+        // A rollout leaves the lock to its deployment, and a deployment that lost its lease leaves it to its rollout.
+        if (fleet.DeploymentToken is not null && !IsOfDeployment)
+            return;
+        if (IsOfDeployment)
+            await _signal.SleepAsync(Timeout.InfiniteTimeSpan, stop).ConfigureAwait(false);
         // The node would record a release of a lock that this shell does not have.
         if (!isDenied)
             await node.UnlockAsync(_token, abandon).ConfigureAwait(false);

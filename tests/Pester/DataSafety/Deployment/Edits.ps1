@@ -10,7 +10,8 @@ BeforeAll {
     $folder = (New-Item -ItemType Directory "$TestDrive/shop").FullName
     Copy-Item "$PSScriptRoot/server.js" $folder
     $null = New-AppDeployment $folder $n1 -Start /usr/bin/node, server.js -Port 3000 -KeyFolder "$TestDrive/keys" 6>$null
-    $generated = Get-Content "$folder/deploy.psd1"
+    $hook = "MigrateHook = '/bin/sh', '-c', 'echo no column `$APP_MODE; [ x`$APP_MODE != xprice ]'"
+    $generated = (Get-Content "$folder/deploy.psd1") -replace '# HealthHook.*', $hook
     $file = @{ Hosts = $n1, $n2; Settings = @{ APP_ZONE = 'west' }; Proxy = $null; Major = 1 }
     $env:VM_SECRET_APP_TOKEN = 'first-secret'
     $start = [Diagnostics.ProcessStartInfo]::new('/usr/bin/node', [string[]]"$PSScriptRoot/clients.js")
@@ -78,6 +79,16 @@ Describe 'A deployment file' {
         (Get-VmNode $n1, $n2).Where{ $_.RequiresSignature -and $_.FleetKeys } | Should -HaveCount 2
     }
 
+    It 'stops at a migration that fails with the new settings' {
+        $file.Major, $file.Settings.APP_MODE = 2, 'price'
+        $result = Invoke-Deployment
+        $file.Major = 1
+        $file.Settings.Remove('APP_MODE')
+
+        "$($result.Errors)" | Should -BeLike '*migration failed*no column price*'
+        Assert-Match
+    }
+
     It 'restores a setting that stops the program, without a failed request' {
         $file.Settings.APP_MODE = 'crash'
         $result = Invoke-Deployment
@@ -118,6 +129,15 @@ Describe 'A deployment file' {
         $file.Settings.Remove('APP_MODE')
 
         "$($result.Errors)" | Should -BeLike '*was rolled back*an empty body*'
+        Assert-Match
+    }
+
+    It 'applies to the active version after a rollback, without -Version' {
+        $null = Save-File
+
+        $result = Invoke-InSession { Invoke-AppUpgrade $args[0] } -ArgumentList $folder
+
+        "$($result.Errors)$($result.Output.Version) $($result.Warnings)" | Should -BeLike '1.0 *shop 2.0 was rolled back*'
         Assert-Match
     }
 
