@@ -43,6 +43,7 @@ internal sealed class DeploymentKeeper(
         if (
             request.Record is not { Id: not null, File: not null, Settings: { } names, Gateway: { } keys, Hosts: { } hosts }
             || names.Concat(keys).Any(name => name is null)
+            || request.Record.MissedSecrets?.Any(missed => missed is not { Host: not null, Name: not null }) == true
             || hosts.Any(host => host is not { Id: not null, Name: not null, Host: not null })
         )
             throw new RefusalException(ProblemCode.InvalidRequest, "The deployment record has a missing or null field.");

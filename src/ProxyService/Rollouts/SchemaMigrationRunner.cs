@@ -25,6 +25,7 @@ internal sealed class SchemaMigrationRunner(
 ) : IHostedService, IAsyncDisposable
 {
     private const int OutputLength = 1000;
+    private const int SignalStatus = 128;
 
     private readonly BackgroundTasks _tasks = new();
 
@@ -65,7 +66,7 @@ internal sealed class SchemaMigrationRunner(
         bool IsAssigned() => Find()?.State == SchemaMigrationState.Assigned;
     }
 
-    /// <summary>Stops an application's hook, which then counts as failed. Returns false if none runs.</summary>
+    /// <summary>Stops an application's hook. Returns false if none runs.</summary>
     public async Task<bool> TryCancelAsync(string application, CancellationToken cancellation)
     {
         if (table.Running.FirstOrDefault(stored => stored.Application == application) is not { } running)
@@ -131,10 +132,12 @@ internal sealed class SchemaMigrationRunner(
         try
         {
             CommandResult result = await hooks.ExecuteAsync(HookOf(stored), stopping);
+            // A hook that is killed may have committed a change without recording it.
+            bool wasKilled = result.TimedOut || result.ExitCode is > SignalStatus and < SignalStatus + 32;
             table.Advance(
                 result.Succeeded
                     ? stored.With(SchemaMigrationState.Succeeded)
-                    : stored.With(SchemaMigrationState.Failed, DescribeFailure(result))
+                    : stored.With(wasKilled ? SchemaMigrationState.Unknown : SchemaMigrationState.Failed, DescribeFailure(result))
             );
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)

@@ -111,7 +111,11 @@ internal sealed record VersionSettings(SettingHistory History, IReadOnlyList<Set
 
     private VersionSettings Adopt(IEnumerable<ReplacedSettings> others, DateTimeOffset now)
     {
-        return WithReleases(History, others.OrderBy(other => other.Release).Select(Merge));
+        // An entry for a later release would change the deployed version's environment.
+        return WithReleases(
+            History,
+            others.Where(other => other.Release <= History.Deployment?.Version).OrderBy(other => other.Release).Select(Merge)
+        );
 
         ReleaseChange Merge(ReplacedSettings other)
         {

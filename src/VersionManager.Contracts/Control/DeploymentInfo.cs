@@ -19,7 +19,15 @@ public sealed record DeploymentRecord(
 
     /// <summary>Identifies the run whose settings the node has in full; null while they are being written.</summary>
     public string? Revision { get; init; }
+
+    /// <summary>The secrets that were replaced while a host was down; null for none.</summary>
+    public IReadOnlyList<MissedSecret>? MissedSecrets { get; init; }
 }
+
+/// <summary>A secret whose value on a host is outdated.</summary>
+/// <param name="Host">The host's name in the file.</param>
+/// <param name="Name">The secret's name.</param>
+public sealed record MissedSecret(string Host, string Name);
 
 /// <summary>The plain settings that a release's deployment replaced. Older versions keep them.</summary>
 /// <param name="Release">The release's version.</param>

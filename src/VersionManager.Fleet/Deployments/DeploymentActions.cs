@@ -16,6 +16,7 @@ internal sealed class DeploymentActions(
 {
     private readonly string _application = deployment.File.Release.Application;
     private readonly ProcessActions _processes = new(deployment, settings.Gates, work);
+    private readonly HashSet<string> _written = [];
     private ObservedState _observed = prepared.Observed;
     private bool _isOvertaken;
 
@@ -57,7 +58,11 @@ internal sealed class DeploymentActions(
             await deployment.LockAsync(await ObserveAsync().ConfigureAwait(false), new(), work).ConfigureAwait(false);
             _isOvertaken =
                 !deployment.HasLock
-                || (await ObserveAsync().ConfigureAwait(false)).WasChangedSince(prepared.Observed, deployment.File.Nonce);
+                || (await ObserveAsync().ConfigureAwait(false)).WasChangedSince(
+                    prepared.Observed,
+                    deployment.File.Nonce,
+                    _written
+                );
         }
         if (_isOvertaken)
             throw new NodeException(
@@ -79,6 +84,8 @@ internal sealed class DeploymentActions(
                 ? null
                 : await upgrade.Target.DriveAsync(work, settings, upgrade.DriveAsync).ConfigureAwait(false);
         }
+        if (step.Action is Checkpoint or CopyOlderSettings or Forget)
+            _written.UnionWith(step.Nodes.Select(node => node.Node.Name));
         Exception? failure = null;
         await work.ForEachAsync(
                 step.Nodes.Where(node => node.Node.Snapshot.Error is null),
@@ -126,7 +133,8 @@ internal sealed class DeploymentActions(
             Configure => ConfigureAsync(target.Client, node),
             Restart => _processes.RestartAsync(target, node, withGates: true),
             Start => _processes.StartAsync(target, node),
-            CopyOlderSettings => CopyOlderSettingsAsync(step.Source!, target.Client, node.Record),
+            RestartStandbys => _processes.RestartStandbysAsync(target),
+            CopyOlderSettings => CopyOlderSettingsAsync(step.Sources, target.Client, node.Record),
             Checkpoint or Commit or Forget or Drain => target.Client.SetDeploymentAsync(
                 _application,
                 new(node.Record, action == Checkpoint),
@@ -151,14 +159,19 @@ internal sealed class DeploymentActions(
             await client.SetSettingAsync(_application, name, request, work.Cancellation).ConfigureAwait(false);
     }
 
-    private async Task CopyOlderSettingsAsync(NodeChanges source, NodeClient target, DeploymentRecord record)
+    private async Task CopyOlderSettingsAsync(IReadOnlyList<NodeChanges> sources, NodeClient target, DeploymentRecord record)
     {
-        VmNode node = await ConnectAsync(source).ConfigureAwait(false);
-        DeploymentInfo info = await node
-            .Client.GetDeploymentAsync(_application, deployment.File.Nonce, work.Cancellation)
+        SurveyResult<DeploymentInfo> survey = await work.AskAsync(
+                deployment.ReferencesOf(sources.Select(source => source.Node)),
+                (node, timeout) => node.Client.GetDeploymentAsync(_application, deployment.File.Nonce, timeout)
+            )
             .ConfigureAwait(false);
-        await target
-            .SetDeploymentAsync(_application, new(record, Checkpoint: false) { Replaced = info.Replaced }, work.Cancellation)
-            .ConfigureAwait(false);
+        if (survey.Failures is [var failure, ..])
+            throw failure.Error;
+        var request = new SetDeploymentRequest(record, Checkpoint: false)
+        {
+            Replaced = OlderSettings.Common(survey.Responses.Select(response => response.Value)),
+        };
+        await target.SetDeploymentAsync(_application, request, work.Cancellation).ConfigureAwait(false);
     }
 }

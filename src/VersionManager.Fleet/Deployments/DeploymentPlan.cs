@@ -30,8 +30,8 @@ internal sealed record DeploymentPlan(
 /// <summary>One action on some nodes. After an interruption, the next plan has what is left.</summary>
 internal sealed record DeploymentStep(DeploymentAction Action, IReadOnlyList<NodeChanges> Nodes)
 {
-    /// <summary>The node that <see cref="DeploymentAction.CopyOlderSettings"/> reads.</summary>
-    public NodeChanges? Source { get; init; }
+    /// <summary>The nodes that <see cref="DeploymentAction.CopyOlderSettings"/> reads.</summary>
+    public IReadOnlyList<NodeChanges> Sources { get; init; } = [];
 }
 
 internal enum DeploymentAction
@@ -58,6 +58,9 @@ internal enum DeploymentAction
 
     /// <summary>Applies -Keep or -Retire.</summary>
     CleanUp,
+
+    /// <summary>Gives older versions the new secrets, because they take the clients if the active one crashes.</summary>
+    RestartStandbys,
 
     /// <summary>Stops the application on hosts that were deleted from the file.</summary>
     Drain,

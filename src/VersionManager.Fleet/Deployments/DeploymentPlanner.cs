@@ -36,6 +36,7 @@ internal sealed class DeploymentPlanner
         {
             Version = _file.Release.Version,
             Revision = _file.Nonce,
+            MissedSecrets = _settings.Missed(_observed.Nodes.Except(_reachable)),
         };
         NodeChanges[] all =
         [
@@ -79,9 +80,12 @@ internal sealed class DeploymentPlanner
         foreach (NodeChanges node in starting)
             Add(Start, [node]);
 
-        AddOlderSettings(all);
+        if (OlderSettings.Plan(all) is { } copy)
+            _steps.Add(copy);
         bool pruningWaits = _file.Options.Keep is not null && _reachable.Length < _observed.Nodes.Count;
         Add(CleanUp, _versions.CleansUp && !pruningWaits ? all : []);
+        if (pruningWaits || _file.Options is { Keep: null, Retire: false })
+            Add(RestartStandbys, all.Where(change => _settings.HasStaleStandby(change.Node)));
         Add(
             Drain,
             _observed
@@ -162,16 +166,4 @@ internal sealed class DeploymentPlanner
                 Revision = revision,
             },
         };
-
-    private void AddOlderSettings(NodeChanges[] all)
-    {
-        NodeChanges[] able = [.. all.Where(change => change.Node.Deployment?.Replaced is not null)];
-        if (able.MaxBy(Seniority) is not { } source)
-            return;
-        if (able.Where(change => Seniority(change) != Seniority(source)).ToArray() is [_, ..] behind)
-            _steps.Add(new DeploymentStep(CopyOlderSettings, behind) { Source = source });
-
-        static (Version?, int) Seniority(NodeChanges change) =>
-            (change.Node.Snapshot.Active, change.Node.Deployment!.Replaced!.Count);
-    }
 }

@@ -50,7 +50,8 @@ internal sealed class DeploymentRunner(DesiredState file, IDeploymentActions act
     private static DeploymentStep Without(HashSet<string> names, DeploymentStep step) =>
         step with
         {
-            Nodes = [.. step.Nodes.Where(node => !names.Contains(node.Node.Name) && !names.Contains($"{step.Source}"))],
+            Nodes = [.. step.Nodes.Where(node => !names.Contains(node.Node.Name))],
+            Sources = [.. step.Sources.Where(node => !names.Contains(node.Node.Name))],
         };
 
     private async Task<AppRollout?> ApplyAsync(DeploymentStep step)

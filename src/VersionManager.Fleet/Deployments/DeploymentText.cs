@@ -34,6 +34,7 @@ internal static class DeploymentText
             [
                 ($"Restart {file.Name} on", ", one node at a time while its clients wait. Restore the settings if a gate fails"),
             ],
+            RestartStandbys => [("Restart the older versions on", " with the new secrets")],
             Start => [($"Start {file.Name} on", "")],
             Drain when node.Node.Snapshot.Error is not null => [("Forget", ", which cannot be reached")],
             Drain => [($"Drain and stop {file.Release.Application} on", ", which the file no longer lists. Its data stays")],

@@ -32,4 +32,12 @@ internal sealed record DesiredState(ReleaseManifest Release, RolloutOptions Opti
     public bool MayInstall { get; init; }
 
     public string Name => $"{Release.Application} {Release.Version}";
+
+    public IEnumerable<string> Secrets => Settings.Where(entry => entry.Value?.IsSecret != false).Select(entry => entry.Key);
+
+    /// <summary>Whether an older version runs, and misses no data if it is stopped and started.</summary>
+    public bool IsStandby(AppVersionInfo known) =>
+        known is { State: AppVersionState.Running, IsRestartable: true }
+        && known.Version < Release.Version
+        && !Release.NeedsCutover();
 }

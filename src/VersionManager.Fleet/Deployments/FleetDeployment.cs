@@ -35,7 +35,8 @@ internal sealed class FleetDeployment(
 
     public bool HasLock => _lock.IsHeld;
 
-    public UpgradePreflight Preflight(FleetWork work) => new(release, file.Options, author, work);
+    public UpgradePreflight Preflight(FleetWork work) =>
+        new(release, file.Options, author, work) { Hosts = file.Hosts is [] ? null : file.Hosts.Except(file.Untagged) };
 
     /// <summary>Plans and checks, and changes nothing. If there is something to do, it takes the lock first.</summary>
     /// <param name="locking">Null for a plan that is only shown.</param>
@@ -74,24 +75,26 @@ internal sealed class FleetDeployment(
     public Task LockAsync(ObservedState observed, LockOptions options, FleetWork work)
     {
         string application = file.Release.Application;
-        NodeState[] able =
+        // Runs for different hosts of the file share its migration.
+        IEnumerable<string> unselected = file.Release.MigratesOnce()
+            ? file.Hosts.Except(file.Untagged).Except(nodes.Select(node => node.Name))
+            : [];
+        VmNode[] able =
         [
-            .. observed
-                .Nodes.Where(node => node.Snapshot.Status is not null)
-                .OrderBy(node => node.Snapshot.Address, StringComparer.Ordinal),
+            .. ReferencesOf(observed.Nodes.Where(node => node.Snapshot.Status is not null))
+                .Select(node => NodeRegistry.Shared.Find(node.Name) ?? node.Node)
+                .Concat(unselected.Select(NodeRegistry.Shared.Find).Where(node => node is { IsConnected: true }))
+                .OfType<VmNode>()
+                .Where(node => node.IPAddress is not null && node.Capabilities.Contains(Capability.Rollouts))
+                .DistinctBy(node => node.IPAddress)
+                .OrderBy(node => node.IPAddress, StringComparer.Ordinal),
         ];
         if (able is [])
             return Task.CompletedTask;
         var fleet = new RolloutFleet(
             application,
-            [
-                .. able.Select(node => new RolloutNode(
-                    application,
-                    new(node.Name, node.Snapshot.Address!, default),
-                    ReferencesOf([node])[0]
-                )),
-            ],
-            able.All(node => node.Snapshot.Status!.HasCoordinator),
+            [.. able.Select(node => new RolloutNode(application, new(node.Name, node.IPAddress!, default), new(node)))],
+            able.All(node => node.Coordinator.Count > 0),
             author,
             TimeProvider.System
         )

@@ -31,8 +31,8 @@ internal static class MigrationDefault
         if (!found.Contains(Support.OldDaemon))
             return request with { PrefersMigrationOnce = true };
         work.Output.WriteWarning(
-            $"The daemons of {NodeNames.Of(found[Support.OldDaemon])} are too old to migrate once, so every node runs the migrate "
-                + "hook, possibly at the same time. Upgrade them with Install-VmNode."
+            $"The daemons of {NodeNames.Of(found[Support.OldDaemon])} are too old to migrate once, so every node runs the "
+                + "migrate hook, possibly at the same time. Upgrade them with Install-VmNode."
         );
         return request;
     }

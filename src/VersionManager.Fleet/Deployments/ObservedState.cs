@@ -18,24 +18,30 @@ internal sealed record ObservedState(IReadOnlyList<NodeState> Nodes, RolloutReco
     /// <summary>A node with the version that a rollback from this one left active; null if it was not rolled back.</summary>
     public NodeState? RolledBackFrom(Version version)
     {
+        // A host that fails to catch up does not take the version from the others.
+        bool servesOutside =
+            Latest is { State: RolloutState.RolledBack } last
+            && last.Version == version
+            && Nodes.Any(node =>
+                node.Snapshot.Active == version && !last.Members.Any(member => member.Address == node.Snapshot.Address)
+            );
         bool isWithdrawn =
             (Latest is { State: RolloutState.RolledBack } && Latest.Version == version)
             || Nodes.Any(node => int.IsOddInteger(node.Snapshot.Status?.Generations.GetValueOrDefault($"{version}") ?? 0));
-        return isWithdrawn && Latest is not { IsOpen: true }
+        return isWithdrawn && !servesOutside && Latest is not { IsOpen: true }
             ? Nodes.Where(node => node.Snapshot.Active is { } active && active < version).MaxBy(node => node.Snapshot.Active)
             : null;
     }
 
-    /// <summary>Whether another run than that of a revision has written to a node since an earlier observation.</summary>
-    public bool WasChangedSince(ObservedState earlier, string revision) =>
+    /// <summary>Whether another run may have written to a node since an earlier observation.</summary>
+    /// <param name="earlier">That observation.</param>
+    /// <param name="revision">This run's revision.</param>
+    /// <param name="written">The nodes on which this run has stored a record.</param>
+    public bool WasChangedSince(ObservedState earlier, string revision, IReadOnlyCollection<string> written) =>
         Nodes
             .Zip(earlier.Nodes)
-            .Any(node =>
-                node.First.Revision is { } now
-                && node.Second.Deployment is not null
-                && now != revision
-                && now != node.Second.Revision
-            );
+            .Where(node => node is { First.Deployment.Replaced: not null, Second.Deployment: not null })
+            .Any(node => node.First.Revision != (written.Contains(node.First.Name) ? revision : node.Second.Revision));
 
     public FleetSnapshot FleetOf(IEnumerable<NodeSnapshot> nodes) => new([.. nodes]) { Latest = Latest };
 }

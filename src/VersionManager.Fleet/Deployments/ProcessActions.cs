@@ -89,6 +89,33 @@ internal sealed class ProcessActions(FleetDeployment deployment, IReadOnlyList<G
         return true;
     }
 
+    /// <summary>A standby that fails only causes a warning, because the deployment has been committed.</summary>
+    public async Task RestartStandbysAsync(VmNode node)
+    {
+        IReadOnlyList<AppVersionInfo> versions = await NodeTraffic
+            .ReadVersionsAsync(node, _key.Application, work.Cancellation)
+            .ConfigureAwait(false);
+        foreach (AppVersionInfo standby in versions.Where(deployment.File.IsStandby))
+        {
+            if (standby.IsDefault || standby.PendingSettings?.Intersect(deployment.File.Secrets).Any() != true)
+                continue;
+            try
+            {
+                await StopAsync(node, standby.Version).ConfigureAwait(false);
+                await node
+                    .Client.NewGuestAsync(new(_key.Application, standby.Version, null), work.Cancellation)
+                    .ConfigureAwait(false);
+                await new UpgradeFollower(node, work.Output)
+                    .StartedAsync(_key.Application, standby.Version, TimeSpan.FromSeconds(_times.StartTimeout), work.Cancellation)
+                    .ConfigureAwait(false);
+            }
+            catch (Exception error) when (error is NodeException or ProblemException)
+            {
+                work.Output.WriteWarning($"{standby.Version} did not restart with the new secrets. {error.Message}");
+            }
+        }
+    }
+
     /// <summary>Stops the active version last, so that its clients do not fall back to an older one.</summary>
     public async Task StopAsync(VmNode node)
     {

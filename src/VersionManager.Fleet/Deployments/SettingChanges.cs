@@ -6,8 +6,7 @@ namespace VersionManager.Fleet.Deployments;
 /// <summary>Compares the file's settings and secrets with those of the nodes. It is pure, and its texts have no values.</summary>
 internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState> nodes)
 {
-    private IEnumerable<string> Secrets =>
-        file.Settings.Where(entry => entry.Value?.IsSecret != false).Select(entry => entry.Key);
+    private HashSet<MissedSecret> RecordedAsMissed { get; } = [.. nodes.SelectMany(node => node.Record?.MissedSecrets ?? [])];
 
     public Dictionary<string, SetSettingRequest> ToSet(NodeState node) =>
         file
@@ -29,9 +28,31 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
             .Intersect(file.Settings.Keys.Concat(node.Record?.Settings ?? []))
             .Any();
 
+    /// <summary>Whether an older version runs without a current secret, now or after the changes.</summary>
+    public bool HasStaleStandby(NodeState node) =>
+        node
+            .Snapshot.Versions.Where(file.IsStandby)
+            .Any(known =>
+                ToSet(node).Keys.Concat(known.PendingSettings ?? []).Intersect(file.Secrets).Any()
+                || (node.Deployment is { HasCheckpoint: true } && file.Secrets.Any())
+            );
+
+    /// <summary>The secrets that hosts have missed, or miss in this run because they are down.</summary>
+    public MissedSecret[] Missed(IEnumerable<NodeState> down)
+    {
+        string[] replaced = [.. file.ReplacedSecrets.Intersect(nodes.SelectMany(node => ToSet(node).Keys))];
+        return
+        [
+            .. RecordedAsMissed
+                .Where(missed => file.Hosts.Contains(missed.Host))
+                .Where(missed => nodes.All(node => node.Name != missed.Host || HasMissedRotation(node, missed.Name)))
+                .Union(down.SelectMany(_ => replaced, (node, name) => new MissedSecret(node.Name, name))),
+        ];
+    }
+
     public IEnumerable<string> Problems()
     {
-        foreach (string name in Secrets)
+        foreach (string name in file.Secrets)
         {
             NodeState[] lacking = [.. nodes.Where(node => Find(node, name) is null)];
             NodeState[] others = [.. nodes.Except(lacking)];
@@ -49,7 +70,7 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
         if (nodes.Where(ClosesPooler).ToArray() is [_, ..] pooled)
             yield return $"{PoolerName.PortVariable} changes on {NodeNames.Of(pooled)}. The pooler closes its present port and "
                 + "its clients' connections.";
-        foreach (string name in Secrets.Except(file.ReplacedSecrets))
+        foreach (string name in file.Secrets.Except(file.ReplacedSecrets))
         {
             NodeState[] holders = [.. nodes.Where(node => Find(node, name) is not null)];
             // A variable may be left over from another application or environment.
@@ -70,14 +91,19 @@ internal sealed class SettingChanges(DesiredState file, IReadOnlyList<NodeState>
         node.Deployment is { HasCheckpoint: true, Replaced: not null }
         && (node.Record?.Revision is null || node.Record.Version != file.Release.Version);
 
-    // A drained host keeps its secrets, and must not return with one that the others have replaced since.
+    // A host that was drained or down keeps its secrets, and must not return with one that the others have replaced since.
     private bool HasMissedRotation(NodeState node, string name) =>
-        node.Record is { Hosts: [] }
+        WasAway(node, name)
         && DigestOf(node, name) is { } own
-        && nodes.Where(other => other.Record is { Hosts.Count: > 0 }).Select(other => DigestOf(other, name)).ToArray()
+        && nodes
+            .Where(other => other.Record is { Hosts.Count: > 0 } && !WasAway(other, name))
+            .Select(other => DigestOf(other, name))
+            .ToArray()
             is [_, ..] current
-        && !current.Contains(own)
-        && !node.Snapshot.LiveVersions.Any();
+        && !current.Contains(own);
+
+    private bool WasAway(NodeState node, string name) =>
+        RecordedAsMissed.Contains(new(node.Name, name)) || (node.Record is { Hosts: [] } && !node.Snapshot.LiveVersions.Any());
 
     private bool ClosesPooler(NodeState node)
     {

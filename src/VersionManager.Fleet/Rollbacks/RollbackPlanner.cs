@@ -7,6 +7,8 @@ namespace VersionManager.Fleet.Rollbacks;
 /// <summary>Plans the way back from a version, for <c>Undo-AppUpgrade</c> and for rollouts.</summary>
 internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
 {
+    private static readonly TimeSpan LockRenewalTimeout = TimeSpan.FromSeconds(3);
+
     private readonly CutoverPlanner _cutovers = new(options, work);
 
     /// <summary>Plans a rollback without changing a node. Returns null if its errors have been written.</summary>
@@ -36,7 +38,7 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         bool hasOpenRollout =
             rollouts.Select(status => status.Record?.Open()).MaxBy(record => record?.Number) is { IsOpen: true };
         if (!hasOpenRollout)
-            RequireUnlocked(application, rollouts);
+            await RequireUnlockedAsync(survey, rollouts).ConfigureAwait(false);
         var plan = RollbackPlan.Make(survey, versions[0], allowMixed, hasOpenRollout);
         if (plan.Restarts.FirstOrDefault(step => step.Start != TargetStart.Fetch) is { } restart)
             await RequireMembersAsync(survey, restart.Node).ConfigureAwait(false);
@@ -105,16 +107,20 @@ internal sealed class RollbackPlanner(CutoverOptions options, FleetWork work)
         return [.. result.Responses.Select(response => response.Value)];
     }
 
-    // A minority of the nodes may have the lease of a command that has ended.
-    private static void RequireUnlocked(string application, RolloutStatus[] rollouts)
+    // The lease of a command that has ended is not renewed.
+    private async Task RequireUnlockedAsync(TrafficSurvey survey, RolloutStatus[] rollouts)
     {
-        RolloutLock[] locks = [.. rollouts.Select(status => status.Lock).OfType<RolloutLock>()];
-        if (locks.Length * 2 > rollouts.Length)
+        RolloutLock[] before = [.. rollouts.Select(status => status.Lock).OfType<RolloutLock>()];
+        if (before is [])
+            return;
+        await Task.Delay(LockRenewalTimeout, work.Cancellation).ConfigureAwait(false);
+        RolloutStatus[] after = await ReadRolloutsAsync(survey).ConfigureAwait(false);
+        if (after.Select(status => status.Lock).OfType<RolloutLock>().Except(before).FirstOrDefault() is { } renewed)
             throw new NodeException(
                 NodeErrorKind.RolloutLocked,
-                application,
-                $"Nothing was changed: {locks[0].Holder} has held the rollout lock of {application} since {locks[0].Acquired:u}. "
-                    + "Run this again when that command has ended."
+                survey.Application,
+                $"Nothing was changed: {renewed.Holder} has held the rollout lock of {survey.Application} since "
+                    + $"{renewed.Acquired:u}. Run this again when that command has ended."
             );
     }
 

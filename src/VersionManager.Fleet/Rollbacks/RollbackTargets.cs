@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Health;
 
 namespace VersionManager.Fleet.Rollbacks;
 
@@ -37,7 +38,9 @@ internal static class RollbackTargets
             .MaxBy(v => v.Version);
         return failed
             ?? versions.FirstOrDefault(v =>
-                v.Version == target && v is { State: AppVersionState.Running, PendingSettings: [_, ..] }
+                v.Version == target
+                && v.State == AppVersionState.Running
+                && v is { PendingSettings: [_, ..] } or { IsRestartable: true, Health: HealthState.Unhealthy }
             );
     }
 

@@ -119,12 +119,12 @@ public sealed class SchemaMigrationTests
     }
 
     [Fact]
-    public async Task Cancel_WhileTheHookRuns_FailsIt()
+    public async Task Cancel_WhileTheHookRuns_LeavesItUnknown()
     {
         await using NodeHarness node = await AssignedAsync();
         await StartHeldAsync(node);
         await node.SendAsync("DELETE", "/v1/migrations/web");
-        Assert.Equal(SchemaMigrationState.Failed, (await ResultAsync(node)).State);
+        Assert.Equal(SchemaMigrationState.Unknown, (await ResultAsync(node)).State);
     }
 
     [Theory]

@@ -142,6 +142,20 @@ public sealed class RevisionTests
         Assert.Equal(ProblemCode.InvalidRequest, (await node.RefusalAsync("PUT", "/v1/deployments/web", body)).Code);
     }
 
+    [Fact]
+    public async Task OlderSettings_FromAnotherNode_DoNotReachTheDeployedVersion()
+    {
+        await using NodeHarness node = await ServingAsync();
+        var request = new SetDeploymentRequest(new("1", "f", [], [], []), Checkpoint: false)
+        {
+            Replaced = [new(new(9, 0), new Dictionary<string, string> { ["MODE"] = "forged" }, [])],
+        };
+
+        await node.Get<DeploymentKeeper>().SaveAsync("web", request, NodeHarness.Cancellation);
+
+        Assert.Equal("KEY=1.0 MODE=1.0", EnvironmentOf(node, One));
+    }
+
     private static TestRelease Release(string version) =>
         WebRelease.Of(version, manifest => manifest with { Strategy = ReleaseStrategy.Single });
 

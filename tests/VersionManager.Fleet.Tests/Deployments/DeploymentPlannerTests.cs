@@ -247,12 +247,13 @@ public sealed class DeploymentPlannerTests
     {
         ModelDeployment model = await EditedAsync("setting");
         ObservedState before = model.Observe();
-        Assert.False(model.Observe().WasChangedSince(before, "asleep"));
+        Assert.False(model.Observe().WasChangedSince(before, "asleep", []));
 
         await model.RunAsync();
 
-        Assert.True(model.Observe().WasChangedSince(before, "asleep"));
-        Assert.False(model.Observe().WasChangedSince(before, model.File.Nonce));
+        Assert.True(model.Observe().WasChangedSince(before, "asleep", []));
+        Assert.False(model.Observe().WasChangedSince(before, model.File.Nonce, ["n1", "n2"]));
+        Assert.True(before.WasChangedSince(before, "undone by another run", ["n1"]));
     }
 
     [Fact]
@@ -265,6 +266,43 @@ public sealed class DeploymentPlannerTests
         await model.RunAsync();
 
         Assert.Equal(new(2, 0), model.Observe().RolledBackFrom(new(3, 0))!.Snapshot.Active);
+    }
+
+    [Fact]
+    public async Task Release_ThatFailsOnALateHost_IsNotRolledBack()
+    {
+        ModelDeployment model = await EditedAsync("version, select n1");
+        await model.RunAsync();
+        (model.Selected, model.Failing) = (null, "n2");
+
+        await model.RunAsync();
+
+        Assert.Null(model.Observe().RolledBackFrom(new(3, 0)));
+    }
+
+    [Fact]
+    public async Task Host_ThatWasDownInARotation_NeedsTheNewSecret()
+    {
+        ModelDeployment model = await EditedAsync("n2 down, other secret, update");
+        model.File = model.File with { Options = new() { FailureBudget = "1" } };
+        await model.RunAsync();
+        (model["n2"].IsDown, model.File) = (false, model.File with { ReplacedSecrets = [] });
+
+        Assert.StartsWith("Set the secret TOKEN on n2. Restart", model.Text(), StringComparison.Ordinal);
+        Edits["no secret"](model);
+        Assert.Contains("TOKEN on n2", Assert.Single(model.Plan().Problems), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void OlderSettings_ThatOnlyOneNodeReports_AreNotCopied()
+    {
+        Assert.Equal(["MODE"], OlderSettings.Common([Reporting("MODE", "LD_PRELOAD"), Reporting("MODE")])![0].Values.Keys);
+
+        static DeploymentInfo Reporting(params string[] names) =>
+            new(null, false, new Dictionary<string, string>())
+            {
+                Replaced = [new(Fleets.New, names.ToDictionary(name => name), [])],
+            };
     }
 
     private static async Task<ModelDeployment> EditedAsync(string edits)

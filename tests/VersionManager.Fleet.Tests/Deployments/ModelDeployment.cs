@@ -108,6 +108,9 @@ internal sealed class ModelDeployment : IDeploymentActions
             case Restart or Start:
                 Serve(host);
                 break;
+            case RestartStandbys:
+                Array.ForEach([.. host.Running.Keys.Except([Version])], host.Start);
+                break;
             case CleanUp:
                 StopOlder(host);
                 break;
@@ -118,7 +121,9 @@ internal sealed class ModelDeployment : IDeploymentActions
                 Change(() => host.Save(new(node.Record, Checkpoint: false)));
                 break;
             default:
-                var replaced = step.Source is null ? null : this[step.Source.Node.Name].Observe("").Deployment!.Replaced;
+                var replaced = OlderSettings.Common(
+                    step.Sources.Select(source => this[source.Node.Name].Observe("").Deployment!)
+                );
                 host.Save(new(node.Record, step.Action == Checkpoint) { Replaced = replaced });
                 break;
         }

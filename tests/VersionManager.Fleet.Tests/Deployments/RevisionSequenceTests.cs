@@ -113,7 +113,10 @@ public sealed class RevisionSequenceTests
         await _model.RunAsync();
         NoteActive();
         Assert.Empty(_model.Plan().Steps);
-        Assert.All(Live, host => Assert.Equal(_model.File.Settings["PASSWORD"], host.Running[_deployed[^1]]["PASSWORD"]));
+        Assert.All(
+            Live.SelectMany(host => host.Running.Values),
+            running => Assert.Equal(_model.File.Settings["PASSWORD"], running["PASSWORD"])
+        );
     }
 
     private void NoteActive()

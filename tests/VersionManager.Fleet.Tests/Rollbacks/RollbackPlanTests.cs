@@ -106,6 +106,20 @@ public sealed class RollbackPlanTests
         Assert.Equal($"1.1 {start}", $"{step.To} {step.Start}");
     }
 
+    [Fact]
+    public void Make_UnhealthyStandbyAndANodeThatMissedIt_RestartsAndFetches()
+    {
+        AppVersionInfo active = Parse("2.0") with { IsDefault = true };
+        AppVersionInfo standby = Parse("1.1") with { IsRestartable = true, Health = Contracts.Health.HealthState.Unhealthy };
+
+        RollbackPlan plan = Make([
+            [standby, active],
+            [Parse("1.0"), active],
+        ]);
+
+        Assert.Equal(["1.1 Restart", "1.1 Fetch"], plan.Nodes.Select(step => $"{step.To} {step.Start}"));
+    }
+
     private static RollbackPlan Make(string fleet, string? named) =>
         Make([.. fleet.Split(" | ").Select(ParseAll)], named is null ? null : Version.Parse(named));
 

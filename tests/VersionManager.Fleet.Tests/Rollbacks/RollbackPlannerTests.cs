@@ -89,14 +89,18 @@ public sealed class RollbackPlannerTests(CannedFleet fleet) : IClassFixture<Cann
         Assert.Equal(["n1 stop", "n1 guests"], fleet.Changes);
     }
 
-    [Fact]
-    public async Task PlanUndo_WhileADeploymentHoldsTheLock_IsRefused()
+    [Theory]
+    [InlineData(1, null)]
+    [InlineData(2, "RolloutLocked")]
+    public async Task PlanUndo_WithALock_IsRefusedIfThatIsRenewed(int renewals, string? refusal)
     {
         fleet.Reset(hasRollouts: true);
-        foreach (NodeReference node in fleet.Nodes)
-            await node.Node!.Client.LockRolloutAsync("web", new("a1", "ada", 60), TestContext.Current.CancellationToken);
+        fleet[0].On("GET /v1/rollouts/web", Locked(1), Locked(renewals));
 
-        Assert.Equal(NodeErrorKind.RolloutLocked, (await Assert.ThrowsAsync<NodeException>(UndoAsync)).Kind);
+        Assert.Equal(refusal, ((NodeException?)await Record.ExceptionAsync(UndoAsync))?.Kind.ToString());
+
+        static CannedAnswer Locked(int count) =>
+            new(200, $$"""{"lock":{"renewals":{{count}},"token":"a"},"application":"web"}""");
     }
 
     private Task<RollbackPlan?> RestartAsync(RollbackPlan plan) =>

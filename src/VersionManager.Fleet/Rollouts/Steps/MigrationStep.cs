@@ -78,6 +78,11 @@ internal sealed class MigrationStep(StepContext context)
         await ShareResultsAsync(known, cancellation).ConfigureAwait(false);
         if (Array.Find(known, IsSuccess) is { } success)
         {
+            if (success.Rollout != _record.Id)
+                context.Reporter.Warn(
+                    $"The migration has succeeded on {success.Node} before, and is not repeated. "
+                        + "If the database was replaced since, run it with Invoke-VmGuest."
+                );
             await context.Actions.ReportToOutsidersAsync(success, cancellation).ConfigureAwait(false);
             return context.Advance();
         }
