@@ -12,8 +12,8 @@
 #>
 [CmdletBinding()]
 param(
-    # Any of good, busy, bad, gate, operator and ansible; or memory alone, which uses one node and writes memory.md.
-    [ValidatePattern('^(memory|((good|busy|bad|gate|operator|ansible)(,|$))+)$')]
+    # Any of good, busy, bad, gate, operator and ansible; or one of memory and unchanged, which write NAME.md.
+    [ValidatePattern('^(memory|unchanged|((good|busy|bad|gate|operator|ansible)(,|$))+)$')]
     [string[]] $Part = 'good,bad,gate,operator,ansible',
 
     [ValidateRange(2, 64)]
@@ -27,12 +27,15 @@ param(
     [ValidateRange(1, 50)]
     [int] $Rounds = 3,
 
-    # Deployments of the part 'memory'.
+    # Deployments of the part 'memory', which uses one node.
     [ValidateRange(1, 100000)]
     [int] $Deployments = 1000,
 
     # Where the build put the module and the daemon.
     [string] $Artifacts = (Join-Path $PSScriptRoot '../out'),
+
+    # For the part 'unchanged': the output folder of another build, whose module runs in alternation with this one's.
+    [string] $FromBuild,
 
     # The folder for the report.
     [string] $Results = (Join-Path $Artifacts 'rollouts')
@@ -52,6 +55,11 @@ try {
     $null = New-Item -ItemType Directory -Path $Results -Force
     if ($isMemory) {
         Measure-DeploymentMemory -Demo $demo -Deployments $Deployments | Tee-Object (Join-Path $Results 'memory.md')
+        return
+    }
+    if ($Part -contains 'unchanged') {
+        Measure-UnchangedDeployment -Demo $demo -Rounds $Rounds -FromBuild $FromBuild |
+            Tee-Object (Join-Path $Results 'unchanged.md')
         return
     }
     foreach ($name in $Part -split ',') {
