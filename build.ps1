@@ -97,6 +97,7 @@ function Invoke-Build {
     Publish-Concurrently $programs
     if (-not (Test-Path -LiteralPath (Join-Path $out 'vmproxy/vmproxy'))) { Join-Daemon }
     if ('help' -notin $Unneeded) { Update-ModuleHelp }
+    if ($script:flavor -ne 'Quick') { Add-PrecompiledAssembly }
     Copy-NodeProgram
     New-ModuleLink
     $lacking = Get-NodeProgramFile (Get-HostRuntime) | Where-Object { -not (Test-Path -LiteralPath $_) } | Split-Path -Leaf

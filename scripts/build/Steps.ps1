@@ -63,6 +63,24 @@ function Update-ModuleHelp {
     [IO.File]::Move((Join-Path $out 'help.xml'), $help, $true)
 }
 
+# Adds ReadyToRun copies of the module's main dependencies for this platform, which save each new shell much JIT compilation.
+# Every build of the module's project deletes them, so they are cached by the hash of their sources.
+function Add-PrecompiledAssembly {
+    $project = 'scripts/build/pwsh/Precompile.csproj'
+    $source = Convert-Path src/VersionManager.Cmdlets/bin/Release/net8.0
+    $hashes = (Get-FileHash -LiteralPath (@($project) + (Get-ChildItem -LiteralPath $source -Filter *.dll).FullName)).Hash
+    $cache = Join-Path $out 'precompiled'
+    $stamp = Join-Path $cache 'sources'
+    if ("$hashes" -ne (Get-Content -LiteralPath $stamp -ErrorAction Ignore)) {
+        Remove-Item -LiteralPath $cache -Recurse -ErrorAction Ignore
+        $null = [IO.Directory]::CreateDirectory($cache)
+        Build-Project "the module's native code" $project '-t:PrecompileModule', "-p:Source=$source", "-p:Destination=$cache"
+        Set-Content -LiteralPath $stamp -Value "$hashes"
+    }
+    Get-ChildItem -LiteralPath $cache -Filter *.dll |
+        Copy-Item -Destination (Join-Path $out 'module/VersionManager/bin/dependencies')
+}
+
 # The module's project lays out its folder. This adds the programs that it copies to nodes and into releases.
 function Copy-NodeProgram {
     $bin = Join-Path $out 'module/VersionManager/bin'

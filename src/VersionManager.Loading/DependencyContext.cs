@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.InteropServices;
 using System.Runtime.Loader;
 
 namespace VersionManager.Loading;
@@ -20,6 +21,11 @@ internal sealed class DependencyContext(string folder) : AssemblyLoadContext("Ve
     /// <inheritdoc/>
     protected override Assembly? Load(AssemblyName assemblyName)
     {
+        // ReadyToRun code loads only on its own platform. A .NET that cannot use that code runs the file's IL.
+        string architecture = RuntimeInformation.ProcessArchitecture.ToString().ToLowerInvariant();
+        string precompiled = Path.Combine(folder, $"{assemblyName.Name}.linux-{architecture}.dll");
+        if (OperatingSystem.IsLinux() && File.Exists(precompiled))
+            return LoadFromAssemblyPath(precompiled);
         string path = Path.Combine(folder, assemblyName.Name + ".dll");
         // An assembly that is not in the folder is PowerShell's own, and shared.
         return File.Exists(path) ? LoadFromAssemblyPath(path) : null;

@@ -52,3 +52,16 @@ Describe 'Beside a module with another SSH.NET' -Tag Unit {
         $result.Loaded | Sort-Object | Should -Be '2024 in Default', '2026 in VersionManager'
     }
 }
+
+Describe 'A precompiled dependency' -Tag Unit {
+    It 'for <_> is loaded only on that architecture' -ForEach 'x64', 'arm64' {
+        $folder = (New-Item "$TestDrive/$_" -ItemType Directory).FullName
+        foreach ($name in 'OtherSsh.dll', "OtherSsh.linux-$_.dll") { Copy-Item $other "$folder/$name" }
+        $type = [VersionManager.Loading.ModuleDependencies].Assembly.GetType('VersionManager.Loading.DependencyContext')
+
+        $loaded = [Activator]::CreateInstance($type, [object[]]$folder).LoadFromAssemblyName('OtherSsh')
+
+        $isOwn = $_ -eq [Runtime.InteropServices.RuntimeInformation]::ProcessArchitecture
+        Split-Path $loaded.Location -Leaf | Should -Be ($isOwn ? "OtherSsh.linux-$_.dll" : 'OtherSsh.dll')
+    }
+}
