@@ -30,7 +30,7 @@ function Measure-UnchangedDeployment {
 function New-ShopDeployment {
     param([pscustomobject] $Demo)
     $release = New-ShopRelease -Demo $Demo
-    $Demo.Hosts | Select-Object Name, Address, UserName, KeyFile, KnownHostsPath |
+    $Demo.Hosts | Select-Object Name, Address, SshPort, UserName, KeyFile, KnownHostsPath |
         Export-Csv (Join-Path $Demo.Folder 'hosts.csv')
     Set-Content (Join-Path $release.Path 'deploy.psd1') @"
 @{
@@ -38,7 +38,7 @@ function New-ShopDeployment {
     Nodes = @{ Inventory = '../hosts.csv' }
     Release = @{
         Version = '$($release.Version)'; Start = 'start.sh'; Strategy = 'Single'; SigningKey = '$($Demo.SigningKey)'
-        Gateway = @{ listen = 'tcp/8080'; upstream = 8000 }
+        Gateway = @{ listen = 'tcp/8080'; upstream = 8000 }; State = '/data'
     }
     Settings = @{ CURRENCY = 'EUR' }
     Rollout = @{ ObserveSec = 0; MinimumSample = 0; Keep = 0; AcceptDataLoss = `$true }

@@ -22,7 +22,15 @@ internal sealed class DeploymentPlanner
         (_hosts, _settings, _versions) = (new(file, observed.Nodes), new(file, _reachable), new(file, observed));
     }
 
-    public static DeploymentPlan Plan(DesiredState file, ObservedState observed) => new DeploymentPlanner(file, observed).Plan();
+    public static DeploymentPlan Plan(DesiredState file, ObservedState observed) => new DeploymentPlanner(file, WithoutDeadMembers(file, observed)).Plan();
+
+    // A dead host's version is unknown, which alone is no reason for a rollout. Without an address, it cannot be a member.
+    private static ObservedState WithoutDeadMembers(DesiredState file, ObservedState observed)
+    {
+        if (observed.Latest is { IsOpen: true } || observed.Nodes.Any(node => node.Snapshot.Active is { } active && active != file.Release.Version))
+            return observed;
+        return observed with { Nodes = [.. observed.Nodes.Select(node => node.Snapshot.Error is null ? node : node with { Snapshot = node.Snapshot with { Address = null } })] };
+    }
 
     private DeploymentPlan Plan()
     {

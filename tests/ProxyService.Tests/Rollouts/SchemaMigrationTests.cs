@@ -37,7 +37,7 @@ public sealed class SchemaMigrationTests
 
         Assert.Equal(SchemaMigrationState.Succeeded, (await ResultAsync(node)).State);
         Assert.Equal(1, node.Guests.Boots);
-        Assert.Equal(["migrate"], node.Guests.Commands.Started);
+        Assert.Equal(["bin/server migrate"], node.Guests.Commands.Started);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class SchemaMigrationTests
                 manifest with
                 {
                     Strategy = ReleaseStrategy.Single,
-                    Hooks = new() { Migrate = ["migrate"] },
+                    Hooks = new() { Migrate = ["bin/server", "migrate"] },
                     Migration = new() { Start = MigrationStart.Once },
                 }
         );

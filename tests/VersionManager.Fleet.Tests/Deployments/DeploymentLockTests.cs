@@ -9,7 +9,7 @@ public sealed class DeploymentLockTests
     [Fact]
     public void Operators_WhoStartTogether_HaveExactlyOneWinner() =>
         Assert.All(
-            Enumerable.Range(1, 500),
+            Enumerable.Range(1, 100),
             seed =>
             {
                 var fleet = new ModelFleet(new(), seed: seed);

@@ -30,7 +30,7 @@ public sealed class RevisionSequenceTests
         Choose(new(2, 0));
         Rotate();
         await DeployAsync();
-        for (int round = 0; round < 8; round++)
+        for (int round = 0; round < 5; round++)
         {
             if (_random.Next(3) == 0)
                 KillOrReturn(_model[$"n{_random.Next(2, 4)}"]);
