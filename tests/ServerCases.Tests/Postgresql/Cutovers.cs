@@ -50,8 +50,14 @@ public static class Cutovers
     /// <summary>Returns while a rebuild copies the table padding.</summary>
     public static async Task<RunningCommand> StartSlowRebuildAsync(this Guest active, string members = "")
     {
+        const string Copying = "Copying database postgres";
         RunningCommand rebuild = active.StartRebuild(members);
-        await rebuild.WaitForOutputAsync("Copying database postgres");
+        // A teardown and a trial restore come first, which are slow beside other suites.
+        await Wait.UntilSlowAsync(
+            () => Task.FromResult(rebuild.HasExited || rebuild.Text.Contains(Copying, StringComparison.Ordinal)),
+            () => rebuild.Text
+        );
+        Assert.Contains(Copying, rebuild.Text, StringComparison.Ordinal);
         await active.WaitForRowAsync("SELECT 1 FROM pg_stat_activity WHERE query ~ '^COPY public.padding'");
         return rebuild;
     }
