@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using VersionManager.Recipes.Mysql.Verifying;
 
 namespace VersionManager.Recipes.Tests;
@@ -68,6 +69,41 @@ public sealed class MysqlVerifierTests
     [Fact]
     public void Read_FromInsideAnEvent_Throws() =>
         Assert.Throws<IOException>(() => new BinaryLog(_ => null, new()).Read(new MemoryStream(Log), 5, Log.Length));
+
+    [Theory]
+    [InlineData(true, uint.MaxValue)]
+    [InlineData(true, 1u << 20)]
+    [InlineData(false, uint.MaxValue)]
+    [InlineData(false, 1u << 20)]
+    public void Read_EventLongerThanTheFile_Throws(bool isFirst, uint length)
+    {
+        const int LengthOffset = 9;
+        byte[] log = Log;
+        int start = 4 + (isFirst ? 0 : BinaryPrimitives.ReadInt32LittleEndian(log.AsSpan(4 + LengthOffset)));
+        // This also clears the next event's position, as MariaDB 11.4 does.
+        BinaryPrimitives.WriteUInt64LittleEndian(log.AsSpan(start + LengthOffset), length);
+
+        Assert.Throws<IOException>(() => Read(log, TableOf("k", 0)));
+    }
+
+    [Theory]
+    [InlineData("00")]
+    [InlineData("FE")]
+    [InlineData("FFFFFFFF00000000")]
+    public void Read_DamageAtAnyOffset_ThrowsOnlyIOException(string hex)
+    {
+        (byte[] log, byte[] damage) = (Log, Convert.FromHexString(hex));
+        var table = new Table("a", "k", Columns, "PRIMARY", [.. Enumerable.Range(0, Columns.Length)], 1);
+        for (int at = 0; at + damage.Length <= log.Length; at++)
+        {
+            byte[] damaged = [.. log];
+            damage.CopyTo(damaged, at);
+
+            Exception? error = Record.Exception(() => Read(damaged, table));
+
+            Assert.True(error is null or IOException, $"At {at}: {error}");
+        }
+    }
 
     [Theory]
     [InlineData("TRUNCATE app.`Orders`", "orders", true)]

@@ -47,7 +47,7 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
         }
     }
 
-    /// <exception cref="IOException">No event starts at that offset.</exception>
+    /// <exception cref="IOException">No event starts at that offset, or one ends beyond the file.</exception>
     public void Read(Stream file, long from, long to)
     {
         var reader = new BinaryReader(file);
@@ -57,12 +57,13 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
             changes.AddUnreadable();
             return;
         }
+        long fileLength = file.Length;
         // The first event ends with the checksums' algorithm and its own checksum.
-        file.Position = ReadHeader(reader, 4).End - 5;
+        file.Position = ReadHeader(reader, 4, fileLength).End - 5;
         int checksum = reader.ReadByte() == 1 ? 4 : 0;
         for (long start = from; start < to; )
         {
-            (byte type, start) = ReadHeader(reader, start);
+            (byte type, start) = ReadHeader(reader, start, fileLength);
             try
             {
                 ReadEvent(reader, type, start - checksum);
@@ -74,7 +75,7 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
         }
     }
 
-    private static (byte Type, long End) ReadHeader(BinaryReader reader, long start)
+    private static (byte Type, long End) ReadHeader(BinaryReader reader, long start, long fileLength)
     {
         reader.BaseStream.Position = start;
         reader.Skip(4);
@@ -84,7 +85,7 @@ internal sealed class BinaryLog(Func<string, Table?> tables, Changes changes)
         // MariaDB 11.4 and later leave the position out within a transaction.
         bool isValid = (reader.ReadUInt32() is var next && (next == (uint)end || next == 0)) && end >= start + HeaderLength;
         reader.Skip(2);
-        return isValid ? (type, end) : throw new IOException($"The binary log has no event at {start}.");
+        return isValid && end <= fileLength ? (type, end) : throw new IOException($"The binary log has no event at {start}.");
     }
 
     private void ReadEvent(BinaryReader reader, byte type, long end)
