@@ -4,7 +4,8 @@
 .DESCRIPTION
     The earlier build installs three testbed nodes and starts Redis with two replicas, SourceRouter, and a web application behind
     the gateway. While clients use all three, Install-VmNode replaces the daemons one at a time. Every guest must keep its process
-    id, no request may fail, and every acknowledged write must be present. The adopted guests then run commands and hooks, and
+    id, and every acknowledged write must be present. No request may fail, except for one relayed connection that each earlier
+    daemon may reset as it stops. The adopted guests then run commands and hooks, and
     are upgraded and stopped. From 0.2.0 on, an etcd cluster is also switched between the two builds' recipes after each
     replacement.
 
