@@ -22,14 +22,26 @@ internal sealed class DeploymentPlanner
         (_hosts, _settings, _versions) = (new(file, observed.Nodes), new(file, _reachable), new(file, observed));
     }
 
-    public static DeploymentPlan Plan(DesiredState file, ObservedState observed) => new DeploymentPlanner(file, WithoutDeadMembers(file, observed)).Plan();
+    public static DeploymentPlan Plan(DesiredState file, ObservedState observed) =>
+        new DeploymentPlanner(file, WithoutDeadMembers(file, observed)).Plan();
 
     // A dead host's version is unknown, which alone is no reason for a rollout. Without an address, it cannot be a member.
     private static ObservedState WithoutDeadMembers(DesiredState file, ObservedState observed)
     {
-        if (observed.Latest is { IsOpen: true } || observed.Nodes.Any(node => node.Snapshot.Active is { } active && active != file.Release.Version))
+        if (
+            observed.Latest is { IsOpen: true }
+            || observed.Nodes.Any(node => node.Snapshot.Active is { } active && active != file.Release.Version)
+        )
             return observed;
-        return observed with { Nodes = [.. observed.Nodes.Select(node => node.Snapshot.Error is null ? node : node with { Snapshot = node.Snapshot with { Address = null } })] };
+        return observed with
+        {
+            Nodes =
+            [
+                .. observed.Nodes.Select(node =>
+                    node.Snapshot.Error is null ? node : node with { Snapshot = node.Snapshot with { Address = null } }
+                ),
+            ],
+        };
     }
 
     private DeploymentPlan Plan()
@@ -65,7 +77,7 @@ internal sealed class DeploymentPlanner
         Add(InstallDaemon, all.Where(change => change.Node.IsBare));
         NodeChanges[] recorded = Begin(upgrading, always: rollsOut);
         Add(Configure, upgrading.Where(change => change.Configures));
-        Add(Checkpoint, recorded.Select(change => WithOldNames(change, _file.Nonce)));
+        Add(Checkpoint, recorded.Where(change => change.Configures).Select(change => WithOldNames(change, _file.Nonce)));
         Add(RollOut, all.Where(change => _versions.TakesPart(change.Node.Snapshot) && rollsOut));
         Add(Commit, recorded);
 
@@ -74,10 +86,8 @@ internal sealed class DeploymentPlanner
         foreach (NodeChanges node in running)
         {
             Add(Configure, node.Configures ? [node] : []);
-            if (!restarting.Contains(node))
-                continue;
-            Add(Checkpoint, recorded.Contains(node) ? [WithOldNames(node, _file.Nonce)] : []);
-            Add(Restart, [node]);
+            Add(Checkpoint, node.Configures && recorded.Contains(node) ? [WithOldNames(node, _file.Nonce)] : []);
+            Add(Restart, restarting.Contains(node) ? [node] : []);
         }
         Add(Commit, recorded);
 
@@ -159,7 +169,7 @@ internal sealed class DeploymentPlanner
                 )
             ),
         ];
-        Add(Checkpoint, recorded.Select(change => WithOldNames(change, revision: null)));
+        Add(Checkpoint, recorded.Select(change => WithOldNames(change, change.Configures ? null : _file.Nonce)));
         return recorded;
     }
 

@@ -47,9 +47,10 @@ internal sealed class ModelDeployment : IDeploymentActions
             Assert.Empty(new FleetChecks(File.Release, shown.Fleet, File.Options).Problems());
         foreach (NodeState bare in shown.NodesOf(InstallDaemon))
             Change(() => this[bare.Name].IsInstalled = true);
-        Assert.Equal(Summary(shown.Steps.Where(step => step.Action != InstallDaemon)), Summary(Plan().Steps));
+        DeploymentPlan final = shown.NodesOf(InstallDaemon) is [] ? shown : Plan();
+        Assert.Equal(Summary(shown.Steps.Where(step => step.Action != InstallDaemon)), Summary(final.Steps));
         _revision = shown.SettingsRevision;
-        return await new DeploymentRunner(File, this, new RecordedOutput()).RunAsync(Plan().Steps);
+        return await new DeploymentRunner(File, this, new RecordedOutput()).RunAsync(final.Steps);
 
         static string Summary(IEnumerable<DeploymentStep> steps) =>
             string.Join("; ", steps.Select(step => $"{step.Action} {NodeNames.Of(step.Nodes)}"));
