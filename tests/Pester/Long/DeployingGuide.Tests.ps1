@@ -21,7 +21,7 @@ function Read-Host { `$args[0] -like 'New*' ? 'rotated-password' : '$password' }
 
     # The unknown session makes Django read a table.
     function Get-ServedVersion([object[]] $At = $hosts) {
-        foreach ($address in $At.Address) {
+        foreach ($address in $At.ForEach('Address')) {
             $response = curl -si --noproxy '*' -H 'Host: shop.test' -b sessionid=unknown0123 "http://$address/"
             $response[0] | Should -BeLike '* 302*'
             "$($response -like 'VM-Version:*')".Split(' ')[1].Trim()
