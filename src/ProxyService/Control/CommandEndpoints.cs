@@ -134,7 +134,7 @@ internal sealed class CommandEndpoints(
         if (inside == key && IsAtRest(key))
             return await RunOneOffAsync(key, command, cancellation);
         if (guests.All.Concat(guests.Shadows).Of(inside) is not { State: GuestState.Running })
-            throw GuestEndpoints.NoGuest(key);
+            throw NoGuest(key);
         CommandResult? result = null;
         // A command reaches the application past the network fence, so it ends where clients do.
         await versions.RunWhileAsync(
@@ -156,6 +156,18 @@ internal sealed class CommandEndpoints(
                 TimedOut = result.TimedOut,
                 Warning = inside == key ? WarningIfStale(key) : null,
             };
+    }
+
+    private RefusalException NoGuest(ReleaseKey key)
+    {
+        RefusalException usual = GuestEndpoints.NoGuest(key);
+        return versions.IsWithdrawn(key)
+            ? new(
+                usual.Code,
+                usual.Title,
+                "A rollback has deleted its release. Send that again with Publish-AppVersion -NoStart."
+            )
+            : usual;
     }
 
     // Whether the version is stored, and is neither running nor about to start or stop.

@@ -5,7 +5,7 @@ namespace VersionManager.Contracts.Control;
 /// <summary>One rollout's run of a migrate hook for the whole fleet. Every member stores a copy.</summary>
 /// <param name="Rollout">The rollout's id.</param>
 /// <param name="Version">The release's version.</param>
-/// <param name="Release">The SHA-256 of its <c>release.json</c>.</param>
+/// <param name="Release">The SHA-256 of its version, migrate hook and files.</param>
 /// <param name="Node">The name of the member that runs the hook.</param>
 /// <param name="Address">That member's address.</param>
 /// <param name="State">What the reporting node knows of the run.</param>

@@ -104,9 +104,11 @@ BeforeAll {
             $version = Get-NextVersion
             { Invoke-Deployment bad @{ Version = $version } } | Should -Throw '*migration failed*column bad*'
             Assert-Served $site.Version $site.Mode
+            $null = Publish-AppVersion "$TestDrive/ada" -Node $site.Hosts[0] -NoStart 3>$null
+            Invoke-VmGuest shop $version -Node $site.Hosts[0] printenv APP_MODE 3>$null | Should -Be bad
             { Invoke-Deployment gated @{ Version = $version; Gate = { $false } } } | Should -Throw '*returned $false*'
 
-            Invoke-Deployment fixed @{ Version = $version }
+            Invoke-Deployment fixed @{ Version = $version; Release = @{ StartupTimeoutSec = 90 } }
             Assert-Served $version fixed
         }
     }

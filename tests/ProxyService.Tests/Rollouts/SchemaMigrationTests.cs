@@ -111,6 +111,22 @@ public sealed class SchemaMigrationTests
     }
 
     [Fact]
+    public async Task Command_AfterARollback_SaysHowToGetTheReleaseBack()
+    {
+        await using NodeHarness node = await AssignedAsync();
+        await PutRolloutAsync(node, RolloutState.RolledBack);
+        await node.UntilAsync(() => node.Releases.Find(Two.Key) is null);
+
+        Problem problem = await node.RefusalAsync(
+            "POST",
+            "/v1/guests/web/2.0/commands",
+            """{"command":["sh"],"timeoutSeconds":5}"""
+        );
+
+        Assert.Contains("Publish-AppVersion -NoStart", $"{problem}", StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Status_RolloutEndedBeforeTheStart_AllowsAnotherAttempt()
     {
         await using NodeHarness node = await AssignedAsync();

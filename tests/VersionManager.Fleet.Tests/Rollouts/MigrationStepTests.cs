@@ -45,7 +45,7 @@ public sealed class MigrationStepTests
         earlier.Nodes[0].Crashes = true;
         Assert.Equal(RolloutState.RolledBack, Deploy(earlier).State);
         FleetSnapshot rest = Fleets.Of(2) with { Others = [new("n3", "192.0.2.3") { Status = earlier.Nodes[2].Status() }] };
-        var fleet = new ModelFleet(Options, Site, snapshot: rest);
+        var fleet = new ModelFleet(Options, Site with { StartupTimeoutSeconds = 60, Label = "retry" }, snapshot: rest);
 
         AppRollout rollout = fleet.Finish(new ModelShell(fleet).Driver().StartAsync(Token));
 
@@ -73,9 +73,9 @@ public sealed class MigrationStepTests
     }
 
     [Theory]
-    [InlineData("digest", 1)]
-    [InlineData("another", 2)]
-    public void Start_MigratingHostDied_PausesUntilThatMigrationIsConfirmed(string nextRelease, int runs)
+    [InlineData("migrate", 1, "Invoke-VmGuest web 2.0 -Node n2")]
+    [InlineData("another", 2, "runs after an approval")]
+    public void Start_MigratingHostDied_PausesUntilThatMigrationIsConfirmed(string nextHook, int runs, string advice)
     {
         ModelFleet fleet = NewFleet();
         Task<AppRollout> first = DeployAsync(fleet, new ModelShell(fleet), Token);
@@ -83,9 +83,9 @@ public sealed class MigrationStepTests
         fleet.Nodes[0].IsPartitioned = true;
         Assert.Contains("may have run on n1", fleet.Finish(first).Message, StringComparison.Ordinal);
 
-        AppRollout paused = fleet.Finish(new ModelShell(fleet).Driver(planned: Plan(fleet, nextRelease)).StartAsync(Token));
+        AppRollout paused = fleet.Finish(new ModelShell(fleet).Driver(planned: Plan(fleet, nextHook)).StartAsync(Token));
         Assert.Equal((RolloutState.Paused, 1), (paused.State, fleet.MigrationRuns));
-        Assert.Contains("Invoke-VmGuest web 2.0 -Node n2", paused.Message, StringComparison.Ordinal);
+        Assert.Contains(advice, paused.Message, StringComparison.Ordinal);
 
         AppRollout approved = fleet.Finish(new ModelShell(fleet).Driver().ApproveAsync(Token));
         Assert.Equal((RolloutState.Completed, runs), (approved.State, fleet.MigrationRuns));
@@ -203,10 +203,10 @@ public sealed class MigrationStepTests
         bool force = fleet.Random.Next(2) == 0;
         return fleet.Latest.Open().IsOpen
             ? shell.Driver(force).TakeOverAsync(cancellation)
-            : shell.Driver(force, planned: Plan(fleet, "digest")).StartAsync(cancellation);
+            : shell.Driver(force, planned: Plan(fleet, "migrate")).StartAsync(cancellation);
     }
 
-    private static RolloutEnvelope Plan(ModelFleet fleet, string release)
+    private static RolloutEnvelope Plan(ModelFleet fleet, string hook)
     {
         FleetSnapshot snapshot = Fleets.Of(3) with { Latest = fleet.Latest.Open() };
         foreach (ModelNode node in fleet.Nodes)
@@ -214,6 +214,9 @@ public sealed class MigrationStepTests
                 node.Name,
                 known => node.IsPartitioned ? known with { Error = "No response." } : known with { Status = node.Status() }
             );
-        return RolloutEnvelope.Of(new RolloutPlanner(Site, snapshot, Options).Plan($"{fleet.Random.NextInt64():x16}", release));
+        ReleaseManifest release = Site with { Hooks = new() { Migrate = [hook] } };
+        return RolloutEnvelope.Of(
+            new RolloutPlanner(release, snapshot, Options).Plan($"{fleet.Random.NextInt64():x16}", "digest")
+        );
     }
 }

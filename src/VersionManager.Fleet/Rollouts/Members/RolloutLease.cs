@@ -52,7 +52,7 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
                 NodeErrorKind.RolloutLocked,
                 fleet.Application,
                 $"{rival.Holder} has held the rollout lock of {fleet.Application} since {rival.Acquired:u}. "
-                    + (IsOfDeployment ? "Wait for it with -LockTimeoutSec" : "Follow the rollout with Get-AppRollout")
+                    + (IsOfDeployment ? "Wait longer with -LockTimeoutSec" : "Follow the rollout with Get-AppRollout")
                     + ", or take over with -Force."
             )
             : fleet.Interrupted(

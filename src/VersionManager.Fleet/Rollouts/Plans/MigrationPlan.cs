@@ -1,4 +1,7 @@
+using System.Security.Cryptography;
+using System.Text;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
 
 namespace VersionManager.Fleet.Rollouts;
 
@@ -7,8 +10,23 @@ namespace VersionManager.Fleet.Rollouts;
 /// <param name="Unconfirmed">The migrations with an unknown outcome for which the rollout last paused.</param>
 internal sealed record MigrationPlan(IReadOnlyList<SchemaMigration> Known, IReadOnlyList<SchemaMigration> Unconfirmed)
 {
+    /// <summary>See <see cref="DigestOf"/>.</summary>
+    public required string Digest { get; init; }
+
     /// <summary>The addresses, by name, of the nodes outside the rollout that share its database.</summary>
     public IReadOnlyDictionary<string, string> Outsiders { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>Identifies a release's migration. A retry with a longer timeout or another label must not repeat it.</summary>
+    public static string DigestOf(ReleaseManifest release)
+    {
+        string[] parts =
+        [
+            $"{release.Version}",
+            .. release.Hooks.Migrate!,
+            .. release.Files.Select(file => file.Path + file.Sha256),
+        ];
+        return Convert.ToHexString(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))));
+    }
 
     /// <summary>Keeps the release's successful migration, and any whose result some node lacks.</summary>
     public static MigrationPlan Of(FleetSnapshot fleet, string release) =>
@@ -24,6 +42,7 @@ internal sealed record MigrationPlan(IReadOnlyList<SchemaMigration> Known, IRead
             []
         )
         {
+            Digest = release,
             Outsiders = fleet
                 .Others.Where(node => node.Status is not null)
                 .ToDictionary(node => node.Name, node => node.Address!),

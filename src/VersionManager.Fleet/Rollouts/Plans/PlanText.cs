@@ -53,7 +53,7 @@ internal static class PlanText
         {
             StepKind.Upload => $"Upload the release to {nodes}.",
             StepKind.Shadow => $"Run {record.Version} as a shadow on {nodes}, and {Purpose(plan.Shadow!)}.",
-            StepKind.Migrate when plan.Migration!.Known.Any(known => MigrationPlan.IsSuccessOf(known, plan.Release)) =>
+            StepKind.Migrate when plan.Migration!.Known.Any(known => MigrationPlan.IsSuccessOf(known, plan.Migration.Digest)) =>
                 $"Skip the migration of {record.Version}, which has already run.",
             StepKind.Migrate => $"Run the migration of {record.Version} once, on {nodes}.",
             StepKind.Start => $"Start {record.Version} without clients on {nodes}{gates}.",

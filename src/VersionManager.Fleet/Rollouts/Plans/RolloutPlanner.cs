@@ -78,7 +78,7 @@ internal sealed class RolloutPlanner(ReleaseManifest release, FleetSnapshot flee
             Retired = Old.Retired,
             Pruning = Old.Pruning,
             Shadow = ShadowNodes.Length > 0 ? options.Shadow : null,
-            Migration = release.MigratesOnce() ? MigrationPlan.Of(fleet, digest) : null,
+            Migration = release.MigratesOnce() ? MigrationPlan.Of(fleet, MigrationPlan.DigestOf(release)) : null,
         };
         RolloutMember[] members =
         [

@@ -93,7 +93,7 @@ internal sealed class MigrationStep(StepContext context)
         return failure is null ? null : _record.Abort($"The request to migrate failed. {failure}{RollbackAdvice(_record)}");
     }
 
-    private bool IsSuccess(SchemaMigration migration) => MigrationPlan.IsSuccessOf(migration, context.Plan.Release);
+    private bool IsSuccess(SchemaMigration migration) => MigrationPlan.IsSuccessOf(migration, _plan.Digest);
 
     private RolloutRecord Pause(SchemaMigration[] unknown)
     {
@@ -102,10 +102,11 @@ internal sealed class MigrationStep(StepContext context)
             + PlanText.Sentence(migration.Reason ?? "That node has not reported it", ReasonLength)
         );
         MigrationPlan plan = _plan with { Unconfirmed = [.. unknown.Select(migration => migration with { Reason = null })] };
-        RolloutRecord paused = _record.Pause(
-            $"{string.Join(" ", causes)} Check the database, and complete the migration if needed, with Invoke-VmGuest "
-                + $"{_record.Application} {_record.Version} -Node {_runner.Name}. An approval records it as done."
-        );
+        string advice = unknown.Any(migration => migration.Release == _plan.Digest)
+            ? $"complete the migration if needed, with Invoke-VmGuest {_record.Application} {_record.Version} "
+                + $"-Node {_runner.Name}. An approval records it as done."
+            : "repair it if needed. This release has another migration, which runs after an approval.";
+        RolloutRecord paused = _record.Pause($"{string.Join(" ", causes)} Check the database, and {advice}");
         return paused with { Plan = (context.Plan with { Migration = plan }).ToJson() };
     }
 
@@ -115,7 +116,7 @@ internal sealed class MigrationStep(StepContext context)
         var migration = new SchemaMigration(
             _record.Id,
             _record.Version,
-            context.Plan.Release,
+            _plan.Digest,
             _runner.Name,
             address,
             SchemaMigrationState.Assigned
