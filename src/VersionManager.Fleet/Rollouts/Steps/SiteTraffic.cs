@@ -24,7 +24,7 @@ internal sealed class SiteTraffic(GatePolicy policy, int sampleTimeout, TimeProv
                 _started = clock.GetTimestamp();
             _requests += Math.Max(0, count - _initial[node]);
         }
-        _awaitsResponse = samples.Values.Any(sample => sample.New?.Requests.Waiting.CountAbove(OverdueMilliseconds) > 0);
+        _awaitsResponse = samples.Values.Any(sample => sample.New?.Requests?.Waiting.CountAbove(OverdueMilliseconds) > 0);
     }
 
     /// <summary>Whether the whole site would not send one sample in time; after the timeout, one for each node.</summary>
@@ -50,5 +50,5 @@ internal sealed class SiteTraffic(GatePolicy policy, int sampleTimeout, TimeProv
         };
 
     private long Count(VersionSample? version) =>
-        version?.Routes is { } routes ? policy.CountSample(routes.Recent) : version?.Requests.Current.Count ?? 0;
+        version?.Routes is { } routes ? policy.CountSample(routes.Recent) : version?.Requests?.Current.Count ?? 0;
 }
