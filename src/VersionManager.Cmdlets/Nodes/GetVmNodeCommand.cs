@@ -68,7 +68,7 @@ public sealed class GetVmNodeCommand : VmCmdlet
             FleetRunner.RunAsync(
                 _nodes.Where(n => n.IsConnected),
                 32,
-                (node, cancellation) => Describe.TryAsync(node, output, cancellation),
+                (node, cancellation) => NodeRefresh.TryAsync(node, output, cancellation),
                 // An error would end a pipeline under -ErrorAction Stop before its cmdlets have done anything on the other nodes.
                 (_, error) => output.WriteWarning(error.Message),
                 Cancellation

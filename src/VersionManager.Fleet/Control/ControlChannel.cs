@@ -90,7 +90,8 @@ internal sealed class ControlChannel : IDisposable
         // A bridge that fails at once reads its input for one more second: sshd ends the whole connection of a client whose data
         // meets a channel that has just been closed.
         string bridge =
-            $"s=127; if [ -x {daemon} ]; then if [ ! -w {socket} ] && [ \"$(id -u)\" -ne 0 ]; then sudo -n {daemon} connect --socket {socket}; "
+            $"s=127; if [ -x {daemon} ]; then if [ ! -w {socket} ] && [ \"$(id -u)\" -ne 0 ]; "
+            + $"then sudo -n {daemon} connect --socket {socket}; "
             + $"else {daemon} connect --socket {socket}; fi; s=$?; fi; [ $s -eq 0 ] || timeout 1 cat >/dev/null; exit $s";
         return await _connection.OpenStreamAsync(bridge, NotBridged, cancellation).ConfigureAwait(false);
     }

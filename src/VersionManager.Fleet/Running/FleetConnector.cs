@@ -42,7 +42,7 @@ internal sealed class FleetConnector(ConnectRequest request)
         {
             work.Output.Progress(node.Name, "Connecting");
             VmNode connected = await ConnectAsync(node, work.Cancellation).ConfigureAwait(false);
-            await Describe.TryAsync(connected, work.Output, work.Cancellation).ConfigureAwait(false);
+            await NodeRefresh.TryAsync(connected, work.Output, work.Cancellation).ConfigureAwait(false);
             connections[node.Name] = connected;
             KnownFleet.Learn(node.Name);
             work.Output.Done(node.Name);

@@ -3,7 +3,7 @@ using VersionManager.Contracts;
 namespace VersionManager.Fleet;
 
 /// <summary>Updates the description of a connected node.</summary>
-internal static class Describe
+internal static class NodeRefresh
 {
     private static readonly TimeSpan RefreshTimeout = TimeSpan.FromSeconds(10);
 
