@@ -188,7 +188,7 @@ internal sealed class CommandEndpoints(
         // A handover moves state folders, and gives them to a service of the host.
         await versions.RunWhileAsync(
             view => view.TrafficOf(key.Application).Handover is null,
-            async token => result = await oneOffs.RunCommandAsync(key, command, token),
+            async token => result = await oneOffs.RunCommandAsync(key, upgrades.Find(key)?.Isolation, command, token),
             cancellation
         );
         if (result is null)

@@ -106,11 +106,11 @@ internal sealed class GuestHost : IGuestHost
         );
 
     /// <inheritdoc/>
-    public Task BootOneOffAsync(Release release, CancellationToken cancellation)
+    public Task BootOneOffAsync(Release release, Isolation isolation, CancellationToken cancellation)
     {
         // Empty state folders would make a version that never ran look like a source for migrations.
         ReleaseManifest manifest = HasState(release.Key) ? release.Manifest : release.Manifest with { State = [] };
-        return BootAsync(new GuestSpec(manifest, release.Tree, manifest.Isolation) { IsOneOff = true }, cancellation);
+        return BootAsync(new GuestSpec(manifest, release.Tree, isolation) { IsOneOff = true }, cancellation);
     }
 
     /// <inheritdoc/>

@@ -70,7 +70,7 @@ internal interface IGuestHost
 
     /// <summary>Boots a one-off guest of the release.</summary>
     /// <exception cref="RefusalException">The version has a guest, or a process of the host uses its state.</exception>
-    Task BootOneOffAsync(Release release, CancellationToken cancellation);
+    Task BootOneOffAsync(Release release, Isolation isolation, CancellationToken cancellation);
 
     /// <summary>Kills every process of a shadow's guest, without waiting. Does nothing if there is none.</summary>
     void KillShadow(ReleaseKey key);

@@ -39,7 +39,12 @@ internal sealed class OneOffGuests(
     /// <summary>Runs an operator's command in a new guest, and removes the guest.</summary>
     /// <returns>Null if <see cref="ReserveAsync"/> stopped the command.</returns>
     /// <exception cref="RefusalException">The version is in use, or the guest or the command could not be started.</exception>
-    public async Task<CommandResult?> RunCommandAsync(ReleaseKey key, GuestCommand command, CancellationToken cancellation)
+    public async Task<CommandResult?> RunCommandAsync(
+        ReleaseKey key,
+        Isolation? isolation,
+        GuestCommand command,
+        CancellationToken cancellation
+    )
     {
         var eviction = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         using IDisposable reservation = ReserveForCommand(key, eviction);
@@ -63,20 +68,20 @@ internal sealed class OneOffGuests(
 
         async Task<CommandResult> BootAndRunAsync()
         {
-            await BootAsync(key, stop.Token);
+            await BootAsync(key, isolation, stop.Token);
             return await runner.RunCommandAsync(key, command, stop.Token);
         }
     }
 
     /// <summary>Boots the one-off guest of a version that the caller has reserved.</summary>
     /// <exception cref="RefusalException">The release is missing or untrusted, or the guest did not boot.</exception>
-    public async Task BootAsync(ReleaseKey key, CancellationToken cancellation)
+    public async Task BootAsync(ReleaseKey key, Isolation? isolation, CancellationToken cancellation)
     {
         Release release = store.Require(key);
         if (await admission.FindFaultAsync(release, cancellation) is { } fault)
             throw fault;
         await RemoveAsync(key);
-        await guests.BootOneOffAsync(release, cancellation);
+        await guests.BootOneOffAsync(release, isolation ?? release.Manifest.Isolation, cancellation);
         await routes.FlushAsync(cancellation);
     }
 

@@ -5,6 +5,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Migrations;
 using VersionManager.ProxyService.Releases;
+using VersionManager.ProxyService.Settings;
 using VersionManager.ProxyService.Traffic;
 using VersionManager.ProxyService.Versions;
 
@@ -20,20 +21,19 @@ internal sealed class SchemaMigrationRunner(
     HookRunner hooks,
     ReleaseStore store,
     VersionTable versions,
+    SettingStore settings,
     MigrationOptions options,
+    IHostApplicationLifetime lifetime,
     ILogger<SchemaMigrationRunner> log
 ) : IHostedService, IAsyncDisposable
 {
-    private const int OutputLength = 1000;
-    private const int SignalStatus = 128;
-
     private readonly BackgroundTasks _tasks = new();
 
     /// <summary>Follows the hooks that the last daemon started, and removes its other one-off guests.</summary>
     public Task StartAsync(CancellationToken cancellationToken)
     {
         foreach (StoredSchemaMigration stored in table.Running)
-            RunReserved(KeyOf(stored), token => FollowHookAsync(stored, token));
+            RunReserved(KeyOf(stored), token => FollowHookAsync(stored, isAdopted: true, token));
         foreach (GuestInfo guest in guests.OneOffs)
             RunReserved(new ReleaseKey(guest.Application, guest.Version), _ => Task.CompletedTask);
         return Task.CompletedTask;
@@ -69,7 +69,7 @@ internal sealed class SchemaMigrationRunner(
     /// <summary>Stops an application's hook. Returns false if none runs.</summary>
     public async Task<bool> TryCancelAsync(string application, CancellationToken cancellation)
     {
-        if (table.Running.FirstOrDefault(stored => stored.Application == application) is not { } running)
+        if (table.MarkCancelled(application) is not { } running)
             return false;
         // The guest is removed as soon as the hook exits, which can be before the agent responds.
         await guests
@@ -81,11 +81,11 @@ internal sealed class SchemaMigrationRunner(
 
     private static ReleaseKey KeyOf(StoredSchemaMigration stored) => new(stored.Application, stored.Migration.Version);
 
-    private static string DescribeFailure(CommandResult result)
+    // The message may come from the guest.
+    private string Describe(StoredSchemaMigration stored, Exception error)
     {
-        string failure = new HookWording("The hook exited with status").Of(result);
-        string tail = HookOutput.Tail(result, OutputLength);
-        return TerminalText.EscapeLine(failure.Contains(tail, StringComparison.Ordinal) ? failure : $"{failure} Output: {tail}");
+        string text = TerminalText.EscapeLine(settings.RedactorOf(stored.Application).Redact(error.Message));
+        return text[..Math.Min(text.Length, SchemaMigrationOutcome.OutputLength)];
     }
 
     // A daemon that stops cancels the work, and leaves the guest for the next one.
@@ -108,20 +108,20 @@ internal sealed class SchemaMigrationRunner(
     {
         try
         {
-            await oneOffs.BootAsync(KeyOf(stored), stopping);
+            await oneOffs.BootAsync(KeyOf(stored), isolation: null, stopping);
             stored = stored.With(SchemaMigrationState.Running) with { GuestStarted = guests.OneOffs.Of(KeyOf(stored))?.Started };
             if (!table.Advance(stored))
                 return;
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
-            table.Advance(stored.With(SchemaMigrationState.Failed, $"The hook was not started. {error.Message}"));
+            table.Advance(stored.With(SchemaMigrationState.Failed, $"The hook was not started. {Describe(stored, error)}"));
             return;
         }
-        await FollowHookAsync(stored, stopping);
+        await FollowHookAsync(stored, isAdopted: false, stopping);
     }
 
-    private async Task FollowHookAsync(StoredSchemaMigration stored, CancellationToken stopping)
+    private async Task FollowHookAsync(StoredSchemaMigration stored, bool isAdopted, CancellationToken stopping)
     {
         // An agent runs a named command once, however often it is asked. Another guest's agent would run it again.
         if (guests.OneOffs.Of(KeyOf(stored)) is not { State: GuestState.Starting } guest || guest.Started != stored.GuestStarted)
@@ -132,18 +132,15 @@ internal sealed class SchemaMigrationRunner(
         try
         {
             CommandResult result = await hooks.ExecuteAsync(HookOf(stored), stopping);
-            // A hook that is killed may have committed a change without recording it.
-            bool wasKilled = result.TimedOut || result.ExitCode is > SignalStatus and < SignalStatus + 32;
-            table.Advance(
-                result.Succeeded
-                    ? stored.With(SchemaMigrationState.Succeeded)
-                    : stored.With(wasKilled ? SchemaMigrationState.Unknown : SchemaMigrationState.Failed, DescribeFailure(result))
-            );
+            bool daemonStopped = isAdopted || lifetime.ApplicationStopping.IsCancellationRequested;
+            table.Advance(SchemaMigrationOutcome.Of(table.Latest(stored), result, daemonStopped));
         }
         catch (Exception error) when (!stopping.IsCancellationRequested)
         {
             bool neverStarted = error is RefusalException { Code: ProblemCode.HookFailed or ProblemCode.HookMissing };
-            table.Advance(stored.With(neverStarted ? SchemaMigrationState.Failed : SchemaMigrationState.Unknown, error.Message));
+            table.Advance(
+                stored.With(neverStarted ? SchemaMigrationState.Failed : SchemaMigrationState.Unknown, Describe(stored, error))
+            );
         }
     }
 

@@ -43,6 +43,23 @@ internal sealed class SchemaMigrationTable
             return [.. _all.Where(stored => stored.Application == application).Select(Describe)];
     }
 
+    /// <summary>A running migration with what was stored since it started.</summary>
+    public StoredSchemaMigration Latest(StoredSchemaMigration started) =>
+        Running.FirstOrDefault(stored => stored.Migration == started.Migration) ?? started;
+
+    /// <summary>Records that an application's running hook is about to be stopped. Returns null if none runs.</summary>
+    public StoredSchemaMigration? MarkCancelled(string application)
+    {
+        lock (_lock)
+        {
+            if (Running.FirstOrDefault(stored => stored.Application == application) is not { } running)
+                return null;
+            _all = _all.Replace(running, running with { IsCancelled = true });
+            _file.SaveSoon(new SchemaMigrationsState(Format, _all));
+            return running;
+        }
+    }
+
     /// <summary>Stores a migration, unless it is known in this or a later state.</summary>
     /// <exception cref="RefusalException">It is to be assigned or started, but its rollout is not open here.</exception>
     /// <exception cref="IOException">It is to be assigned or started, and the disk is full or failed.</exception>
@@ -104,6 +121,9 @@ internal sealed class SchemaMigrationTable
 /// <param name="GuestStarted">Identifies the guest whose agent runs the hook; null unless this node has started it.</param>
 internal sealed record StoredSchemaMigration(string Application, SchemaMigration Migration, DateTimeOffset? GuestStarted = null)
 {
+    /// <summary>Whether an operator has asked to stop the hook.</summary>
+    public bool IsCancelled { get; init; }
+
     public StoredSchemaMigration With(SchemaMigrationState state, string? reason = null) =>
         this with
         {

@@ -1,4 +1,5 @@
 using System.Text;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
@@ -77,10 +78,26 @@ public sealed class OneOffCommandTests
     }
 
     [Fact]
+    public async Task Command_AfterAStartWithAnotherIsolation_KeepsThat()
+    {
+        await using NodeHarness node = await StoredAsync();
+        node.Guests.Before = (step, _, _) =>
+            step == UpgradeStep.Start ? throw new RefusalException(ProblemCode.GuestFailed, "It exited.") : Task.CompletedTask;
+        node.UpgradeRunner.Request(One.Key, source: null, Isolation.Uml);
+        await node.UpgradeAsync(One.Key, UpgradeState.Waiting);
+
+        Task<string> response = await OpenConsoleAsync(node);
+
+        Assert.Equal(Isolation.Uml, Assert.Single(node.Guests.OneOffs).Isolation);
+        _exit.SetResult(new CommandResult(0, ""));
+        await response;
+    }
+
+    [Fact]
     public async Task Restart_OfTheDaemon_RemovesTheGuest()
     {
         await using NodeHarness node = await StoredAsync();
-        await node.Get<OneOffGuests>().BootAsync(One.Key, NodeHarness.Cancellation);
+        await node.Get<OneOffGuests>().BootAsync(One.Key, isolation: null, NodeHarness.Cancellation);
 
         await using NodeHarness next = await node.KilledAndStartedAgainAsync();
 

@@ -135,13 +135,13 @@ internal sealed class FakeGuestHost : IGuestHost
             cancellation
         );
 
-    public async Task BootOneOffAsync(Release release, CancellationToken cancellation)
+    public async Task BootOneOffAsync(Release release, Isolation isolation, CancellationToken cancellation)
     {
         if (Of(release.Key) is { State: not GuestState.Failed })
             throw new RefusalException(ProblemCode.VersionAlreadyRunning, "It has a guest.");
         await StopAsync(release.Key, TimeSpan.Zero, cancellation);
         _oneOffSlots = _oneOffSlots.Add(_slot + 1);
-        await BootAsync(release, predecessor: null, release.Manifest.Isolation, usesHostListeners: false, cancellation);
+        await BootAsync(release, predecessor: null, isolation, usesHostListeners: false, cancellation);
     }
 
     public void KillShadow(ReleaseKey key)

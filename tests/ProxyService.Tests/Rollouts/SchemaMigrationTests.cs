@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Microsoft.Extensions.Hosting;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
@@ -56,16 +57,55 @@ public sealed class SchemaMigrationTests
     }
 
     [Fact]
-    public async Task Restart_WhileTheHookRuns_GetsTheResultOfTheSameRun()
+    public async Task Start_GuestReportsAnError_MasksAndShortensIt()
+    {
+        await using NodeHarness node = await AssignedAsync();
+        await node.SendAsync("PUT", "/v1/settings/web/KEY", """{"value":"hunter2hunter2","isSecret":true}""");
+        node.Guests.Hook = (_, _) => throw new RefusalException(ProblemCode.HookFailed, "hunter2hunter2" + new string('x', 5000));
+
+        await SendAsync(node, "POST");
+
+        string reason = (await ResultAsync(node)).Reason!;
+        Assert.DoesNotContain("hunter2", reason, StringComparison.Ordinal);
+        Assert.Equal(1000, reason.Length);
+    }
+
+    [Fact]
+    public async Task Start_HookTimesOut_NamesTheParameter()
+    {
+        await using NodeHarness node = await AssignedAsync();
+        node.Guests.Hook = (_, _) => new CommandResult(137, "") { TimedOut = true };
+        await SendAsync(node, "POST");
+        Assert.Contains("-MigrationTimeoutSec", (await ResultAsync(node)).Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Stop_HookFailsBeforeTheDaemonExits_LeavesItUnknown()
+    {
+        await using NodeHarness node = await AssignedAsync();
+        node.Guests.Hook = (_, _) => new CommandResult(1, "server closed the connection unexpectedly");
+        Action finish = await StartHeldAsync(node);
+
+        node.Get<IHostApplicationLifetime>().StopApplication();
+        finish();
+
+        Assert.Equal(SchemaMigrationState.Unknown, (await ResultAsync(node)).State);
+    }
+
+    [Theory]
+    [InlineData(0, SchemaMigrationState.Succeeded)]
+    [InlineData(1, SchemaMigrationState.Unknown)]
+    public async Task Restart_WhileTheHookRuns_GetsTheResultOfTheSameRun(int status, SchemaMigrationState expected)
     {
         NodeHarness node = await AssignedAsync();
+        node.Guests.Hook = (_, _) => new CommandResult(status, "");
         node.Guests.CommandsSurvive = true;
         Action finish = await StartHeldAsync(node);
 
         await using NodeHarness next = await node.ReplacedAsync();
         finish();
 
-        Assert.Equal(SchemaMigrationState.Succeeded, (await ResultAsync(next)).State);
+        Assert.Equal(expected, (await ResultAsync(next)).State);
         Assert.Single(next.Guests.Commands.Started);
     }
 
@@ -141,6 +181,29 @@ public sealed class SchemaMigrationTests
         await StartHeldAsync(node);
         await node.SendAsync("DELETE", "/v1/migrations/web");
         Assert.Equal(SchemaMigrationState.Unknown, (await ResultAsync(node)).State);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task Cancel_HookHandlesTheSignal_LeavesItUnknown(int status)
+    {
+        await using NodeHarness node = await AssignedAsync();
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Guests.Hook = (_, _) => new CommandResult(status, "");
+        node.Guests.During = async (_, signal) =>
+        {
+            started.SetResult();
+            await Task.Delay(Timeout.Infinite, signal).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        };
+        await SendAsync(node, "POST");
+        await started.Task.WaitAsync(NodeHarness.Patience, NodeHarness.Cancellation);
+
+        await node.SendAsync("DELETE", "/v1/migrations/web");
+
+        SchemaMigration result = await ResultAsync(node);
+        Assert.Equal(SchemaMigrationState.Unknown, result.State);
+        Assert.Contains($"status {status}:", result.Reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,0 +1,42 @@
+using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
+using VersionManager.Guests.Model;
+using VersionManager.ProxyService.Hosting;
+
+namespace VersionManager.ProxyService.Rollouts;
+
+/// <summary>Decides what a migrate hook's exit means. It is pure.</summary>
+/// <remarks>A failed migration is tried again. A hook that was interrupted may have committed a change without recording it, so
+/// its outcome is unknown instead.</remarks>
+internal static class SchemaMigrationOutcome
+{
+    public const int OutputLength = 1000;
+
+    private const int SignalStatus = 128;
+
+    private static readonly HookWording Wording = new(
+        "The hook exited with status",
+        TimedOut: "The hook was killed after the release's -MigrationTimeoutSec."
+    );
+
+    public static StoredSchemaMigration Of(StoredSchemaMigration stored, CommandResult result, bool daemonStopped)
+    {
+        // A hook that handles SIGTERM can exit with any status, also 0.
+        if (stored.IsCancelled)
+            return stored.With(SchemaMigrationState.Unknown, $"Stop-StateMigration interrupted it. {Describe(result)}");
+        if (result.Succeeded)
+            return stored.With(SchemaMigrationState.Succeeded);
+        // The daemon may have relayed the hook's connection to the database.
+        if (daemonStopped)
+            return stored.With(SchemaMigrationState.Unknown, $"The daemon stopped while it ran. {Describe(result)}");
+        bool wasKilled = result.TimedOut || result.ExitCode is > SignalStatus and < SignalStatus + 32;
+        return stored.With(wasKilled ? SchemaMigrationState.Unknown : SchemaMigrationState.Failed, Describe(result));
+    }
+
+    private static string Describe(CommandResult result)
+    {
+        string failure = Wording.Of(result);
+        string tail = HookOutput.Tail(result, OutputLength);
+        return TerminalText.EscapeLine(failure.Contains(tail, StringComparison.Ordinal) ? failure : $"{failure} Output: {tail}");
+    }
+}
