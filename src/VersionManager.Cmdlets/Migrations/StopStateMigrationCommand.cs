@@ -6,7 +6,8 @@ using VersionManager.Fleet.Upgrades;
 namespace VersionManager.Cmdlets;
 
 /// <summary>Cancels an application's state migration: its hook is stopped, and the older version keeps its state.</summary>
-/// <remarks>A cutover is aborted unless it is already committed. Switch-AppVersion starts it again.</remarks>
+/// <remarks>A cutover is aborted unless it is already committed. Switch-AppVersion starts it again.
+/// A deployment's migration has no output here: its rollout pauses until you have checked the database.</remarks>
 /// <example>
 /// <code>Get-VmNode | Stop-StateMigration sourcerouter</code>
 /// <para>Cancels the migration on every node; a node where none is running is an error. Start-StateMigration starts it

@@ -9,6 +9,10 @@ internal sealed class DeploymentLock : IAsyncDisposable
 
     public bool IsHeld => _lease?.IsHeld() == true;
 
+    /// <summary>Whether some locked nodes are outside the rollout, whose record then cannot stop a displaced operator from
+    /// starting a migration there. Taking the lock by force therefore waits until that operator's lease has expired.</summary>
+    public bool HasOutsiders { get; set; }
+
     /// <summary>Takes the lock on all nodes of a fleet, after releasing what it holds.</summary>
     /// <exception cref="NodeException">Another operator holds it beyond the timeout, or a node does not respond.</exception>
     public async Task AcquireAsync(
@@ -27,6 +31,8 @@ internal sealed class DeploymentLock : IAsyncDisposable
             try
             {
                 await _lease.AcquireAsync(cancellation).ConfigureAwait(false);
+                if (force && HasOutsiders)
+                    await Task.Delay(RolloutLease.Length, fleet.Clock, cancellation).ConfigureAwait(false);
                 return;
             }
             catch (NodeException error)

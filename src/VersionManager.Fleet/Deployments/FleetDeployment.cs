@@ -101,6 +101,7 @@ internal sealed class FleetDeployment(
         {
             DeploymentToken = file.Nonce,
         };
+        _lock.HasOutsiders = unselected.Any();
         return _lock.AcquireAsync(fleet, options.Force, options.Timeout, work.Output, work.Cancellation);
     }
 

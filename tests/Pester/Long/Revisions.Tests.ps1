@@ -144,4 +144,26 @@ Describe 'Seed <Seed>' -Tag Long -ForEach $seeds.ForEach{ @{ Seed = $_ } } {
     ) {
         & $events[$_]
     }
+
+    It 'starts no second migration beside a running one, and pauses when that is stopped' {
+        $version, $folder = (Get-NextVersion), (Save-Folder $site.Mode)
+        $hook = 'trap "exit 0" TERM; curl -fsS {0}/$VM_VERSION; sleep 300 & wait' -f $url
+        $with = @{ Version = $version; Release = @{ MigrateHook = '/bin/sh', '-c', $hook } }
+        $module, $runner = (Get-Module VersionManager).ModuleBase, $site.Hosts[0]
+        $job = Start-Job {
+            Import-Module $using:module
+            Invoke-AppUpgrade $using:folder -Node $using:runner @using:with
+        }
+        try {
+            Wait-Until { $version -in -split (curl -fsS --noproxy '*' $url) } -Because 'the hook runs' -TimeoutSeconds 120
+            { Invoke-Deployment $site.Mode ($with + @{ Node = $site.Hosts[1]; Force = $true }) } |
+                Should -Throw "*still running on $runner*"
+        }
+        finally { $job | Remove-Job -Force }
+
+        Stop-StateMigration shop -Node $runner -Force
+
+        { Invoke-Deployment $site.Mode ($with + @{ Node = $runner }) } | Should -Throw '*is paused*interrupted it*status 0*'
+        Assert-Served $site.Version $site.Mode
+    }
 }

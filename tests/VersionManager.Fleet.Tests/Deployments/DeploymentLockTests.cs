@@ -58,6 +58,17 @@ public sealed class DeploymentLockTests
     }
 
     [Fact]
+    public void Force_ForSomeHosts_ReturnsOnlyAfterTheHolderHasLostTheLock()
+    {
+        var fleet = new ModelFleet(new());
+        DeploymentLock first = fleet.Finish(AcquireAsync(fleet, "ada"));
+
+        DeploymentLock second = fleet.Finish(AcquireAsync(fleet, "bob", force: true, hasOutsiders: true));
+
+        Assert.Equal((false, true), (first.IsHeld, second.IsHeld));
+    }
+
+    [Fact]
     public void Lock_OutlastsItsRollout()
     {
         var fleet = new ModelFleet(new());
@@ -80,12 +91,13 @@ public sealed class DeploymentLockTests
         string token,
         int seconds = 0,
         int skippedNodes = 0,
-        bool force = false
+        bool force = false,
+        bool hasOutsiders = false
     )
     {
         var shell = new ModelShell(fleet) { DeploymentToken = token };
         RolloutFleet members = shell.Members with { Nodes = [.. shell.Members.Nodes.Skip(skippedNodes)] };
-        var held = new DeploymentLock();
+        var held = new DeploymentLock { HasOutsiders = hasOutsiders };
         await held.AcquireAsync(members, force, TimeSpan.FromSeconds(seconds), shell, CancellationToken.None);
         return held;
     }

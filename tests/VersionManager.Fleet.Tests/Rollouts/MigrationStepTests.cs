@@ -61,6 +61,23 @@ public sealed class MigrationStepTests
     }
 
     [Fact]
+    public void RunningOutside_UntilTheHookEnds_NamesItsNode()
+    {
+        ModelFleet fleet = NewFleet();
+        IEnumerable<NodeSnapshot> others = fleet.Nodes.Select(node => new NodeSnapshot(node.Name, null)
+        {
+            Status = node.Status(),
+        });
+        Task<AppRollout> run = DeployAsync(fleet, new ModelShell(fleet), Token);
+        fleet.Until(() => fleet.MigrationRuns == 1);
+
+        Assert.Contains("still running on n1", Assert.Single(MigrationSurvey.RunningOutside(others)), StringComparison.Ordinal);
+
+        fleet.Finish(run);
+        Assert.Empty(MigrationSurvey.RunningOutside(others));
+    }
+
+    [Fact]
     public void Start_HookFails_RollsBackWithItsOutputBeforeAnyStart()
     {
         ModelFleet fleet = NewFleet();
@@ -74,6 +91,7 @@ public sealed class MigrationStepTests
 
     [Theory]
     [InlineData("migrate", 1, "Invoke-VmGuest web 2.0 -Node n2")]
+    [InlineData("migrate", 1, "could apply a change twice")]
     [InlineData("another", 2, "runs after an approval")]
     public void Start_MigratingHostDied_PausesUntilThatMigrationIsConfirmed(string nextHook, int runs, string advice)
     {

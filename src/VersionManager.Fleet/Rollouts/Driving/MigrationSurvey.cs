@@ -1,3 +1,4 @@
+using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Releases;
 using VersionManager.Fleet.Releases;
 using VersionManager.Fleet.Signing;
@@ -28,6 +29,13 @@ internal sealed class MigrationSurvey(ReleaseFolder release, FleetWork work)
             .DistinctBy(other => other.Address);
     }
 
+    /// <summary>A problem for each hook that runs outside the rollout, which would never learn its result.</summary>
+    public static IEnumerable<string> RunningOutside(IEnumerable<NodeSnapshot> others) =>
+        from node in others
+        from migration in node.Status?.Migrations ?? []
+        where migration.State == SchemaMigrationState.Running
+        select $"The migration of {migration.Version} is still running on {node.Name}. Run this again when it has ended.";
+
     /// <summary>Returns the fleet with those nodes among its <see cref="FleetSnapshot.Others"/>.</summary>
     /// <param name="fleet">The given nodes.</param>
     /// <param name="hosts">The names of all hosts of the deployment; null to take those of the last rollout.</param>
@@ -47,6 +55,7 @@ internal sealed class MigrationSurvey(ReleaseFolder release, FleetWork work)
             .ConfigureAwait(false);
         foreach (NodeSnapshot node in others.Nodes.Where(node => node is { Error: not null, LacksDaemon: false }))
             work.Output.WriteWarning($"{node.Name} was not asked whether it has run the migration of {version}. {node.Error}");
+        Problems.AddRange(RunningOutside(others.Reachable));
         return fleet with { Others = [.. fleet.Others, .. others.Reachable] };
     }
 

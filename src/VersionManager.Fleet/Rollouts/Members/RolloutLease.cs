@@ -7,7 +7,8 @@ internal sealed class RolloutLease(RolloutFleet fleet, bool force) : IAsyncDispo
 {
     private const int CoordinatorRelays = 3;
 
-    private static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Length = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan RenewalInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan AcquireTimeout = TimeSpan.FromSeconds(60);

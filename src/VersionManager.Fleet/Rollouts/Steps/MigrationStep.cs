@@ -80,7 +80,7 @@ internal sealed class MigrationStep(StepContext context)
         {
             if (success.Rollout != _record.Id)
                 context.Reporter.Warn(
-                    $"The migration has succeeded on {success.Node} before, and is not repeated. "
+                    $"The migration is recorded as done on {success.Node}, and is not repeated. "
                         + "If the database was replaced since, run it with Invoke-VmGuest."
                 );
             await context.Actions.ReportToOutsidersAsync(success, cancellation).ConfigureAwait(false);
@@ -103,10 +103,12 @@ internal sealed class MigrationStep(StepContext context)
         );
         MigrationPlan plan = _plan with { Unconfirmed = [.. unknown.Select(migration => migration with { Reason = null })] };
         string advice = unknown.Any(migration => migration.Release == _plan.Digest)
-            ? $"complete the migration if needed, with Invoke-VmGuest {_record.Application} {_record.Version} "
-                + $"-Node {_runner.Name}. An approval records it as done."
+            ? $"finish what is missing with Invoke-VmGuest {_record.Application} {_record.Version} -Node {_runner.Name}. "
+                + "Running the whole hook again could apply a change twice. An approval records the migration as done."
             : "repair it if needed. This release has another migration, which runs after an approval.";
-        RolloutRecord paused = _record.Pause($"{string.Join(" ", causes)} Check the database, and {advice}");
+        RolloutRecord paused = _record.Pause(
+            $"{string.Join(" ", causes)} When its statements have ended in the database, check the data, and {advice}"
+        );
         return paused with { Plan = (context.Plan with { Migration = plan }).ToJson() };
     }
 
