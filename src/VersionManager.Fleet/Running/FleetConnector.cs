@@ -41,8 +41,14 @@ internal sealed class FleetConnector(ConnectRequest request)
         async Task AddAsync(ListedNode node)
         {
             work.Output.Progress(node.Name, "Connecting");
+            VmNode? earlier = NodeRegistry.Shared.Find(node.Name);
             VmNode connected = await ConnectAsync(node, work.Cancellation).ConfigureAwait(false);
-            await NodeRefresh.TryAsync(connected, work.Output, work.Cancellation).ConfigureAwait(false);
+            if (ReferenceEquals(connected, earlier))
+                connected = await NodeRefresh
+                    .TryOrReconnectAsync(connected, work.Output, work.Cancellation)
+                    .ConfigureAwait(false);
+            else
+                await NodeRefresh.TryAsync(connected, work.Output, work.Cancellation).ConfigureAwait(false);
             connections[node.Name] = connected;
             KnownFleet.Learn(node.Name);
             work.Output.Done(node.Name);

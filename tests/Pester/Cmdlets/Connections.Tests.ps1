@@ -83,6 +83,25 @@ Describe 'Connect-VmNode' -Tag Unit {
         (Get-VmNode $access.HostName).IsConnected | Should -BeTrue
     }
 
+    It 'replaces a connection that turns out to be <_>' -ForEach 'stalled', 'reset' {
+        $socket = { ss -Htnp state established "sport = :$($node.port)" }
+        Wait-Until { -not (& $socket) } -Because 'earlier connections are closed'
+        $old = Connect-VmNode @access
+        $session = [regex]::Match((& $socket), 'pid=(\d+)').Groups[1].Value
+        sh -c "kill -STOP $session"
+        try {
+            $run = Start-InSession { param($access) Connect-VmNode @access -WarningAction Stop } -ArgumentList $access
+            if ($_ -eq 'reset') {
+                Wait-Until { (& $socket) -notmatch '^0 ' } -Because 'a request waits in the socket'
+                Stop-Process -Id $session
+            }
+
+            $run.Result().Errors | Should -BeNullOrEmpty
+            $old.IsConnected, (Get-VmNode $access.HostName).IsConnected | Should -Be $false, $true
+        }
+        finally { Stop-Process -Id $session -ErrorAction Ignore }
+    }
+
     It 'says that a key is not accepted' {
         Assert-OneError AuthenticationFailed Connect-VmNode -Category AuthenticationError -Target '127.0.0.1' {
             Connect-VmNode @access -KeyFilePath $node.wrongKeyFile
