@@ -18,9 +18,9 @@ internal sealed class EtcdException(string message, bool isMisconfigured = false
     public static EtcdException Of(Exception error, CoordinatorSettings settings) =>
         error switch
         {
-            RpcException { Status.DebugException: { } transport } => OfTransport(transport.GetBaseException(), settings),
+            RpcException { Status.DebugException: { } transport } => OfTransport(transport, settings),
             RpcException response => OfResponse(response.Status, settings),
-            _ => OfTransport(error.GetBaseException(), settings),
+            _ => OfTransport(error, settings),
         };
 
     private static EtcdException OfResponse(Status status, CoordinatorSettings settings) =>
@@ -35,8 +35,9 @@ internal sealed class EtcdException(string message, bool isMisconfigured = false
             _ => new(Sentence(status.Detail)),
         };
 
-    private static EtcdException OfTransport(Exception cause, CoordinatorSettings settings)
+    private static EtcdException OfTransport(Exception error, CoordinatorSettings settings)
     {
+        Exception cause = error.GetBaseException();
         string message = Sentence(cause.Message);
         string advice = settings.CertificateFile is null
             ? "No client certificate is configured."
@@ -50,10 +51,7 @@ internal sealed class EtcdException(string message, bool isMisconfigured = false
                 isMisconfigured: true
             ),
             AuthenticationException => new($"The TLS handshake failed: {message} Check that the port uses TLS."),
-            ObjectDisposedException
-            or IOException
-            or HttpRequestException
-            or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown } => new(
+            _ when IsClosedConnection(error) => new(
                 $"The connection closed. If etcd is running, check the URL's scheme and the TLS settings. {advice}"
             )
             {
@@ -62,6 +60,19 @@ internal sealed class EtcdException(string message, bool isMisconfigured = false
             _ => new(message),
         };
     }
+
+    private static bool IsClosedConnection(Exception error) =>
+        error.GetBaseException() switch
+        {
+            ObjectDisposedException or HttpRequestException => true,
+            SocketException socket => socket.SocketErrorCode is SocketError.ConnectionReset or SocketError.Shutdown,
+            // After one operation has consumed etcd's alert, OpenSSL fails the next with only SSL_ERROR_SYSCALL. .NET reports
+            // that in an exception of an internal type, inside an IOException.
+            _ => HasIOException(error),
+        };
+
+    private static bool HasIOException(Exception? error) =>
+        error is not null && (error is IOException || HasIOException(error.InnerException));
 
     private static string Sentence(string text) => text.TrimEnd('.') + ".";
 }
