@@ -5,7 +5,7 @@
     The application 'store' ends with 1.0 obsolete, 2.0 and 3.0 running, one completed write and one divergence. From 0.2.0 on,
     it also has settings and a repaired write, and 'journal' is a cluster with a rolled-out cutover, a crash and a shadow.
     From 0.3.0 on, 'journal' has a follow hook, 'cache' is an imported Redis with folders, and there is a deployment file.
-    From 0.4.0 on, the cutover has a record of its verification.
+    From 0.4.0 on, the cutover has a record of its verification. From 0.5.0 on, 'site' has a migration that ran once.
     Run it as root in a new pwsh. The private key in fleet.json belongs to the testbed, which is removed.
 .EXAMPLE
     pwsh tests/StoredFiles/New-StoredFiles.ps1 -Build ./out -Name (git rev-parse --short=7 HEAD)
@@ -62,6 +62,13 @@ function Add-Cutover {
         Get-VmGuest journal 2.0 -Node $nodes[0] | Where-Object { $_.Pid -ne $crashed -and $_.State -eq 'Running' }
     }
     New-JournalRelease 3.0 | Publish-AppVersion -Node $nodes -Shadow
+}
+
+function Add-SchemaMigration {
+    $folder = (New-Item "$scratch/site/index.html" -Value site -Force).DirectoryName
+    $null = New-AppRelease $folder site 1.0 -Start /bin/busybox, httpd, '-f', '-p', 7420 -Port tcp/7420 -Strategy Single `
+        -MigrateHook /bin/true -MigrationStart Once @signing
+    $nodes | Invoke-AppUpgrade $folder -ObserveSec 1 -Force @signing
 }
 
 function Add-Import {
@@ -122,6 +129,7 @@ printf 'HTTP/1.0 %s\r\nContent-Type: text/plain\r\nContent-Length: 6\r\n\r\nstor
         Add-Cutover
     }
     if ($hasImports) { Add-Import }
+    if ('migration-once' -in (Get-VmNode)[0].Capabilities) { Add-SchemaMigration }
     Get-AppVersion -Node $nodes
     $data = "$root/var/lib/vmproxy"
     $files = Get-Item "$data/state/*.json", "$data/gateway/*/*.json*", "$data/releases/*/*/*" -Exclude *.new, tree

@@ -1,9 +1,11 @@
 #!/bin/bash
 # Builds a release's programs from the git history into FOLDER/vmproxy. They are managed, because a native build takes
-# ten minutes. Concurrent calls wait.
-# usage: build-release.sh COMMIT FOLDER
+# ten minutes. Concurrent calls wait. By default it builds the daemon, the gateway and the recipes' program.
+# usage: build-release.sh COMMIT FOLDER [PROJECT...]
 set -euo pipefail
 commit=$1 folder=$(realpath --canonicalize-missing "$2")
+projects=("${@:3}")
+[ ${#projects[@]} -gt 0 ] || projects=(ProxyService GatewayService VersionManager.Recipes)
 checkout=$(realpath "${0%/*}/../..")
 umask 022
 mkdir -p "${folder%/*}"
@@ -16,19 +18,26 @@ source=$(mktemp -d)
 trap 'rm -rf "$source"' EXIT
 git -C "$checkout" archive "$commit" global.json 'Directory.*' src | tar -x -C "$source"
 cd "$source"
-cp "$checkout/scripts/build/Quick.props" .
-sed -i 's|<PublishAot>true</PublishAot>|<QuickBuild>Managed</QuickBuild>|' src/*/*.csproj
+install -D --target-directory scripts/build "$checkout"/scripts/build/{Quick.props,Compile.targets}
+sed -i 's|<PublishAot>true</PublishAot>|<QuickBuild>Managed</QuickBuild>|' \
+    src/{ProxyService,GatewayService,VersionManager.Recipes}/*.csproj
 # The suites set these, and the compiler is slow with them.
 unset DOTNET_JITMinOpts DOTNET_TC_CallCounting
 options=(
     --configuration Release --verbosity quiet -nodeReuse:false -maxCpuCount:1 -p:RunAnalyzers=false -p:DebugType=none
-    -p:GenerateDocumentationFile=false "-p:BeforeMicrosoftNETSdkTargets=$source/Quick.props"
+    -p:GenerateDocumentationFile=false "-p:BeforeMicrosoftNETSdkTargets=$source/scripts/build/Quick.props"
 )
 # A task of build.ps1 has a compiler server, and stops it afterwards.
 [ -n "${SharedCompilationId:-}" ] || options+=(-p:UseSharedCompilation=false)
-for project in ProxyService GatewayService VersionManager.Recipes; do
+for project in "${projects[@]}"; do
     dotnet publish "src/$project" --use-current-runtime --output out/vmproxy "${options[@]}" >&2 9>&-
 done
+
+# From 0.5.0 on, the daemon's file ends with the guests' native agent, its length in 8 bytes, and a signature.
+if [ -e out/vmproxy/vmproxy ] && [ -d src/VersionManager.Agent ]; then
+    dotnet publish src/VersionManager.Agent --use-current-runtime --output agent "${options[@]}" >&2 9>&-
+    perl -0777 -ne 'print $_, pack("q<", length), "vmagent\n"' agent/vmagent >>out/vmproxy/vmproxy
+fi
 
 # Renamed last, so that an interrupted copy is not taken for a build.
 rm -rf "$folder.partial"

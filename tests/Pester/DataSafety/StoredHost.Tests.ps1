@@ -8,7 +8,7 @@ BeforeDiscovery {
     $hosts = Get-Item "$PSScriptRoot/../../StoredFiles/*-host" | ForEach-Object {
         @{ Release = $_.Name -replace '-host'; Folder = $_.FullName }
     }
-    $newest = 'b53150a4'
+    $newest = 'ccea9d24'
     $recipes = 'etcd', 'mysql', 'postgresql', 'redis'
 }
 
@@ -124,8 +124,12 @@ $tests = {
 foreach ($each in $hosts) {
     $title = 'The host that <Release> has imported, with <Guests> recipe program and <Exported> to export'
     foreach ($version in '1.0', '2.0') {
-        if ($version -eq '1.0' -or $each.Release -eq $newest) {
-            Describe $title -Tag DataSafety -ForEach ($each + @{ Guests = 'the current'; Exported = $version }) -Fixture $tests
+        $current = $each + @{ Guests = 'the current'; Exported = $version }
+        if ($each.Release -eq $newest -and $version -eq '2.0') {
+            Describe $title -Tag DataSafety, CI -ForEach $current -Fixture $tests
+        }
+        elseif ($version -eq '1.0' -or $each.Release -ne '2638c51') {
+            Describe $title -Tag DataSafety -ForEach $current -Fixture $tests
         }
         Describe $title -Tag Long -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
     }

@@ -82,6 +82,8 @@ public sealed class StoredFileTests
         }
         if (release is not ("904ad65" or "139efe0" or "5edadbf" or "2638c51"))
             RoundTrip("verification", EvidenceJson.Default.EvidenceState);
+        if (release is not ("904ad65" or "139efe0" or "5edadbf" or "2638c51" or "b53150a4"))
+            RoundTrip("schema-migrations", SchemaMigrationsJson.Default.SchemaMigrationsState);
         Assert.Empty(Directory.GetFiles(files["state"]).Except(tested));
 
         void RoundTrip<T>(string name, JsonTypeInfo<T> type)
@@ -235,6 +237,7 @@ public sealed class StoredFileTests
     [InlineData("5edadbf", "utf-8")]
     [InlineData("2638c51", "utf-8")]
     [InlineData("b53150a4", "utf-8")]
+    [InlineData("ccea9d24", "utf-8")]
     public void EditedFiles_WithByteOrderMarkAndCrLf_AreRead(string release, string encoding)
     {
         using var files = new StoredFiles(release);

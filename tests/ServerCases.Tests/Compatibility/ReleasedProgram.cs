@@ -5,13 +5,13 @@ namespace VersionManager.ServerCases.Compatibility;
 /// <summary>The vmrecipe of the newest release, or of VM_STORED_RELEASE. It is built once from the git history.</summary>
 public sealed class ReleasedProgram
 {
-    private const string Newest = "b53150a4";
+    private const string Newest = "ccea9d24";
 
     public ReleasedProgram()
     {
-        string folder = Checkout.PathOf($"out/compat/{Commit}-managed");
+        string folder = Checkout.PathOf($"out/compat/{Commit}-recipes");
         if (!Directory.Exists(folder) && IsInHistory())
-            Tool.Run(Checkout.PathOf("tests/StoredFiles/build-release.sh"), Commit, folder);
+            Tool.Run(Checkout.PathOf("tests/StoredFiles/build-release.sh"), Commit, folder, "VersionManager.Recipes");
         Folder = Directory.Exists(folder) ? $"{folder}/vmproxy" : null;
     }
 

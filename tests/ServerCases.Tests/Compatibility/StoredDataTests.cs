@@ -8,6 +8,10 @@ public sealed class StoredDataTests
     [InlineData("2638c51", "mysql")]
     [InlineData("2638c51", "postgresql")]
     [InlineData("2638c51", "redis")]
+    [InlineData("b53150a4", "etcd")]
+    [InlineData("b53150a4", "mysql")]
+    [InlineData("b53150a4", "postgresql")]
+    [InlineData("b53150a4", "redis")]
     public async Task DataFolder_OpenedByTheCurrentRecipe_IsServed(string release, string recipe)
     {
         await using var server = new StoredServer(release, recipe);
