@@ -6,14 +6,16 @@
       Build    makes the daemon, the gateway, the recipes' program, the module and the samples in out/
       Test     builds, then runs the unit tests, the linters, the main demo and the cases of Debian's servers, or those of -Tag
       Safety   builds, then runs the other server cases and the scenarios (Pester tag DataSafety), or with -Name some of either;
-               -Seed and -Count choose the seeds of the differential tests
+               -Seed and -Count choose the seeds of the differential tests, and -CI runs only CI's share
+      Full     builds, then runs the suites that CI leaves out, or with -Name some of them, except those that have passed on this
+               machine with the same inputs; -List only names the suites that it would run
       Timings  ranks the steps, test files and test cases of the last .ci/run by their time
       Coverage builds, then runs the xUnit suites, or those of -Suite and -Class, and reports line and branch coverage by project;
                -Folder lists what is untested in some folders
       Demo     builds, then runs the main demo (scripts/Start-Demo.ps1, which takes the other arguments), or with -Application
                cfs or irislog the upgrade of an application with state, with redis, postgresql or etcd a cutover under load,
                with django, nodejs, grpc or nginx the upgrade of a web application, or with shop a bad release that is caught
-      Recipes  builds, then runs what Safety does and the tests that CI leaves out (Pester tag Long), or with -Name some of them
+      Recipes  builds, then runs what Safety does and the tests with the Pester tag Long, or with -Name some of them
       Faults   builds, then breaks things during upgrades (tests/Start-FaultSuite.ps1, which takes the other arguments)
       Compat   builds, then upgrades a running fleet from an earlier commit (tests/Test-Compatibility.ps1, which takes -From)
       Fuzz     builds, then feeds the parsers with changed inputs (tests/Start-Fuzzing.ps1, which takes the other arguments)
@@ -50,7 +52,7 @@
 param(
     [ValidateSet('Build', 'Test', 'Demo', 'Faults', 'Fuzz', 'Simulate', 'Bench', 'Paper', 'Package', 'Document', 'Format',
         'Compat', 'Safety', 'Recipes', 'Pauses', 'Rollouts', 'Scale', 'Spread', 'Status', 'Install', 'Clean', 'Coverage',
-        'Handovers', 'Timings')]
+        'Handovers', 'Timings', 'Full')]
     [string] $Task = 'Build',
 
     # Builds the programs as for a package, also for a task that would use a quick build.
@@ -167,10 +169,32 @@ function Invoke-Recipes {
     Invoke-Build -Sample cfs, irislog
     Build-DataTest
     $suites = @(Get-DataSuite -Tag Long, DataSafety -Name $Name)
-    $suites | ForEach-Object { $_.Environment.VM_ALL_FAULTS = '1' }
-    # It emulates a machine.
-    $suites | Where-Object Name -EQ Long.DebianUpgrade | ForEach-Object { $_.TimeLimit = '4h' }
+    Set-ExhaustiveRun $suites
     Invoke-FileSuite $suites
+}
+
+function Invoke-Full {
+    [CmdletBinding()]
+    param(
+        # Suites of the full tier, as wildcards without Tests, separated by commas.
+        [ValidatePattern('^[^/]*$', ErrorMessage = "Run a case folder with './build.sh safety -Name {0}'.")]
+        [string[]] $Name = @(),
+
+        # Names the suites that have not passed yet, and runs none.
+        [switch] $List
+    )
+    # Read before the build, so that a file which is edited during the run is not recorded as tested.
+    $inputs = Get-TestInput $flavor
+    Build-DataTest
+    $suites = @(Select-Suite @(Get-FullTierSuite) $Name)
+    $pending = @($suites | Where-Object { -not (Get-PassedResult $_ $inputs) })
+    if ($List) {
+        [Console]::Error.WriteLine("$($pending.Count) of $($suites.Count) suites have not passed with the current inputs.")
+        return $pending | ForEach-Object Name | Sort-Object
+    }
+    if ($pending) { Invoke-Build -Sample cfs, irislog }
+    Set-ExhaustiveRun $suites
+    Write-TestSummary @(Invoke-PendingSuite $suites $inputs)
 }
 
 function Invoke-Safety {
@@ -188,6 +212,9 @@ function Invoke-Safety {
         [ValidateRange('Positive')]
         [int] $Count,
 
+        # Runs only the server cases and the parts of scenarios that CI runs.
+        [switch] $CI,
+
         # Uses the build of an earlier Test or Safety.
         [switch] $NoBuild
     )
@@ -196,7 +223,7 @@ function Invoke-Safety {
         Invoke-Build
         Build-DataTest
     }
-    $suites = @(Get-DataSuite -Tag DataSafety -Name $Name)
+    $suites = @($CI ? (Select-Suite @(Get-CiDataSuite) $Name) : (Get-DataSuite -Tag DataSafety -Name $Name))
     foreach ($suite in $suites) {
         $suite.Environment.VM_TESTBED_PROGRAMS = Join-Path $out 'vmproxy'
         if ($Seed) { $suite.Environment.VM_SEED = "$Seed" }

@@ -14,6 +14,10 @@ export POWERSHELL_TELEMETRY_OPTOUT=1 DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO
 task=${1:-build}
 task=${task,,}
 arguments=${*,,}
+# The full tier has the needs of recipes, unless it is only listed.
+if [ "$task" = full ]; then
+    if [[ $arguments =~ \ -l(i|is|ist)?( |$) ]]; then task=build; else task=recipes; fi
+fi
 # A benchmark that is also a task has that task's needs. An unknown one has none, and build.ps1 rejects it.
 if [ "$task" = bench ] && [ $# -gt 1 ]; then
     case ${2,,} in

@@ -15,11 +15,20 @@ function Use-RunningStep {
     finally { [Threading.Monitor]::Exit($domain) }
 }
 
+# For with-deadline.sh. The caller holds the lock of Use-RunningStep.
+function Save-RunningStep {
+    param([Collections.IDictionary] $Steps)
+    if ($env:VM_RUNNING_STEPS) { [IO.File]::WriteAllLines($env:VM_RUNNING_STEPS, [string[]]@($Steps.Keys)) }
+}
+
 # Returns the step's clock.
 function Start-Step {
     param([string] $Name)
     $clock = [Diagnostics.Stopwatch]::StartNew()
-    Use-RunningStep { $args[0][$Name] = $clock }
+    Use-RunningStep {
+        $args[0][$Name] = $clock
+        Save-RunningStep $args[0]
+    }
     $clock
 }
 
@@ -32,6 +41,7 @@ function Complete-Step {
         [Console]::Error.WriteLine(('{0,7:n1} s  {1}' -f $seconds, $label))
         if ($env:VM_STEP_LOG) { [IO.File]::AppendAllText($env:VM_STEP_LOG, "$seconds`t$Name`n") }
         $args[0].Remove($Name)
+        Save-RunningStep $args[0]
     }
 }
 

@@ -6,6 +6,7 @@ function New-Suite {
     [pscustomobject]@{
         Name = $Name; Program = $Program; Arguments = $Arguments; Process = $null; Clock = $null
         TimeLimit = '30m'; Environment = @{}; IsScenario = $Name -match '^(DataSafety|Long)\.'
+        PesterTag = @(); PesterPath = $null
         Log = Join-Path $out "test-results/$Name.log"; Results = Join-Path $out "test-results/$Name.xml"
     }
 }
@@ -24,11 +25,13 @@ function New-XunitSuite {
 }
 
 function New-PesterSuite {
-    param([string] $Tag, [string[]] $Path = 'tests/Pester', [string] $Name = "Pester.$Tag")
-    New-Suite -Name $Name -Program (Join-Path $PSHOME pwsh) -Arguments @(
+    param([string] $Tag, [string] $Path = 'tests/Pester', [string] $Name = "Pester.$Tag")
+    $suite = New-Suite -Name $Name -Program (Join-Path $PSHOME pwsh) -Arguments @(
         '-NoLogo', '-NoProfile', '-NonInteractive', '-File', 'tests/Pester/Invoke-Suite.ps1', '-Tag', $Tag
         $Path
         '-ResultPath')
+    $suite.PesterTag, $suite.PesterPath = ($Tag -split ','), $Path
+    $suite
 }
 
 # The suites of the test task. The daemon's tests with real routers and guests, or many daemons, are integration tests.
@@ -86,10 +89,16 @@ function Get-FileSuite {
 function Get-DataSuite {
     param([string[]] $Tag, [string[]] $Name)
     if (-not $Name) { return @(Get-FileSuite $Tag) + @(Get-ServerSuite '-trait-', 'Servers=Debian') }
-    $suites = @(Get-FileSuite $Tag) + @(Get-ServerSuite)
+    Select-Suite (@(Get-FileSuite $Tag) + @(Get-ServerSuite)) $Name
+}
+
+# The suites that wildcards match, and those of case folders. A name can be a list with commas.
+function Select-Suite {
+    param([object[]] $Suites, [string[]] $Name)
+    if (-not $Name) { return $Suites }
     $selected = foreach ($pattern in $Name -split ',') {
-        $found = $pattern.Contains('/') ? (Get-CaseSuite $pattern) : ($suites | Where-Object Name -Like "*.$pattern")
-        if (-not $found) { throw "No scenario or class matches '$pattern'. There are: $($suites.Name -replace '^.*\.')" }
+        $found = $pattern.Contains('/') ? (Get-CaseSuite $pattern) : ($Suites | Where-Object Name -Like "*.$pattern")
+        if (-not $found) { throw "No scenario or class matches '$pattern'. There are: $($Suites.Name -replace '^.*\.')" }
         $found
     }
     $selected | Group-Object Name | ForEach-Object { $_.Group[0] }

@@ -1,12 +1,12 @@
 # Runs and counts the suites of Suites.ps1. Dot-source it after Steps.ps1; it uses build.ps1's $out.
 
 . (Join-Path $PSScriptRoot 'Suites.ps1')
+. (Join-Path $PSScriptRoot 'Tiers.ps1')
+. (Join-Path $PSScriptRoot 'PassedSuites.ps1')
 
 # Runs suites of real servers, and keeps the results of other suites.
 function Invoke-FileSuite {
     param([object[]] $Suites)
-    $null = New-Item -ItemType Directory -Path (Join-Path $out 'test-results') -Force
-    Remove-Item -LiteralPath $Suites.Results -ErrorAction Ignore
     Write-TestSummary @(Invoke-Suite (Get-OrderedSuite $Suites))
 }
 
@@ -53,6 +53,8 @@ function Invoke-Suite {
 
 function Start-Suite {
     param($Suite)
+    $null = [IO.Directory]::CreateDirectory((Split-Path $Suite.Results))
+    [IO.File]::Delete($Suite.Results)
     $start = [Diagnostics.ProcessStartInfo]::new('sh')
     # The limit ends a suite that hangs. 0 is no limit.
     $line = 'log=$1; shift; exec timeout --kill-after=60 "$@" >"$log" 2>&1 </dev/null'
@@ -61,6 +63,8 @@ function Start-Suite {
     # The demo keeps the testbed that users get.
     if ($Suite.Name -ne 'Pester.Demo') { $start.Environment['VM_TESTBED_QUICK'] = '1' }
     $start.Environment['DOTNET_EnableWriteXorExecute'] = '0'
+    # Some tests run build.ps1, whose steps would replace those of this run.
+    $null = $start.Environment.Remove('VM_RUNNING_STEPS')
     # Optimizing takes a quarter of a short-lived .NET process's CPU time. Only the suites that compute gain from it.
     if ($Suite.Name -match '^(Pester|DataSafety|ServerCases)\.') {
         $start.Environment['DOTNET_JITMinOpts'] = '1'

@@ -3,7 +3,7 @@
     Runs the Pester suites, or those with a tag, and writes their results as JUnit XML too.
 .DESCRIPTION
     The tags: Unit (every cmdlet against nodes that are fakes, and every script), Integration (hosts of a testbed), Demo (the main
-    demo), DataSafety (the scenarios), Long (what CI leaves out).
+    demo), DataSafety (the scenarios), CI (the parts of scenarios that CI runs), Long (only in the full tier).
     Needs Pester 6, from out/modules or installed, and what 'build.ps1 Build' makes.
 .EXAMPLE
     ./tests/Pester/Invoke-Suite.ps1 -Tag Unit
@@ -16,7 +16,7 @@ param(
     [string[]] $Path = $PSScriptRoot,
 
     # One or more tags, separated by commas.
-    [ValidatePattern('^((Unit|Integration|Demo|DataSafety|Long)(,|$))+$')]
+    [ValidatePattern('^((Unit|Integration|Demo|DataSafety|CI|Long)(,|$))+$')]
     [string[]] $Tag = @(),
 
     # Where the results go, as JUnit XML.

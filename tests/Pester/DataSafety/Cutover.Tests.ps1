@@ -19,6 +19,7 @@ BeforeAll {
     }
 }
 
-foreach ($part in 'Rehearsal', 'Cmdlets', 'StateFolders', 'FaultyHooks', 'Fence', 'HookServer', 'Gateway') {
+foreach ($part in 'Rehearsal', 'Cmdlets', 'StateFolders', 'FaultyHooks', 'HookServer', 'Gateway') {
     Describe $part -Tag DataSafety { . "$PSScriptRoot/Cutover/$part.ps1" }
 }
+Describe 'Fence' -Tag DataSafety, CI { . "$PSScriptRoot/Cutover/Fence.ps1" }

@@ -14,6 +14,7 @@ AfterAll {
     Remove-VmTestbed "deploy-$PID"
 }
 
-foreach ($part in 'Rollouts', 'HardenedSsh', 'Edits') {
+foreach ($part in 'Rollouts', 'HardenedSsh') {
     Describe $part -Tag DataSafety { . "$PSScriptRoot/Deployment/$part.ps1" }
 }
+Describe 'Edits' -Tag DataSafety, CI { . "$PSScriptRoot/Deployment/Edits.ps1" }

@@ -53,7 +53,8 @@ AfterAll {
     Remove-VmTestbed "pg-$PID"
 }
 
-# The last part uninstalls the daemon.
-foreach ($part in 'Layouts', 'Conformance', 'Upgrades') {
+foreach ($part in 'Layouts', 'Conformance') {
     Describe $part -Tag DataSafety { . "$PSScriptRoot/PostgresqlHost/$part.ps1" }
 }
+# This part uninstalls the daemon.
+Describe 'Upgrades' -Tag DataSafety, CI { . "$PSScriptRoot/PostgresqlHost/Upgrades.ps1" }

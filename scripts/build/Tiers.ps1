@@ -1,0 +1,32 @@
+# Divides the suites of Suites.ps1 between CI and the full tier. CI also runs every suite of the test task.
+
+# The classes of server cases that CI leaves out. A new class is in CI until it is listed here.
+$script:FullTierClasses = @(
+)
+
+function Test-FullTierClass {
+    param([object] $Suite)
+    ($Suite.Name -replace '^.*\.') -in $script:FullTierClasses
+}
+
+# What CI runs after the test task: the parts of scenarios that have the Pester tag CI, and most server cases.
+function Get-CiDataSuite {
+    Get-FileSuite CI
+    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object { -not (Test-FullTierClass $_) }
+}
+
+# Everything else. A scenario runs whole, also if CI runs a part of it.
+function Get-FullTierSuite {
+    Get-FileSuite Long, DataSafety
+    Get-ServerSuite '-trait-', 'Servers=Debian' | Where-Object { Test-FullTierClass $_ }
+}
+
+# Gives suites the settings for which CI has no time.
+function Set-ExhaustiveRun {
+    param([object[]] $Suites)
+    foreach ($suite in $Suites) {
+        $suite.Environment.VM_ALL_FAULTS = '1'
+        # It emulates a machine.
+        if ($suite.Name -eq 'Long.DebianUpgrade') { $suite.TimeLimit = '4h' }
+    }
+}
