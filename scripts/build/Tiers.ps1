@@ -2,6 +2,15 @@
 
 # The classes of server cases that CI leaves out. A new class is in CI until it is listed here.
 $script:FullTierClasses = @(
+    # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
+    'EtcdEarlierRecipe', 'PostgresqlCompatibility', 'RedisCompatibility', 'ReleasedFollower'
+    # CI has their counterparts for MariaDB, or for one etcd member.
+    'MysqlCatalog', 'MysqlDifferential', 'EtcdClusterComparison', 'EtcdClusterRecovery'
+    # Programs beside PostgreSQL.
+    'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
+    'PostgresqlPostgis'
+    # Many switches or long waits for few cases.
+    'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlStall', 'PostgresqlWeek'
 )
 
 function Test-FullTierClass {

@@ -88,7 +88,7 @@ Describe 'The memory of passed suites' -Tag Unit {
             @{ File = 'src/A.cs'; Pending = 'Long.A', 'Long.B', 'ServerCases.C' }
             @{ File = 'tests/Pester/Long.A.Tests.ps1'; Pending = 'Long.A' }
             @{ File = 'tests/Pester/Helper.ps1'; Pending = 'Long.A', 'Long.B' }
-            @{ File = 'docs/guide.md'; Pending = 'Long.A', 'Long.B' }
+            @{ File = 'docs/README.md'; Pending = 'Long.A', 'Long.B' }
             @{ File = 'tests/ServerCases.Tests/Harness.cs'; Pending = 'ServerCases.C' }
             @{ File = 'src/obj/A.dll'; Pending = $null }
         ) {

@@ -65,6 +65,14 @@ Describe 'The tiers' -Tag Unit {
         $assigned | Should -Be ((Get-ServerSuite).Name | Sort-Object)
     }
 
+    It 'have the suites that the manual names for a change' {
+        $patterns = (Select-String -Path docs/internals/testing.md -Pattern "``'([^']+)'``" -AllMatches).Matches |
+            ForEach-Object { $_.Groups[1].Value }
+
+        $patterns | Should -Not -BeNullOrEmpty
+        { Select-Suite $full $patterns } | Should -Not -Throw
+    }
+
     It 'list only classes that exist' {
         $full.Name -like 'ServerCases.*' -replace '^.*\.' | Sort-Object | Should -Be ($script:FullTierClasses | Sort-Object)
     }
