@@ -183,13 +183,15 @@ function Invoke-Full {
         # Names the suites that have not passed yet, and runs none.
         [switch] $List
     )
-    # Read before the build, so that a file which is edited during the run is not recorded as tested.
+    # Read before the build, whose programs would lack a later edit.
     $inputs = Get-TestInput $flavor
     Build-DataTest
     $suites = @(Select-Suite @(Get-FullTierSuite) $Name)
     $pending = @($suites | Where-Object { -not (Get-PassedResult $_ $inputs) })
     if ($List) {
         [Console]::Error.WriteLine("$($pending.Count) of $($suites.Count) suites have not passed with the current inputs.")
+        $skipping = $suites | ForEach-Object { Get-PassedResult $_ $inputs } | Where-Object Skipped | ForEach-Object Name
+        if ($skipping) { [Console]::Error.WriteLine("These have passed with skips, and 'recipes -Name' repeats them: $skipping") }
         return $pending | ForEach-Object Name | Sort-Object
     }
     if ($pending) { Invoke-Build -Sample cfs, irislog }

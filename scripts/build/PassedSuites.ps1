@@ -5,7 +5,9 @@ function Get-TestInput {
     param([string] $Flavor)
     $generated = '.git', '.vs', '.vscode', '.idea', '.mypy_cache', '__pycache__', 'node_modules', 'bin', 'obj', 'out' |
         ForEach-Object { '-name', $_, '-o' }
-    $files = [string[]]@(find . '(' @generated -path ./bench/results ')' -prune -o -type f -exec sha256sum '{}' +)
+    # Each line ends with a path: one has the mode and a link's target, and another the content's hash.
+    $files = [string[]]@(find . '(' @generated -path ./bench/results -o -lname 'out/*' ')' -prune -o `
+            '!' -type d -printf '%m %l %p\n' -type f -exec sha256sum '{}' +)
     if ($LASTEXITCODE -ne 0) { throw 'The files of the checkout cannot be read.' }
     [Array]::Sort($files, [StringComparer]::Ordinal)
     $machine = @(
@@ -15,7 +17,7 @@ function Get-TestInput {
         Get-ChildItem env:VM* | Where-Object Name -NE VM_STEP_LOG | Sort-Object Name | ForEach-Object { "$($_.Name)=$($_.Value)" }
     )
     $packages = @(if (Get-Command dpkg-query -ErrorAction Ignore) { dpkg-query --show })
-    [pscustomobject]@{ Machine = "$machine"; Packages = [string[]]$packages; Files = $files }
+    [pscustomobject]@{ Flavor = $Flavor; Machine = "$machine"; Packages = [string[]]$packages; Files = $files }
 }
 
 # A suite does not depend on the tests of other suites, and the server cases read no documentation.
@@ -54,8 +56,9 @@ function Invoke-PendingSuite {
     $folder = [IO.Directory]::CreateDirectory((Join-Path $out 'passed')).FullName
     Invoke-Suite @(Get-OrderedSuite @($pending.Values)) | ForEach-Object {
         $path = Join-Path $folder "$($_.Name).json"
-        if ($_.Failed -eq 0) {
-            $inputs = Get-SuiteInputHash $pending[$_.Name] $TestInput
+        $inputs = Get-SuiteInputHash $pending[$_.Name] $TestInput
+        # The suite has read the checkout as it was then, and somebody may have edited that since the start.
+        if ($_.Failed -eq 0 -and $inputs -eq (Get-SuiteInputHash $pending[$_.Name] (Get-TestInput $TestInput.Flavor))) {
             @{ Inputs = $inputs; Packages = $TestInput.Packages; Result = $_ } | ConvertTo-Json -Depth 3 |
                 Set-Content -LiteralPath $path
         }

@@ -77,7 +77,7 @@ function Get-CaseSuite {
 # One suite for each Pester file with one of the tags.
 function Get-FileSuite {
     param([string[]] $Tag)
-    $tagged = "-Tag [\w, ']*\b($($Tag -join '|'))\b"
+    $tagged = "\s-Tag [\w, ']*\b($($Tag -join '|'))\b"
     Get-ChildItem tests/Pester -Recurse -Filter '*.Tests.ps1' |
         Where-Object { Select-String -LiteralPath $_ -Pattern $tagged -CaseSensitive -Quiet } |
         ForEach-Object {

@@ -19,14 +19,18 @@ Describe 'with-deadline.sh' -Tag Unit {
         "$($output[-1])".Trim() | Should -Be 'sleep 600'
     }
 
-    It 'stops and names the suites that are still running' {
+    It 'stops CI, names the suites that are still running, and starts no further task' {
+        $null = New-Item "$TestDrive/scripts/build", "$TestDrive/.ci" -ItemType Directory
+        Copy-Item "$build/with-deadline.sh" "$TestDrive/scripts/build"
+        Copy-Item "$build/../../.ci/run" "$TestDrive/.ci"
         # The timer expires when the suites are in the state to test, however slow the machine is.
         $null = New-Item "$TestDrive/timer/sleep" -Force -Value @"
 #!/bin/sh
 [ `$1 = 5000 ] || exec /bin/sleep `$1
 until [ -s $TestDrive/hung ] && [ -e $TestDrive/finished ]; do /bin/sleep 0.1; done
 "@
-        chmod +x "$TestDrive/timer/sleep"
+        Set-Content "$TestDrive/build.sh" '#!/bin/sh', 'echo $1 >>tasks', "exec $PSHOME/pwsh -NoProfile -File run.ps1"
+        chmod +x "$TestDrive/timer/sleep" "$TestDrive/build.sh"
         Set-Content "$TestDrive/run.ps1" @"
 `$out = '$TestDrive'
 . $build/Progress.ps1
@@ -35,12 +39,12 @@ Invoke-Suite (New-Suite Quick true), (New-Suite Hung sh '-c', 'echo `$`$ >$TestD
     ForEach-Object { New-Item $TestDrive/finished }
 "@
 
-        $output = env "PATH=$TestDrive/timer:$env:PATH" VM_STEP_LOG= "$build/with-deadline.sh" 5000 `
-            "$PSHOME/pwsh" -NoProfile -File "$TestDrive/run.ps1" 2>&1
+        $output = env "PATH=$TestDrive/timer:$env:PATH" "$TestDrive/.ci/run" 2>&1
 
         $LASTEXITCODE | Should -Be 124
         $output[-2, -1].ForEach{ "$_".Trim() } |
             Should -Be 'The deadline of 5000 s has passed. These were still running:', 'Hung'
+        Get-Content "$TestDrive/tasks" | Should -Be test
         "/proc/$(Get-Content "$TestDrive/hung")" | Should -Not -Exist
     }
 }

@@ -26,7 +26,7 @@ Describe 'The memory of passed suites' -Tag Unit {
         Push-Location (New-Item "$TestDrive/checkout" -ItemType Directory)
         $out = (New-Item out -ItemType Directory).FullName
         $names = 'Long.A', 'Long.B', 'ServerCases.C'
-        $null = New-Item tests/Pester/Long.A.Tests.ps1, tests/Pester/Long.B.Tests.ps1 -Force
+        $null = New-Item tests/Pester/Long.A.Tests.ps1, tests/Pester/Long.B.Tests.ps1, tests/Pester/Helper.sh -Force
         $inputs = Get-TestInput Optimized
     }
 
@@ -71,6 +71,13 @@ Describe 'The memory of passed suites' -Tag Unit {
             'out/passed/Long.A.json' | Should -Not -Exist
         }
 
+        It 'does not record a suite during which the checkout was edited' {
+            try { $null = Invoke-PendingSuite (New-ShellSuite Long.A -Before 'touch edited') $inputs }
+            finally { Remove-Item edited }
+
+            Get-Pending $inputs | Should -Be $names
+        }
+
         It 'ignores a record that is <Kind>' -ForEach @{ Kind = 'empty'; Text = '' }, @{ Kind = 'truncated'; Text = '{"In' } {
             $null = New-Item out/passed/Long.A.json -Value $Text -Force
 
@@ -95,6 +102,12 @@ Describe 'The memory of passed suites' -Tag Unit {
             $null = New-Item $File -Value changed -Force
             try { Get-Pending (Get-TestInput Optimized) | Should -Be $Pending }
             finally { if ($File -like '*.Tests.ps1') { Clear-Content $File } else { Remove-Item $File } }
+        }
+
+        It "has suites pending after a change of a file's mode" {
+            chmod +x tests/Pester/Helper.sh
+            try { Get-Pending (Get-TestInput Optimized) | Should -Be 'Long.A', 'Long.B' }
+            finally { chmod -x tests/Pester/Helper.sh }
         }
 
         It 'has all suites pending with another seed' {

@@ -52,6 +52,10 @@ Describe 'The tiers' -Tag Unit {
         Find-UnrunBlock "$TestDrive/A.Tests.ps1" (New-PesterSuite Unit $TestDrive) | Should -Be "$TestDrive/A.Tests.ps1:2"
     }
 
+    It 'have no suite for a file that only quotes a tag, as this one does' {
+        ($ci + $full).PesterPath | Should -Not -Contain $PSCommandPath
+    }
+
     It 'have every xUnit project' {
         $projects = Get-ChildItem tests -Recurse -Depth 1 -Filter '*.Tests.csproj' | ForEach-Object BaseName
 
