@@ -4,13 +4,13 @@
 $script:FullTierClasses = @(
     # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
     'EtcdEarlierRecipe', 'PostgresqlCompatibility', 'RedisCompatibility', 'ReleasedFollower'
-    # CI has their counterparts for MariaDB, or for one etcd member.
-    'MysqlCatalog', 'MysqlDifferential', 'EtcdClusterComparison', 'EtcdClusterRecovery'
+    # CI has their counterparts for MariaDB.
+    'MysqlCatalog', 'MysqlDifferential'
     # Programs beside PostgreSQL.
     'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
     'PostgresqlPostgis'
     # Many switches or long waits for few cases.
-    'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlStall', 'PostgresqlWeek'
+    'EtcdClusterRecovery', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlStall', 'PostgresqlWeek'
 )
 
 function Test-FullTierClass {

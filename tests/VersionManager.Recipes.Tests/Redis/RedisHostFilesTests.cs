@@ -43,6 +43,10 @@ public sealed class RedisHostFilesTests
     }
 
     [Fact]
+    public void WithoutUsers_Requirepass_Stays() =>
+        Assert.Equal("requirepass a\n# user b off\n", ConfigEdits.WithoutUsers("requirepass a\nuser b off\n"));
+
+    [Fact]
     public void UnsavedChanges_GoToTheFileThatRestoresThem()
     {
         UnsavedChanges users = Found.Unsaved with { Server = Found.Server with { Users = ["user a on"] } };
