@@ -4,6 +4,7 @@ using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Launch;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Files;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
 using VersionManager.ProxyService.State;
@@ -280,6 +281,12 @@ internal sealed class FolderGrants(
     {
         string parent = Path.GetDirectoryName(folder)!;
         Directory.CreateDirectory(parent, (UnixFileMode)0b111_000_000);
+        // A user who can write to the disk may have created it first, and could then redirect root's changes below it.
+        if (
+            new FileInfo(parent).LinkTarget is not null
+            || (Environment.IsPrivilegedProcess && FileStatus.Read(parent, followsLink: false)?.User != 0)
+        )
+            throw Refuse($"{parent} is a link, or belongs to another user.", "Move it away.");
         Directory.CreateDirectory(folder);
         FolderSync.Flush(parent);
         FolderSync.Flush(Path.GetDirectoryName(parent)!);

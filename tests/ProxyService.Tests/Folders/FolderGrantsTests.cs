@@ -70,6 +70,16 @@ public sealed class FolderGrantsTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Grant_DiskWithAPlantedLink_IsRefused()
+    {
+        Directory.CreateDirectory(At("disk"));
+        Directory.CreateSymbolicLink(At("disk/vmproxy-state"), Filled("other"));
+
+        AssertRefused("is a link", () => Grants.Grant("db", new FolderGrant(FolderKind.Disk, At("disk"))));
+        Assert.False(Directory.Exists(At("other/db")));
+    }
+
+    [Fact]
     public void Grant_DiskInsideAState_IsRefused()
     {
         string folder = Filled("disk/own");
