@@ -145,7 +145,8 @@ public sealed class Router : IAsyncDisposable
     {
         Publish(initial);
         _tcp.Listen();
-        Ip6Identity.Begin(_context);
+        if (_options.AcceptsPeers)
+            Ip6Identity.Begin(_context);
         if (_offload is not null)
             PortProbeResponder.Start(_context);
         _ip6?.Start();

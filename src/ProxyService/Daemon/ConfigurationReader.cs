@@ -51,6 +51,7 @@ internal sealed class ConfigurationReader(string path, byte[] content)
             "an object with a list of 'endpoints', and optionally 'prefix', 'caFile', 'certificateFile' and 'keyFile'",
             FindFault: c => c.Coordinator?.FindFault()
         ),
+        ["temporary"] = Flag,
         ["failPoint"] = new("a whole number from 0", c => c.FailPoint >= 0),
     };
 

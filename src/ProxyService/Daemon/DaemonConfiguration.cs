@@ -97,6 +97,10 @@ internal sealed record DaemonConfiguration
     /// (docs/reference/coordinator.md).</summary>
     public CoordinatorSettings? Coordinator { get; set; }
 
+    /// <summary>Whether <c>Invoke-DatabaseUpgrade</c> has installed the daemon, and will remove it. Such a daemon accepts no
+    /// other nodes.</summary>
+    public bool Temporary { get; set; }
+
     /// <summary>For crash tests: the daemon exits at this point between durable writes, counted from its start; 0 for
     /// never.</summary>
     public int FailPoint { get; set; }

@@ -44,6 +44,9 @@ public sealed record RouterOptions
     /// <summary>The overlay port, TCP and UDP: 1 to 65535, and the same on every node.</summary>
     public int OverlayPort { get; init; } = WellKnown.OverlayPort;
 
+    /// <summary>Whether the overlay port is open at the node's address.</summary>
+    public bool AcceptsPeers { get; init; } = true;
+
     /// <summary>The loopback port that guests' flows are diverted to, TCP and UDP: 1 to 65535.</summary>
     public int InterceptPort { get; init; } = WellKnown.InterceptPort;
 

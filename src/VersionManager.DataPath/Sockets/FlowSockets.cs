@@ -133,8 +133,8 @@ internal static unsafe class FlowSockets
         }
     }
 
-    /// <summary>The overlay's datagram socket.</summary>
-    public static int OverlayDatagrams(uint address, int port)
+    /// <summary>The overlay's datagram socket. Without a port, it is not bound.</summary>
+    public static int OverlayDatagrams(uint address, int? port)
     {
         int descriptor = Open(SOCK_DGRAM);
         try
@@ -145,7 +145,8 @@ internal static unsafe class FlowSockets
             // one.
             TrySet(descriptor, IPPROTO_UDP, LibC.UdpCoalesce, 1);
             EnlargeBuffers(descriptor);
-            Bind(descriptor, address, port);
+            if (port is not null)
+                Bind(descriptor, address, port.Value);
             return descriptor;
         }
         catch

@@ -30,11 +30,14 @@ internal sealed class TcpRelay
         {
             var loop = new TcpLoop(_context, index, _context.Log.Defect);
             _loops.Add(loop);
-            new StreamListener(
-                loop,
-                Kept(FlowSockets.Listen(_context.NodeAddress, options.OverlayPort, transparent: false, options.PeerSilence)),
-                (descriptor, address, _) => PeerFlow.Accept(loop, descriptor, address)
-            ).Listen();
+            if (options.AcceptsPeers)
+            {
+                new StreamListener(
+                    loop,
+                    Kept(FlowSockets.Listen(_context.NodeAddress, options.OverlayPort, transparent: false, options.PeerSilence)),
+                    (descriptor, address, _) => PeerFlow.Accept(loop, descriptor, address)
+                ).Listen();
+            }
             new StreamListener(
                 loop,
                 Kept(FlowSockets.Listen(Loopback, options.InterceptPort, transparent: true, options.PeerSilence)),

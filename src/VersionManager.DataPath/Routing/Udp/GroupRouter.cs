@@ -42,7 +42,7 @@ internal sealed unsafe class GroupRouter(
 
     /// <summary>Becomes a member of the nodes' group; returns the socket that receives what they send to it, or -1.</summary>
     public int Join() =>
-        InterfaceCalls.Index(context.Options.Uplink) is { } uplink
+        context.Options.AcceptsPeers && InterfaceCalls.Index(context.Options.Uplink) is { } uplink
             ? LinkSockets.JoinGroup(s_nodes, context.Options.OverlayPort, uplink, overlay)
             : -1;
 

@@ -53,7 +53,10 @@ internal sealed unsafe class UdpRouter : IDisposable
         };
         _overlay = new OverlaySocket(this, _batch, _sender, context.Usage)
         {
-            Descriptor = FlowSockets.OverlayDatagrams(context.NodeAddress, context.Options.OverlayPort),
+            Descriptor = FlowSockets.OverlayDatagrams(
+                context.NodeAddress,
+                context.Options.AcceptsPeers ? context.Options.OverlayPort : null
+            ),
         };
         _events.Watch(Intercept, EPOLLIN);
         _events.Watch(_overlay, EPOLLIN);
@@ -61,7 +64,7 @@ internal sealed unsafe class UdpRouter : IDisposable
         _nodeGroup = new OverlaySocket(this, _batch, _sender, context.Usage) { Descriptor = _groups.Join() };
         if (_nodeGroup.Descriptor >= 0)
             _events.Watch(_nodeGroup, EPOLLIN);
-        else
+        else if (context.Options.AcceptsPeers)
             context.Log.NoGroups(context.Options.Uplink);
     }
 
