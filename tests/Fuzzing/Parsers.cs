@@ -45,6 +45,7 @@ public static class Parsers
             ["postgresql-identity"] = RecipeParsers.ReadIdentity,
             ["postgresql-libraries"] = RecipeParsers.ReadLibraries,
             ["postgresql-rules"] = RecipeParsers.EditRules,
+            ["postgresql-settings"] = RecipeParsers.EditSettings,
             ["postgresql-wal"] = RecipeParsers.ReadWal,
             ["elf"] = ReadElf,
             ["error-output"] = ReadErrorOutput,

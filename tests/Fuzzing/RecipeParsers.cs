@@ -68,6 +68,22 @@ internal static class RecipeParsers
             throw new InvalidOperationException("An object could be taken for another.");
     }
 
+    public static void EditSettings(byte[] input)
+    {
+        string raw = Encoding.Latin1.GetString(input);
+        _ = (SettingAdapter.FindUnknown(raw), Upgrade.ParseVersion(raw), DebianCluster.Parse(raw));
+        if (SettingAdapter.AdaptLine(raw.Split('\n')[0], "18").Line?.Contains('\n') == true)
+            throw new InvalidOperationException("A setting has become two lines.");
+        if (ClusterReplacement.WithPort(raw, "5432", 5433).Count('\n') != raw.Count('\n'))
+            throw new InvalidOperationException("The change of the port has added or removed a line.");
+        if (
+            !new ClusterFiles("15/main", "18/main", "/new", "/data")
+                .Settings(raw, isMain: true)
+                .Contains("data_directory = '/data'")
+        )
+            throw new InvalidOperationException("The copy does not name its data directory.");
+    }
+
     public static void ReadLibraries(byte[] input)
     {
         string text = Encoding.Latin1.GetString(input);

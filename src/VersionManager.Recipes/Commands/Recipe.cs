@@ -15,6 +15,8 @@ internal abstract class Recipe
     /// <summary>Returns the exit status.</summary>
     public int Run(Hook hook, string command, string[] arguments)
     {
+        if (command == HostPhases.Command && arguments is ["plan-upgrade"])
+            return HostPhases.PlanUpgrade(hook, NewImport, NewUpgrade(hook));
         if (command == HostPhases.Command)
             return HostPhases.Run(hook, arguments, NewImport, NewExport);
         if (command == HookServer.Command && arguments is [string marker])
@@ -28,6 +30,8 @@ internal abstract class Recipe
     protected abstract IImport NewImport(Hook hook);
 
     protected abstract IExport NewExport(Hook hook);
+
+    protected virtual IUpgrade NewUpgrade(Hook hook) => throw UnknownCommand("host plan-upgrade");
 
     /// <summary>The steps for each server of the guest. They connect only when they are called.</summary>
     protected abstract IReadOnlyList<ICutoverSteps> NewCutover(Hook hook);

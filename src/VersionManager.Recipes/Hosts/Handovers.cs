@@ -33,3 +33,15 @@ internal interface IExport
     /// <summary>The steps after the clients are released. They are never undone.</summary>
     IEnumerable<Step> Finish();
 }
+
+/// <summary>A recipe's part of the plan of Invoke-DatabaseUpgrade. It has the rights of the server's account.</summary>
+internal interface IUpgrade
+{
+    /// <summary>The name of a server's process, by which the host's only server is found.</summary>
+    string ProcessName { get; }
+
+    /// <summary>Changes nothing.</summary>
+    /// <param name="search">The server.</param>
+    /// <param name="discover">Plans its import.</param>
+    DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover);
+}

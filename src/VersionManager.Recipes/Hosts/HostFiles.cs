@@ -127,6 +127,26 @@ internal static partial class HostFiles
         Files.Sync(at.Folder);
     }
 
+    /// <summary>Renames a folder to a free path, and leaves a link to it. The old path is never missing.</summary>
+    public static void MoveAndLink(string from, string to)
+    {
+        if (LinkTarget(from) == to)
+            return;
+        if (Exists(to) && LinkTarget(to) != to)
+            throw new HookException($"{HostRules.Occupied.Of(to)}");
+        Link(to, to);
+        Exchange(from, to);
+    }
+
+    /// <summary>Undoes as much of <see cref="MoveAndLink"/> as has happened.</summary>
+    public static void UndoMoveAndLink(string from, string to)
+    {
+        if (LinkTarget(from) == to)
+            Exchange(from, to);
+        if (LinkTarget(to) == to)
+            DeleteName(to);
+    }
+
     /// <summary>Creates a folder in an existing one, unless the name is taken. Returns the folder, open.</summary>
     public static SafeFileHandle OpenFolder(string path)
     {
@@ -210,6 +230,18 @@ internal static partial class HostFiles
             throw new IOException($"Cannot keep the access control list of {path}: {Marshal.GetLastPInvokeErrorMessage()}.");
     }
 
+    private static void Exchange(string first, string second)
+    {
+        const int WorkingFolder = -100,
+            Exchanging = 2;
+        using HostPath one = HostPath.Open(first),
+            other = HostPath.Open(second);
+        if (Rename(WorkingFolder, one.Entry, WorkingFolder, other.Entry, Exchanging) != 0)
+            throw new IOException($"Cannot exchange {first} and {second}: {Marshal.GetLastPInvokeErrorMessage()}.");
+        Files.Sync(one.Folder);
+        Files.Sync(other.Folder);
+    }
+
     private static void Explain(string path, Action change) =>
         Explain(
             path,
@@ -232,6 +264,9 @@ internal static partial class HostFiles
             throw new HookException($"{Account.Current.User} cannot change {path}.");
         }
     }
+
+    [LibraryImport("libc.so.6", EntryPoint = "renameat2", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
+    private static partial int Rename(int fromFolder, string from, int toFolder, string to, int flags);
 
     [LibraryImport("libc.so.6", EntryPoint = "fchown", SetLastError = true)]
     private static partial int ChangeOwner(SafeFileHandle file, uint owner, uint group);

@@ -20,7 +20,7 @@ internal static class HostPhases
         switch (arguments)
         {
             case ["discover"]:
-                Print(Discover(hook, import));
+                Print(Discover(hook, import, EnterServer(ServerSearch.Observe(hook["VM_UNIT"], hook["VM_PORT"]))));
                 break;
             case ["prepare" or "revert"]:
                 Import(import(hook), isRevert: arguments[0] == "revert");
@@ -35,6 +35,16 @@ internal static class HostPhases
             default:
                 throw new HookException($"Unknown phase '{string.Join(' ', arguments)}'.");
         }
+        return 0;
+    }
+
+    /// <summary>The phase "plan-upgrade". The module runs it without a daemon, and names the wanted programs in VM_TO.</summary>
+    public static int PlanUpgrade(Hook hook, Func<Hook, IImport> import, IUpgrade upgrade)
+    {
+        string? port = hook["VM_PORT"] ?? (hook["VM_UNIT"] is null ? ServerSearch.FindOnlyPort(upgrade.ProcessName) : null);
+        ServerSearch search = EnterServer(ServerSearch.Observe(hook["VM_UNIT"], port));
+        DatabaseUpgradePlan plan = upgrade.Plan(search, () => Discover(hook, import, search));
+        Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.DatabaseUpgradePlan));
         return 0;
     }
 
@@ -70,11 +80,15 @@ internal static class HostPhases
             throw new HookException(string.Join(' ', failures.Distinct()));
     }
 
-    private static HostPlan Discover(Hook hook, Func<Hook, IImport> import)
+    private static ServerSearch EnterServer(ServerSearch search)
     {
-        var search = ServerSearch.Observe(hook["VM_UNIT"], hook["VM_PORT"]);
         search.Check().Require();
         Identity.Enter(search.Process?.Account ?? Account.Find("nobody"));
+        return search;
+    }
+
+    private static HostPlan Discover(Hook hook, Func<Hook, IImport> import, ServerSearch search)
+    {
         HostPlan plan = import(hook).Discover(search);
         IImport planned = import(After(plan, hook));
         // The later phases and the guest get this account's rights.
@@ -163,4 +177,5 @@ internal static class HostPhases
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull
 )]
 [JsonSerializable(typeof(HostPlan))]
+[JsonSerializable(typeof(DatabaseUpgradePlan))]
 internal sealed partial class PlanJson : JsonSerializerContext;

@@ -132,6 +132,23 @@ internal sealed record EnableUnit(string Unit, string? Replaced = null) : Step
         });
 }
 
+/// <summary>Removes the daemon's drop-in from an imported unit that can no longer start its server. There is no undo.</summary>
+internal sealed record UnblockUnit(string Unit) : Step
+{
+    public override string? Description => null;
+
+    public override void Apply()
+    {
+        string folder = $"{Systemd.FileOf(Unit)}.d";
+        HostRules.CheckRootPath(folder).Require();
+        Identity.AsRoot(() =>
+        {
+            HostFiles.Delete($"{folder}/zz-vmproxy.conf", $"{folder}/vmproxy.blocked");
+            HostFiles.DeleteIfEmpty(folder);
+        });
+    }
+}
+
 /// <summary>Keeps apt from removing the programs of Debian's PostgreSQL clusters as unused. There is no undo.</summary>
 internal sealed record KeepClusterPackages : Step
 {

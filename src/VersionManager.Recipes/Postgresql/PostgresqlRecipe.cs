@@ -22,6 +22,8 @@ internal sealed class PostgresqlRecipe : Recipe
 
     protected override IExport NewExport(Hook hook) => new Export(hook);
 
+    protected override IUpgrade NewUpgrade(Hook hook) => new Upgrade(hook);
+
     protected override IReadOnlyList<ICutoverSteps> NewCutover(Hook hook) =>
         [new CutoverSteps(new ServerPair(new Options(hook)))];
 

@@ -15,6 +15,7 @@ internal sealed class Export : IExport
     private readonly NewServer? _new;
     private readonly PatroniUnit _unit;
     private readonly TablespaceExport _tablespaces;
+    private readonly ClusterReplacement? _replacement;
 
     public Export(Hook hook)
     {
@@ -22,6 +23,7 @@ internal sealed class Export : IExport
         (_version, _new, _unit) = (ExportedVersion.Observe(hook), NewServer.Parse(hook), new(hook));
         _version.Check().Require();
         _tablespaces = new(_version, hook);
+        _replacement = _new is { ReplacesCluster: true } ? new(_version, _new) : null;
     }
 
     private Origin Origin => _version.Origin ?? throw new HookException("The plan names no server.");
@@ -35,7 +37,9 @@ internal sealed class Export : IExport
         DataMove? move = _version.Imported is null ? DataMove.Observe(_version) : null;
         move?.Check(_version).Concat(Host.CheckProgram($"{move.Bin}/postgres")).Require();
         _tablespaces.Check().Require();
-        (HostPlan plan, List<Finding> findings) = ExportPlan.Decide(ExportFacts.Observe(_version, move));
+        ClusterSuccessor? successor = move is null ? null : FindSuccessor(move);
+        (HostPlan plan, List<Finding> findings) = ExportPlan.Decide(ExportFacts.Observe(_version, move, successor));
+        findings.AddRange(successor?.TryConfiguration(Origin.Cluster!, move!.Bin) ?? []);
         if (_hook["POOLER_PORT"] is string pooler)
             findings.Add(PoolerImport.PoolerEnds.Of(pooler));
         return plan.With([.. findings, .. ExportedLibraries.Check(_hook, _version, move?.Bin ?? Origin.Bin)]);
@@ -45,16 +49,25 @@ internal sealed class Export : IExport
         [
             .. _new is null && _version.Origin?.Patroni is { } patroni ? _unit.StartOnSocket(patroni) : [],
             .. _version.Origin?.Patroni is null ? [] : (Step[])[_unit.KeepLeaderAtStop(_new?.Bin ?? Origin.Bin, Data)],
-            .. _new is null ? [new ServiceStep(null, WaitForLowerLimits)] : Create(_new),
+            // After a revert, Debian's generator must forget the cluster.
+            _new is null
+                ? new ServiceStep(null, WaitForLowerLimits)
+                : new ReloadUnits().Reversed(),
+            .. _replacement?.Prepare() ?? (_new is null ? [] : Create(_new)),
         ];
 
     public IEnumerable<Step> Adopt()
     {
-        yield return new ServiceStep(null, () => HostService.RemoveStaleLock(Data));
+        yield return new ServiceStep(
+            null,
+            () => HostService.RemoveStaleLock(_new is { MovesData: true } ? _version.HostData : Data)
+        );
         yield return new ServiceStep(null, () => _tablespaces.Adopt(_new), () => _tablespaces.Revert(_new));
         foreach (Step step in _new is null ? ServerLock.Unlock() : [])
             yield return step;
-        if (_new?.Cluster is not null)
+        foreach (Step step in _replacement?.Adopt() ?? [])
+            yield return step;
+        if (_new is { Cluster: not null, ReplacesCluster: false })
             yield return new ServiceStep(null, () => HostFiles.Write($"{_new.Folder}/start.conf", "auto\n"));
     }
 
@@ -64,6 +77,8 @@ internal sealed class Export : IExport
             yield return step;
         // pg_dropcluster may delete the stale data now.
         foreach (Step step in _new is not null && _version.Origin?.Cluster is not null ? ServerLock.Unlock(isStale: true) : [])
+            yield return step;
+        foreach (Step step in _replacement?.Finish() ?? [])
             yield return step;
         if (_new?.Cluster is not null)
             yield return new KeepClusterPackages();
@@ -77,10 +92,17 @@ internal sealed class Export : IExport
         );
     }
 
+    // Only Invoke-DatabaseUpgrade asks for one. Its release has the host's configuration, which therefore still applies.
+    private ClusterSuccessor? FindSuccessor(DataMove move)
+    {
+        if (_hook["EXPORT_IN_PLACE"] is null || !HostFiles.IsFile(_version.Origin?.Config))
+            return null;
+        var successor = ClusterSuccessor.Observe(_version.Origin, move.Major!, move.Bin, move.Places[0].Mount);
+        return successor is not null && _tablespaces.HasAnyInState() ? successor with { Data = null } : successor;
+    }
+
     private IEnumerable<Step> Create(NewServer server)
     {
-        // After a revert, Debian's generator must forget the cluster.
-        yield return new ReloadUnits().Reversed();
         yield return new CreateFolder(server.Folder, "755");
         yield return new ServiceStep(null, () => WriteFiles(server));
         yield return server.OwnUnit is null

@@ -22,6 +22,9 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
     public bool IsFolderTaken { get; init; }
     public bool IsUnitTaken { get; init; }
 
+    /// <summary>Null unless the export ends an upgrade of a Debian cluster.</summary>
+    public ClusterSuccessor? Successor { get; init; }
+
     public string Sockets => Version.HostSockets ?? (CanUseUsualSockets ? UsualSockets : "/tmp");
 
     public bool HasPatroni => Version.Origin?.Patroni is not null;
@@ -30,7 +33,7 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
 
     private string Bin => Move?.Bin ?? Version.Origin!.Bin;
 
-    public static ExportFacts Observe(ExportedVersion version, DataMove? move)
+    public static ExportFacts Observe(ExportedVersion version, DataMove? move, ClusterSuccessor? successor)
     {
         ExportFacts facts = new(version, move);
         facts = facts with
@@ -39,8 +42,8 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
             CanUseUsualSockets = HostFiles.CanWrite(UsualSockets),
             IsStandby = version.IsStandby(),
             HasUnloggedTables = facts.HasPatroni && HostService.HasUnloggedTables(version.HostData),
-            HasDebianPrograms =
-                HostFiles.IsSame(facts.Bin, $"/usr/lib/postgresql/{facts.Major}/bin") && Host.Locate("pg_ctlcluster") is not null,
+            HasDebianPrograms = HostPaths.IsDebians(facts.Bin, facts.Major),
+            Successor = successor,
             Scope =
                 facts.HasPatroni && HostPaths.Head($"{version.HostState}/patroni/membership") is [[_, ..] scope, ..]
                     ? scope
@@ -49,7 +52,7 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
         if (version.Imported is { } origin && new ServerLock(version.Application, origin, null).HasServer())
             return facts with { HasOwnServer = true, Slots = HostFiles.Entries($"{origin.Data}/pg_replslot") };
         NewServer server = facts.ChooseServer();
-        return ExportedRelease.IsUnfinished
+        return ExportedRelease.IsUnfinished || successor is not null
             ? facts
             : facts with
             {
@@ -62,9 +65,16 @@ internal sealed record ExportFacts(ExportedVersion Version, DataMove? Move)
     public NewServer ChooseServer()
     {
         string data = Move is null ? Version.Origin!.Data : Move.Target + Version.Relative;
-        string? cluster = HasDebianPrograms && !HasPatroni ? $"{Major}/{Version.Name}" : null;
-        string name = $"{(HasPatroni ? "patroni" : "postgresql")}{(cluster is null ? '-' : '@')}{Major}-{Version.Name}";
-        string folder = cluster is null ? $"/etc/{name}" : $"/etc/postgresql/{cluster}";
-        return new(data, Bin, Major, Sockets, folder, HasSystemd ? $"{name}.service" : null, cluster, Scope);
+        string? cluster = Successor?.Cluster ?? (HasDebianPrograms && !HasPatroni ? $"{Major}/{Version.Name}" : null);
+        string name = cluster is null
+            ? $"{(HasPatroni ? "patroni" : "postgresql")}-{Major}-{Version.Name}"
+            : $"postgresql@{cluster.Replace('/', '-')}";
+        string folder = cluster is null ? $"/etc/{name}" : HostPaths.ClusterFolder(cluster);
+        return new(Successor?.Data ?? data, Bin, Major, Sockets, folder, HasSystemd ? $"{name}.service" : null, cluster, Scope)
+        {
+            ReplacesCluster = Successor is not null,
+            MovesData = Successor?.Data is not null,
+            StaleName = Successor?.StaleName,
+        };
     }
 }

@@ -41,7 +41,13 @@ internal static class ExportPlan
             variables["EXPORT_ROLE"] = "replica";
         else if (facts.HasUnloggedTables)
             findings.Add(PatroniImport.HandoverEmptiesUnlogged.Of());
-        string?[] state = facts.Move is null ? new string?[version.State.Length] : [facts.Move.Target];
+        if (server is not null && version is { Origin: { } origin, Imported: null })
+            (variables["EXPORT_OLD_DATA"], variables["EXPORT_ADVICE"]) = (
+                origin.Data,
+                Advise(origin, version.OriginUnit, server)
+            );
+        string?[] state =
+            facts.Move is null || server is { MovesData: true } ? new string?[version.State.Length] : [facts.Move.Target];
         return (service.Plan(version.Account, sockets[0], version.Port) with { Variables = variables, State = state }, findings);
     }
 
@@ -53,6 +59,24 @@ internal static class ExportPlan
         let needed = controlData.Split($"\n{limit.Key} setting:") is [_, string rest] ? rest.Split('\n')[0].Trim() : "unknown"
         where !(int.TryParse(needed, out int least) && int.TryParse(limit.Value, out int own) && least <= own)
         select StandbyLimitOnHost.Of(limit.Key, limit.Value, needed);
+
+    // A line for each step that remains for the operator.
+    private static string Advise(Origin origin, string? unit, NewServer server)
+    {
+        string remove = origin.Cluster is null
+            ? $"delete {origin.Data} and its unit"
+            : $"run: pg_dropcluster {origin.Cluster.Replace('/', ' ')}";
+        string?[] lines =
+        [
+            $"Point backup jobs at {server.Data} and the programs in {server.Bin}, and take a new base backup.",
+            server.ReplacesCluster || unit is null ? null : $"{Systemd.FileOf(unit)}.d keeps the old unit from starting.",
+            server.StaleName is null
+                ? null
+                : $"An earlier upgrade's old data is now the cluster {server.Major}/{server.StaleName}.",
+            $"When you no longer need the old data, {remove}",
+        ];
+        return string.Join('\n', lines.OfType<string>());
+    }
 
     private static IEnumerable<Finding> CheckReturn(ExportFacts facts)
     {
@@ -71,6 +95,8 @@ internal static class ExportPlan
             yield return Finding.Note($"Patroni keeps the scope {server.Scope}. Pass {server.Folder}/patroni.yml to patronictl.");
         else if (facts.HasPatroni)
             yield return NoPatroniToExport.Of();
+        foreach (Finding finding in facts.Successor?.Check() ?? [])
+            yield return finding;
         if (facts.IsFolderTaken)
             yield return ConfigurationExists.Of(server.Folder);
         if (facts.IsUnitTaken)
@@ -81,12 +107,12 @@ internal static class ExportPlan
             yield return NoStartAtBoot.Of(server.Folder, version.Account.User);
         if (version.HostSockets is null)
             yield return Finding.Note($"The server gets a socket in {server.Sockets}, with peer authentication.");
-        if (version.Origin?.Variables is string names)
+        if (version.Origin?.Variables is string names && !server.ReplacesCluster)
             yield return VariablesLostAtExport.Of(names);
         if (version is not { Origin: { } origin, Imported: null })
             yield break;
         yield return Finding.Note($"The imported server can no longer be started. Its data in {origin.Data} is out of date.");
-        if (version.Port != "5432" && server.Cluster is not null && origin.Cluster is not null)
+        if (version.Port != "5432" && server is { Cluster: not null, ReplacesCluster: false } && origin.Cluster is not null)
             yield return PsqlNeedsPort.Of(version.Port, origin.Cluster);
     }
 }

@@ -12,6 +12,13 @@ internal static class HostPaths
     /// <summary>Each version has a private socket here, so that the hooks log in to both by the server's own rules.</summary>
     public static string VersionSockets(string application) => $"{Home}-{application}.sockets";
 
+    /// <summary>The configuration folder of a Debian cluster, such as "15/main".</summary>
+    public static string ClusterFolder(string cluster) => $"/etc/postgresql/{cluster}";
+
+    /// <summary>Whether Debian's tools would start these programs for a cluster of that major version.</summary>
+    public static bool IsDebians(string bin, string major) =>
+        HostFiles.IsSame(bin, $"/usr/lib/postgresql/{major}/bin") && Host.Locate("pg_ctlcluster") is not null;
+
     /// <summary>What precedes the last slash.</summary>
     public static string Parent(string path) => path[..Math.Max(0, path.LastIndexOf('/'))];
 

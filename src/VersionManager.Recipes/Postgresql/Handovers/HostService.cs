@@ -30,7 +30,7 @@ internal sealed record HostService(string Bin, string Data, string Config, strin
         try
         {
             Tool server = Host.Command($"{bin}/postgres", ["-C", "port", .. arguments]);
-            (server with { Folder = "/", Explain = lines => lines is [string first, ..] ? first : null }).Run();
+            (server with { Folder = "/", Explain = FindCause }).Run();
             return null;
         }
         catch (HookException error)
@@ -38,6 +38,10 @@ internal sealed record HostService(string Bin, string Data, string Config, strin
             return error.Message;
         }
     }
+
+    /// <summary>The first of a server's messages that is not about an optional file.</summary>
+    public static string? FindCause(IReadOnlyList<string> lines) =>
+        lines.FirstOrDefault(line => !line.Contains("skipping missing configuration file", StringComparison.Ordinal));
 
     public static bool HasUnloggedTables(string data) =>
         Host.Command("find", "base", "-ignore_readdir_race", "-name", "*_init", "-print", "-quit").In(data).TryText() is [_, ..];

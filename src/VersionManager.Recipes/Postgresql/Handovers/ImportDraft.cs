@@ -25,6 +25,7 @@ internal sealed class ImportDraft(ImportFacts facts)
         )
         {
             Cluster = facts.Cluster,
+            SystemTexts = facts.Server.SystemTexts(),
         };
     public List<Finding> Findings { get; } = [];
     public List<FolderGrant> Folders { get; } = [];

@@ -15,6 +15,15 @@ internal sealed record NewServer(
     string? Scope = null
 )
 {
+    /// <summary>Whether it is a <see cref="ClusterSuccessor"/>.</summary>
+    public bool ReplacesCluster { get; init; }
+
+    /// <summary>Whether only the data directory is renamed, instead of the state folder that contains it.</summary>
+    public bool MovesData { get; init; }
+
+    /// <inheritdoc cref="ClusterSuccessor.StaleName"/>
+    public string? StaleName { get; init; }
+
     /// <summary>The unit, if the export writes it.</summary>
     public string? OwnUnit => Cluster is null ? Unit : null;
 
@@ -31,6 +40,11 @@ internal sealed record NewServer(
                 hook["EXPORTED_CLUSTER"],
                 hook["EXPORTED_SCOPE"]
             )
+            {
+                ReplacesCluster = hook["EXPORTED_REPLACES"] is not null,
+                MovesData = hook["EXPORTED_REPLACES"] == "data",
+                StaleName = hook["EXPORTED_STALE_NAME"],
+            }
             : null;
 
     public Dictionary<string, string> ToVariables() =>
@@ -44,5 +58,7 @@ internal sealed record NewServer(
             ["EXPORTED_UNIT"] = Unit ?? "",
             ["EXPORTED_CLUSTER"] = Cluster ?? "",
             ["EXPORTED_SCOPE"] = Scope ?? "",
+            ["EXPORTED_REPLACES"] = ReplacesCluster ? (MovesData ? "data" : "cluster") : "",
+            ["EXPORTED_STALE_NAME"] = StaleName ?? "",
         };
 }

@@ -18,6 +18,9 @@ internal sealed record Origin(string Data, string User, string Bin, string Socke
     /// <summary>In a cluster, a line NAME=VALUE for each limit that a standby must match.</summary>
     public string? Limits { get; init; }
 
+    /// <summary>The text settings of ALTER SYSTEM, which a switch does not copy. Their names are separated by spaces.</summary>
+    public string? SystemTexts { get; init; }
+
     public PatroniOrigin? Patroni { get; init; }
 
     /// <summary>Returns null if the application was not imported.</summary>
@@ -32,6 +35,7 @@ internal sealed record Origin(string Data, string User, string Bin, string Socke
             Variables = hook["IMPORTED_VARIABLES"],
             Streams = int.TryParse(Text("STREAMS"), out int streams) ? streams : null,
             Limits = hook["IMPORTED_LIMITS"],
+            SystemTexts = hook["IMPORTED_SYSTEM_TEXTS"],
             Patroni = Text("PATRONI") == "" ? null : new(Text("PATRONI"), Text("PATRONI_START"), Text("PATRONI_LIMITS")),
         };
     }
@@ -50,6 +54,7 @@ internal sealed record Origin(string Data, string User, string Bin, string Socke
             ["VARIABLES"] = Variables ?? "",
             ["STREAMS"] = Streams,
             ["LIMITS"] = Limits,
+            ["SYSTEM_TEXTS"] = SystemTexts,
             ["PATRONI"] = Patroni?.Program,
             ["PATRONI_START"] = Patroni?.Start,
             ["PATRONI_LIMITS"] = Patroni?.Limits,

@@ -4,6 +4,7 @@ using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Postgresql.Settings;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
@@ -46,6 +47,7 @@ internal sealed record ServerFacts(
                         WHEN 'i' THEN '--locale-provider=icu --icu-locale=' || locale
                         WHEN 'b' THEN '--locale-provider=builtin --builtin-locale=' || locale END,
                     CASE WHEN current_setting('data_checksums')::bool THEN '--data-checksums' END,
+                    CASE current_setting('data_directory_mode') WHEN '0750' THEN '--allow-group-access' END,
                     '--wal-segsize=' || nullif(pg_size_bytes(current_setting('wal_segment_size')) / 1048576, 16))
                 FROM pg_database d, to_jsonb(d) j, coalesce(j ->> 'datlocale', j ->> 'daticulocale') locale
                 WHERE datname = 'template0'),
@@ -122,6 +124,18 @@ internal sealed record ServerFacts(
         where p.Name.Split('_') is ["ssl", _, .., "file" or "dir"] && p.Value != "" && this["ssl"] == "on"
         select p.Value;
 
+    /// <inheritdoc cref="Origin.SystemTexts"/>
+    public string? SystemTexts() =>
+        string.Join(
+            ' ',
+            from entry in Entries
+            where entry.IsSystem() && entry.IsServerText && SettingChange.StaysBehind(entry.Name, "string", "sighup")
+            select entry.Name
+        )
+            is [_, ..] names
+            ? names
+            : null;
+
     public string[] SocketFolders() => this["unix_socket_directories"].Split(',', StringSplitOptions.TrimEntries);
 
     /// <summary>The options of primary_conninfo. A primary does not use them, so they may be invalid.</summary>
@@ -152,7 +166,11 @@ internal sealed record FileEntry(
     bool HasError = false,
     string? Custom = null,
     bool IsServerText = false
-);
+)
+{
+    /// <summary>Whether ALTER SYSTEM has written it.</summary>
+    public bool IsSystem() => Path.GetFileName(File) == "postgresql.auto.conf";
+}
 
 /// <summary>A row of pg_hba_file_rules. Clients has its type, databases and users.</summary>
 internal sealed record HbaRule(

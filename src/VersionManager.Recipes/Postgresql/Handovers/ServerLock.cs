@@ -14,6 +14,8 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
 
     private const string Disabled = $"disabled {Tag} has taken over this cluster, which was: ";
 
+    private const string Stale = "disabled # Its data is out of date.";
+
     /// <summary>The lines for the server's own postgresql.conf.</summary>
     public string Lines =>
         origin.Cluster is null
@@ -38,6 +40,9 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
     /// <summary>Restores the earlier start mode, unless another is given.</summary>
     public static string Enable(string startFile, string? mode = null) => DisabledMode().Replace(startFile, mode ?? "$1");
 
+    /// <summary>Whether an export of another version has left the cluster in this folder disabled.</summary>
+    public static bool IsStale(string folder) => HostPaths.Head($"{folder}/start.conf").Contains(Stale);
+
     /// <summary>Whether the host still has the server. A cluster that was dropped and created again has other data.</summary>
     public bool HasServer() =>
         HostFiles.IsFile(origin.Config)
@@ -50,7 +55,7 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
 
     /// <param name="isStale">Whether the cluster stays disabled, because a later version has the data.</param>
     public IEnumerable<Step> Unlock(bool isStale = false) =>
-        Steps(isStale ? "disabled # Its data is out of date." : null).Reverse().Select(step => step.Reversed());
+        Steps(isStale ? Stale : null).Reverse().Select(step => step.Reversed());
 
     private IEnumerable<Step> Steps(string? startMode)
     {

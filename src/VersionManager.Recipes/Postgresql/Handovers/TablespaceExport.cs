@@ -32,6 +32,9 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
         from finding in Judge(link.Folder, version.Imported is null ? version.State[0] : null, _shared, isOnHost)
         select finding;
 
+    /// <summary>Whether the state folder has tablespaces, and so must move as a whole.</summary>
+    public bool HasAnyInState() => Read().Any(link => Moved(link.Folder, version.State[0], "", _shared) is not null);
+
     /// <summary>The server must be stopped.</summary>
     public void Adopt(NewServer? server)
     {
@@ -59,7 +62,8 @@ internal sealed class TablespaceExport(ExportedVersion version, Hook hook)
         ];
 
     // The imported version's folders have the same paths on the host.
-    private string? StateOf(NewServer? server) => version.Imported is null ? server?.Data[..^version.Relative.Length] : null;
+    private string? StateOf(NewServer? server) =>
+        version.Imported is null && server is { MovesData: false } ? server.Data[..^version.Relative.Length] : null;
 
     private void Relink(Func<string, string?> move)
     {

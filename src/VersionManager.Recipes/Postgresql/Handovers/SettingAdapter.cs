@@ -1,0 +1,112 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.Settings;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Adapts configuration files to another major version. That version's server says which settings it lacks.</summary>
+internal static partial class SettingAdapter
+{
+    public static readonly Rule ProtectiveSettingMissing = Rule.Refusal(
+        "PostgreSQL {major} lacks the setting {name}, which affects access or durability.",
+        "If the server can do without it, remove it from the configuration and reload."
+    );
+    public static readonly Rule ConfigurationRejected = Rule.Refusal(
+        "PostgreSQL {major} would not start with the configuration: {error}.",
+        "Change that on the running server first."
+    );
+
+    private const int SegmentMegabytes = 16;
+
+    private static readonly (string Older, string Newer)[] Renamed =
+    [
+        ("force_parallel_mode", "debug_parallel_query"),
+        ("ssl_ecdh_curve", "ssl_groups"),
+    ];
+
+    /// <summary>Edits the files in a folder until the server accepts its postgresql.conf, or until a refusal.</summary>
+    public static List<Finding> Adapt(string bin, string major, string folder)
+    {
+        List<Finding> findings = [];
+        while (HostService.ConfigurationError(bin, "-D", folder) is string error)
+        {
+            if (FindUnknown(error) is not var (file, number) || !HostFiles.RealPath(file).IsBelow(HostFiles.RealPath(folder)))
+                return [.. findings, Reject(error, major, folder)];
+            string[] lines = HostFiles.Read(file).Split('\n');
+            (string? adapted, Finding finding) = AdaptLine(lines[number - 1], major);
+            // A setting that is missing under both of its names would be renamed back and forth.
+            if (adapted is null || findings.Count == 1000)
+                return [.. findings, adapted is null ? finding : Reject(error, major, folder)];
+            findings.Add(finding);
+            lines[number - 1] = adapted;
+            HostFiles.Write(file, string.Join('\n', lines));
+        }
+        return findings;
+    }
+
+    /// <summary>The folder is a temporary copy, whose path would mislead.</summary>
+    public static Finding Reject(string error, string major, string folder) =>
+        ConfigurationRejected.Of(major, Severity().Split(error, 2)[^1].Replace($"{folder}/", ""));
+
+    /// <summary>The file and the line number, from 1, of the unknown setting that a server's message names.</summary>
+    public static (string File, int Line)? FindUnknown(string error) =>
+        Unknown().Match(error) is { Success: true } match
+            ? (match.Groups[1].Value, int.Parse(match.Groups[2].Value, CultureInfo.InvariantCulture))
+            : null;
+
+    /// <summary>Returns the line that replaces that of an unknown setting; null with a refusal.</summary>
+    public static (string? Line, Finding Finding) AdaptLine(string raw, string major)
+    {
+        Match setting = Setting().Match(raw);
+        (string name, string value) = (setting.Groups["name"].Value.ToLowerInvariant(), setting.Groups["value"].Value);
+        if (Rename(name, value) is string line)
+            return (line, Finding.Note($"The setting {name} becomes {line.Split(' ')[0]}."));
+        if (IsProtective(name))
+            return (null, ProtectiveSettingMissing.Of(major, name));
+        return ($"#{raw.TrimEnd('\r')}\t# not in PostgreSQL {major}", Finding.Note($"The setting {name} is dropped."));
+    }
+
+    private static string? Rename(string name, string value)
+    {
+        foreach ((string older, string newer) in Renamed.Where(pair => name == pair.Older || name == pair.Newer))
+            return $"{(name == older ? newer : older)} = {value}";
+        if (Amount().Match(value) is not { Success: true } amount)
+            return null;
+        long number = long.Parse(amount.Groups[1].Value, CultureInfo.InvariantCulture);
+        long megabytes = amount.Groups[2].Value switch
+        {
+            "GB" => number << 10,
+            "TB" => number << 20,
+            _ => number,
+        };
+        return name switch
+        {
+            "wal_keep_segments" => $"wal_keep_size = {number * SegmentMegabytes}MB",
+            "wal_keep_size" => $"wal_keep_segments = {(megabytes + SegmentMegabytes - 1) / SegmentMegabytes}",
+            _ => null,
+        };
+    }
+
+    private static bool IsProtective(string name) =>
+        Protective().IsMatch(name) || Guard.Of(name)?.Harm is { } harm && harm != Guard.ChangedMeaning;
+
+    [GeneratedRegex(
+        "^(ssl_.*|oauth_.*|gss_.*|wal_keep_.*|db_user_namespace|createrole_self_grant|reserved_connections|event_triggers"
+            + "|restrict_nonsystem_relation_kind|promote_trigger_file|synchronized_standby_slots|summarize_wal)$"
+    )]
+    private static partial Regex Protective();
+
+    [GeneratedRegex("""unrecognized configuration parameter "[^"]*" in file "(.+)" line ([1-9][0-9]{0,8})\z""")]
+    private static partial Regex Unknown();
+
+    [GeneratedRegex(@"^\s*(?<name>[^\s=]+)\s*=?\s*(?<value>'([^'\\]|''|\\.)*'|[^\s#]*)")]
+    private static partial Regex Setting();
+
+    [GeneratedRegex(@"^'?([0-9]{1,9}) ?(MB|GB|TB)?'?\z")]
+    private static partial Regex Amount();
+
+    [GeneratedRegex("(?:LOG|FATAL): +")]
+    private static partial Regex Severity();
+}
