@@ -61,6 +61,7 @@
         'Import-AppVersion'
         'Install-VmNode'
         'Invoke-AppUpgrade'
+        'Invoke-DatabaseUpgrade'
         'Invoke-VmGuest'
         'New-AppDeployment'
         'New-AppRelease'

@@ -18,6 +18,9 @@ internal sealed record CutoverOptions(
     /// <summary>Whether the cutover waits after its pre-copy.</summary>
     public bool CopyOnly { get; init; }
 
+    /// <summary>The id of a check's warning that the caller deals with itself; null to show all.</summary>
+    public string? OmittedFinding { get; init; }
+
     /// <summary>The request for a node that switches by itself.</summary>
     public SwitchRequest RequestFor(Version target) =>
         new(target, (long?)MaxPause?.TotalMilliseconds, AcceptDataLoss, SkipMigration) { CopyOnly = CopyOnly };

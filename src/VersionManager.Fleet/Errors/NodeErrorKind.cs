@@ -171,4 +171,7 @@ public enum NodeErrorKind
 
     /// <summary>The node could not make a release from another distribution's packages.</summary>
     DistributionFailed,
+
+    /// <summary>A database upgrade cannot start, and has changed nothing.</summary>
+    DatabaseUpgradeRefused,
 }

@@ -12,6 +12,9 @@ namespace VersionManager.Fleet.Handovers;
 /// <param name="isClustered">Whether the service is a member of a cluster.</param>
 internal sealed class RecipeImport(Recipe recipe, PlannedHandover planned, string folder, bool isClustered)
 {
+    /// <summary>Whether the version gets its data and clients only when a switch is asked for.</summary>
+    public bool WaitsForSwitch { get; init; }
+
     private IReadOnlyDictionary<string, string> Files => planned.Plan.Files ?? new Dictionary<string, string>();
 
     /// <summary>What may differ between the releases of two nodes.</summary>
@@ -82,6 +85,12 @@ internal sealed class RecipeImport(Recipe recipe, PlannedHandover planned, strin
             State = plan.State?.OfType<string>().ToArray() ?? defaults.State,
             StopTimeoutSeconds = plan.StopTimeoutSeconds ?? defaults.StopTimeoutSeconds,
             Clustered = isClustered,
+            Migration = WaitsForSwitch
+                ? (defaults.Migration ?? new()) with
+                {
+                    Start = MigrationStart.Manual,
+                }
+                : defaults.Migration,
             Files = [],
         };
         // The originals may be private. The files must stay readable, because a guest gets their modes.

@@ -12,12 +12,7 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
     public async Task<PlannedHandover> PlanAsync(HandoverRequest request)
     {
         NodeInfo info = await node.RefreshAsync(cancellation).ConfigureAwait(false);
-        RecipeFile file =
-            RecipeCatalog.BuiltIn.ReadProgram(NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64)
-            ?? throw NodeErrorKind.HandoverFailed.At(
-                node.Name,
-                $"the module has no {RecipeProgram.Name} for {info.Architecture}. Install a module that supports this node."
-            );
+        RecipeFile file = ReadProgram(node, NodeArchitecture.Find(info.Architecture ?? "") ?? NodeArchitecture.Amd64);
         var program = new HostProgram($"{node.Connection.Layout.StateFolder}/recipes", file.Sha256);
         string script = program.Find + await NameGuestAsync(request).ConfigureAwait(false) + request.Script;
         try
@@ -26,7 +21,7 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         }
         catch (ProblemException error) when (error.Message.Contains(HostProgram.Missing, StringComparison.Ordinal))
         {
-            string upload = await UploadAsync(file).ConfigureAwait(false);
+            string upload = await UploadAsync(node, file, cancellation).ConfigureAwait(false);
             try
             {
                 PlannedHandover planned = await AskAsync(program.Install(upload) + script).ConfigureAwait(false);
@@ -45,6 +40,25 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
                 .ConfigureAwait(false);
             return planned with { Request = WarnOfDaemon(planned.Request, info.DaemonVersion) };
         }
+    }
+
+    /// <summary>The module's own copy of the recipes' program.</summary>
+    public static RecipeFile ReadProgram(VmNode node, NodeArchitecture architecture) =>
+        RecipeCatalog.BuiltIn.ReadProgram(architecture)
+        ?? throw NodeErrorKind.HandoverFailed.At(
+            node.Name,
+            $"the module has no {RecipeProgram.Name} for {architecture.Name}. Install a module that supports this node."
+        );
+
+    /// <summary>Returns the path of a temporary file on the node.</summary>
+    public static async Task<string> UploadAsync(VmNode node, RecipeFile file, CancellationToken cancellation)
+    {
+        using var content = new MemoryStream(file.Content);
+        RemoteResult result = await node.Connection.RunAsync(HostProgram.Upload, content, cancellation).ConfigureAwait(false);
+        // A login script may print lines of its own first.
+        return result.ExitStatus == 0
+            ? result.Output.TrimEnd().Split('\n')[^1]
+            : throw NodeErrorKind.HandoverFailed.At(node.Name, $"the upload of {RecipeProgram.Name} failed: {result.Reason}");
     }
 
     /// <summary>0.3.0, the first daemon with handovers, left the directives of an export's unit to the recipe.</summary>
@@ -68,15 +82,5 @@ internal sealed class RecipePlanner(VmNode node, string application, Cancellatio
         IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
         GuestInfo? own = guests.FirstOrDefault(guest => guest.Application == application && guest.Version == request.Version);
         return $"export VM_GUEST_PID=${{VM_GUEST_PID:-{own?.Pid ?? 0}}}\n";
-    }
-
-    private async Task<string> UploadAsync(RecipeFile file)
-    {
-        using var content = new MemoryStream(file.Content);
-        RemoteResult result = await node.Connection.RunAsync(HostProgram.Upload, content, cancellation).ConfigureAwait(false);
-        // A login script may print lines of its own first.
-        return result.ExitStatus == 0
-            ? result.Output.TrimEnd().Split('\n')[^1]
-            : throw NodeErrorKind.HandoverFailed.At(node.Name, $"the upload of {RecipeProgram.Name} failed: {result.Reason}");
     }
 }

@@ -27,18 +27,25 @@ internal sealed class FleetKeys
     /// <exception cref="IOException">The file exists already, or cannot be written.</exception>
     public static VmFleetKey Create(string path)
     {
+        FleetKeys keys = Generate();
+        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+        if (!OperatingSystem.IsWindows())
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        using (StreamWriter file = new(path, options))
+            file.Write(keys._key);
+        return new VmFleetKey(path, keys.Fingerprints[0]);
+    }
+
+    /// <summary>Makes a new key that exists only in memory.</summary>
+    public static FleetKeys Generate()
+    {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         CertificateRequest request = new("CN=VersionManager fleet", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
         using X509Certificate2 certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow, Never);
         string authority = certificate.ExportCertificatePem();
-        FileStreamOptions options = new() { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (StreamWriter file = new(path, options))
-            file.Write($"{authority}\n{key.ExportPkcs8PrivateKeyPem()}\n");
-        return new VmFleetKey(path, FleetFingerprint.Of(authority));
+        return new FleetKeys($"{authority}\n{key.ExportPkcs8PrivateKeyPem()}\n", [authority]);
     }
 
     /// <summary>Reads key files: nodes get certificates of the first, and also accept those of the others.</summary>

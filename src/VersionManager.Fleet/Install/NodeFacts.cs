@@ -82,6 +82,9 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
     /// <summary>The SHA-256 of the file of trusted operators; empty when there is none.</summary>
     public string OperatorsSha256 => this["operators"];
 
+    /// <summary>Whether the configuration is that of a daemon which a database upgrade has installed for itself.</summary>
+    public bool IsTemporary => this["temporary"] == "1";
+
     /// <summary>The prefix of a command that needs root.</summary>
     public string Sudo => IsRoot ? "" : "sudo -n ";
 
@@ -124,6 +127,7 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
             + "echo address=$(ip -4 route get 192.0.2.1 2>/dev/null | sed -n 's/.* src \\([0-9.]*\\).*/\\1/p'); "
             + "echo networks=$(ip -4 route show table all 2>/dev/null | grep -v ' dev vg' | grep -o '^[a-z ]*100[.][0-9./]*' | grep -o '100[.].*'); "
             + "[ \"$(id -u)\" -ne 0 ] && sudo -n true 2>/dev/null && echo sudo=1; "
+            + $"grep -qs '\"temporary\": true' {ShellText.Quote(connection.Layout.ConfigurationPath)} && echo temporary=1; "
             + $"echo signers={DigestOf(connection.Layout.AllowedSignersPath)}; "
             + $"echo operators={DigestOf(connection.Layout.AllowedOperatorsPath)}; "
             + $"for t in {tools}; do echo tool.$t=$(command -v $t); done; true";

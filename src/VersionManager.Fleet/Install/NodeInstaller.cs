@@ -25,6 +25,11 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         NodeFacts facts = await NodeFacts.ProbeAsync(connection, cancellation).ConfigureAwait(false);
         RemoteScript script = new(connection, facts, NodeErrorKind.InstallFailed);
         NodePreflight.RequireSystem(node.Name, facts);
+        if (facts.IsTemporary && !setup.IsTemporary)
+            throw NodeErrorKind.InstallFailed.At(
+                node.Name,
+                "it has the temporary daemon of Invoke-DatabaseUpgrade, which accepts no other nodes. Finish that upgrade first."
+            );
         NodePreflight.RequirePlatform(node.Name, facts, setup.Programs);
         facts = await InstallDependenciesAsync(facts, script, report, cancellation).ConfigureAwait(false);
         NodePreflight.RequireTools(node.Name, facts);

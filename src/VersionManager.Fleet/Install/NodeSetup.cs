@@ -7,6 +7,9 @@ namespace VersionManager.Fleet.Install;
 /// <param name="Settings">What changes in the nodes' configurations; null for nothing.</param>
 internal sealed record NodeSetup(DaemonSource Programs, AllowedSigners? Signers, FleetKeys? Keys, NodeSettings? Settings = null)
 {
+    /// <summary>Whether a database upgrade installs the daemon for itself.</summary>
+    public bool IsTemporary { get; init; }
+
     /// <summary>The operators that nodes trust; null to leave them as they are.</summary>
     public AllowedSigners? Operators { get; init; }
 }

@@ -51,17 +51,19 @@ internal sealed class NodeUninstaller(VmNode node)
                 if [ {(keepState ? "-d" : "-L")} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; fi
             done
             for f in /etc/systemd/system/*.d/vmproxy.blocked; do if [ -e "$f" ]; then printf '%s\n' "$f"; fi; done
+            for f in {ShellText.Join(layout.DaemonPath, layout.GatewayPath)}; do rm -f "$f" "$f.new" "$f.previous"; done
+            rm -f {ShellText.Quote(layout.LogPath)}
+            # The package needs its user and group.
+            if [ ! -e {PackagedPrograms.UnitPath} ]; then
+                if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || :; fi
+                if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || :; fi
+            fi
+            # The configuration goes last, because it tells an interrupted database upgrade that the rest is its own.
             for d in {ShellText.Join(folders)}; do
                 [ -d "$d" ] || continue
                 find "$d" -xdev -mindepth 1 -delete
                 rmdir "$d" 2>/dev/null || mountpoint -q "$d"
             done
-            for f in {ShellText.Join(layout.DaemonPath, layout.GatewayPath)}; do rm -f "$f" "$f.new" "$f.previous"; done
-            rm -f {ShellText.Quote(layout.LogPath)}
-            # The package needs its user and group.
-            [ ! -e {PackagedPrograms.UnitPath} ] || exit 0
-            if getent passwd {WellKnown.GatewayUser} >/dev/null; then userdel {WellKnown.GatewayUser} 2>/dev/null || true; fi
-            if getent group {WellKnown.ControlGroup} >/dev/null; then groupdel {WellKnown.ControlGroup} 2>/dev/null || true; fi
             """;
         string kept = await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
         foreach (string line in kept.Split('\n'))

@@ -17,23 +17,24 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
     /// <param name="input">The standard input. A sudo before the command that reads it needs <c>&lt;/dev/null</c>: with
     /// log_input in sudoers, sudo consumes input.</param>
     /// <exception cref="NodeException">The command failed.</exception>
-    public async Task<string> RunAsync(string purpose, string commandLine, CancellationToken cancellation, Stream? input = null)
-    {
-        // sshd ends the whole connection of a client whose data meets a command that has ended.
-        string reading = input is null ? "" : "trap 's=$?; cat >/dev/null; exit $s' EXIT; ";
-        RemoteResult result = await connection
-            .RunAsync($"PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; {reading}set -e; {commandLine}", input, cancellation)
-            .ConfigureAwait(false);
-        return result.ExitStatus == 0 ? result.Output : throw Fault($"{purpose} failed: {result.Reason}");
-    }
+    public async Task<string> RunAsync(
+        string purpose,
+        string commandLine,
+        CancellationToken cancellation,
+        Stream? input = null
+    ) => OutputOf(purpose, await TryRunAsync(commandLine, input, cancellation).ConfigureAwait(false));
 
     /// <summary>Runs a whole POSIX shell script as root, up to the first command that fails.</summary>
     /// <exception cref="NodeException">A command failed.</exception>
-    public async Task<string> RunAsRootAsync(string purpose, string commands, CancellationToken cancellation)
+    public async Task<string> RunAsRootAsync(string purpose, string commands, CancellationToken cancellation) =>
+        OutputOf(purpose, await TryRunAsRootAsync(commands, cancellation).ConfigureAwait(false));
+
+    /// <summary>Likewise, but returns the result of a script that fails.</summary>
+    public async Task<RemoteResult> TryRunAsRootAsync(string commands, CancellationToken cancellation)
     {
         // Sent as input, because csh as a login shell rejects quoted line breaks. The braces keep a partial script from running.
         using MemoryStream input = new(Encoding.UTF8.GetBytes($"{{\n{commands}\n}} </dev/null\n"));
-        return await RunAsync(purpose, $"{Sudo}sh -e", cancellation, input).ConfigureAwait(false);
+        return await TryRunAsync($"{Sudo}sh -e", input, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Replaces a text file atomically, or makes one that everybody may read, with its folder.</summary>
@@ -84,4 +85,18 @@ internal sealed class RemoteScript(NodeConnection connection, NodeFacts facts, N
     /// <param name="what">Which failed, and why.</param>
     public NodeException Fault(string what) =>
         failure.At(connection.Name, $"{what.TrimEnd('.')}. Fix this on the node and run the command again.");
+
+    private string OutputOf(string purpose, RemoteResult result) =>
+        result.ExitStatus == 0 ? result.Output : throw Fault($"{purpose} failed: {result.Reason}");
+
+    private Task<RemoteResult> TryRunAsync(string commandLine, Stream? input, CancellationToken cancellation)
+    {
+        // sshd ends the whole connection of a client whose data meets a command that has ended.
+        string reading = input is null ? "" : "trap 's=$?; cat >/dev/null; exit $s' EXIT; ";
+        return connection.RunAsync(
+            $"PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin; {reading}set -e; {commandLine}",
+            input,
+            cancellation
+        );
+    }
 }

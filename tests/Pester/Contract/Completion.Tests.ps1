@@ -13,6 +13,8 @@ BeforeDiscovery {
             if ($isNew -and $parameter -eq 'Version') { continue }
             # It is the folder of a release there.
             if ($command.Name -eq 'New-AppRelease' -and $parameter -eq 'From') { continue }
+            # It names programs of the host there.
+            if ($command.Name -eq 'Invoke-DatabaseUpgrade' -and $parameter -eq 'To') { continue }
             @{ Name = $command.Name; Parameter = $parameter }
         }
     }

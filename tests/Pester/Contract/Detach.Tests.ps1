@@ -44,6 +44,10 @@ BeforeDiscovery {
         }
         @{ Name = 'Uninstall-VmNode'; With = @{ Force = $true }; Held = 'GET /v1/guests'; Advice = 'Uninstall-VmNode' }
         @{ Name = 'Install-VmNode'; With = @{ DaemonPath = 'installed' }; Held = 'GET /v1/health'; Advice = 'Install-VmNode' }
+        @{
+            Name = 'Invoke-DatabaseUpgrade'; With = @{ To = '18'; Force = $true }; Held = 'GET /v1/releases/postgresql/18.2'
+            Advice = 'same command again'
+        }
     )
 }
 
@@ -66,6 +70,7 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         Set-FakeAnswer $node 'GET /v1/versions' (New-FakeList versions @{}, @{ version = '2.0' })
         if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $node }
         if ($Name -in 'Remove-AppShadow', 'Test-AppRelease') { Set-FakeShadow $node web @{ id = 'a' } }
+        if ($Name -eq 'Invoke-DatabaseUpgrade') { Set-FakeDatabaseUpgrade $node }
         if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $node web }
         Set-FakeAnswer $node $Held (New-HeldAnswer)
         $with = $With + @{ Node = $node.name }

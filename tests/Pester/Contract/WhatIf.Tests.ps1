@@ -28,7 +28,7 @@ BeforeAll {
 AfterAll { Stop-FakeNode $nodes }
 
 Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
-    AfterEach { if ($Name -match 'Invoke-AppUpgrade|AppRollout|(Import|Restart|Export)-App') { Set-World $nodes } }
+    AfterEach { if ($Name -match 'Invoke-\w+Upgrade|AppRollout|(Import|Restart|Export)-App') { Set-World $nodes } }
 
     It 'says the plan for every node and does nothing' {
         if ($Name -in 'Publish-AppVersion', 'Invoke-AppUpgrade', 'Test-AppRelease', 'Import-AppVersion') {
@@ -37,6 +37,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         if ($Name -eq 'Invoke-AppUpgrade') { Set-FakeRollout $nodes }
         if ($Name -like '*-AppRollout') { Set-FakeRollout $nodes -Paused sourcerouter }
         if ($Name -match '^(Import|Restart|Export)-AppVersion') { Set-FakeHandover $nodes sourcerouter }
+        if ($Name -eq 'Invoke-DatabaseUpgrade') { Set-FakeDatabaseUpgrade $nodes }
         if ($Name -eq 'Repair-AppWrite') { Set-FakeJournal $nodes sourcerouter }
         $asked = @(Get-FakeRequest $nodes -Changing).Count
         if ($Name -eq 'Switch-AppVersion') { Set-FakeCutover $nodes -Application sourcerouter }
@@ -46,6 +47,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
             $arguments[$parameter] = $values[$parameter] ?? $(throw "Nothing is known for -$parameter.")
         }
         if ($Name -eq 'Test-AppRelease') { $arguments += @{ Rehearse = $true; Node = $nodes.name } }
+        if ($Name -eq 'Invoke-DatabaseUpgrade') { $arguments.To = '18' }
         if ($Name -eq 'Set-AppGateway') { $arguments.TrustedProxy = '10.0.0.5' }
         if ($Command.Parameters.ContainsKey('Force')) { $arguments.Force = $true }
         $files = Get-ChildItem $folder -Recurse -File | Get-FileHash

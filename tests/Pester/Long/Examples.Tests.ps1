@@ -63,6 +63,7 @@ Describe '<Name>: <Code>' -Tag Long -ForEach ($examples + $topic) {
         }
         $null = Connect-VmNode $names -ErrorAction Stop
         if ($Name -match '^(Import|Restart|Export)-AppVersion') { Set-FakeHandover $nodes db, shop, sourcerouter }
+        if ($Name -eq 'Invoke-DatabaseUpgrade') { Set-FakeDatabaseUpgrade $nodes }
         if ($Name -like '*-AppWrite') { Set-FakeJournal $nodes shop }
         if ($Code -match '-AppShadow') { Set-FakeShadow $nodes shop }
         if ($Code -match ' -Shadow| -Rehearse') { Set-FakeShadow $nodes sourcerouter }

@@ -11,3 +11,24 @@ function Set-FakeHandover {
         Set-FakeAnswer $Node "POST /v1/handovers/$name" (ConvertTo-Json $done)
     }
 }
+
+# Makes fake nodes serve PostgreSQL 18 after 'Invoke-DatabaseUpgrade -KeepRollback'.
+function Set-FakeDatabaseUpgrade {
+    param([Parameter(Mandatory, Position = 0)] [object[]] $Node)
+    $info = New-FakeNodeInfo | ConvertFrom-Json
+    $info.capabilities += 'handovers'
+    $info.daemonVersion = '0.6.0'
+    Set-FakeAnswer $Node 'GET /v1/node' (ConvertTo-Json $info)
+    $plan = @{
+        from = '15.1'; to = '18.2'; fromPrograms = '/usr/lib/postgresql/15/bin'; toPrograms = '/usr/lib/postgresql/18/bin'
+        port = 5432; unit = 'postgresql@15-main.service'; disk = '/var/lib'
+    }
+    $application = @{ application = 'postgresql' }
+    $setting = $application + @{ name = 'DATABASE_UPGRADE'; value = ConvertTo-Json $plan; changed = $script:started }
+    Set-FakeAnswer $Node 'GET /v1/settings' (ConvertTo-Json @($setting + @{ isSecret = $false }))
+    $versions = '15.1', '18.2' | ForEach-Object { $application + @{ version = $_ } }
+    Set-FakeAnswer $Node 'GET /v1/versions' (New-FakeList versions $versions)
+    Set-FakeAnswer $Node 'GET /v1/traffic' (New-FakeList traffic ($application + @{ active = '18.2' }))
+    $import = $application + @{ id = 'a'; version = '15.1'; kind = 'Import'; state = 'Succeeded' }
+    Set-FakeAnswer $Node 'GET /v1/handovers' (ConvertTo-Json @($import))
+}

@@ -48,6 +48,7 @@
         'Set-FakeAnswer'
         'Set-FakeComparison', 'Set-FakeShadow'
         'Set-FakeCutover'
+        'Set-FakeDatabaseUpgrade'
         'Set-FakeHandover'
         'Set-FakeHistory', 'Set-FakeJournal'
         'Set-FakeRollout'

@@ -1,0 +1,114 @@
+using System.Text.Json;
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Install;
+
+namespace VersionManager.Fleet.DatabaseUpgrades;
+
+/// <summary>Reads a <see cref="HostState"/>. It waits for operations that an interrupted run has left to the daemon.</summary>
+internal sealed class HostReader(VmNode node, FleetWork work)
+{
+    /// <summary>The setting that marks an upgrade's application. Its value is the plan as JSON.</summary>
+    public const string PlanSetting = "DATABASE_UPGRADE";
+
+    public static readonly JsonSerializerOptions Json = new(JsonSerializerDefaults.Web);
+
+    private static readonly Version OldestDaemon = new(0, 5);
+
+    /// <summary>Whether the last handover has left the server in a guest.</summary>
+    public static bool IsManaged(HandoverInfo? last) =>
+        last
+            is not (
+                null
+                or { Kind: HandoverKind.Export, State: HandoverStatus.Succeeded }
+                or { Kind: HandoverKind.Import, State: HandoverStatus.Failed }
+            );
+
+    public async Task<HostState> ReadAsync(NodeFacts facts)
+    {
+        if (facts is { DaemonSha256: "", UsesPackage: false })
+            return new(facts.IsTemporary ? DaemonState.Incomplete : DaemonState.Absent, []);
+        try
+        {
+            await node.RefreshAsync(work.Cancellation).ConfigureAwait(false);
+        }
+        catch (NodeException error) when (facts.IsTemporary && error.Kind == NodeErrorKind.DaemonNotRunning)
+        {
+            return new(DaemonState.Incomplete, []);
+        }
+        // The fleet key is the last step of an installation.
+        if (facts.IsTemporary && node.FleetKeys.Count == 0)
+            return new(DaemonState.Incomplete, []);
+        if (!Version.TryParse(node.DaemonVersion, out Version? version) || version < OldestDaemon)
+            throw NodeErrorKind.CapabilityMissing.At(
+                node.Name,
+                $"its daemon {node.DaemonVersion} is too old for this command. Upgrade it with Install-VmNode."
+            );
+        return await ReadIdleAsync(facts.IsTemporary ? DaemonState.Temporary : DaemonState.Permanent).ConfigureAwait(false);
+    }
+
+    /// <summary>Reads the state of a daemon that runs, once none of its upgrades has an operation in progress.</summary>
+    public Task<HostState> ReadIdleAsync(DaemonState daemon)
+    {
+        var retry = new RestartRetry(node) { Report = status => work.Output.Progress(node.Name, status) };
+        return NodeWait.UntilAsync(() => retry.AskAsync(() => TryReadAsync(daemon), work.Cancellation), work.Cancellation);
+    }
+
+    private static string? FindOperation(HandoverInfo? handover, TrafficInfo? traffic, IEnumerable<AppVersionInfo> versions)
+    {
+        if (handover is { State: HandoverStatus.Running or HandoverStatus.Reverting })
+            return $"Waiting for the {handover.Kind.ToString().ToLowerInvariant()}. {handover.Obstacle}";
+        if (traffic?.Cutover is { State: CutoverState.Running, IsWaiting: false } cutover)
+            return $"Waiting for the switch to {cutover.To}. {cutover.Message}";
+        // The daemon repeats a failed start for minutes, which matters only for the active version.
+        AppVersionInfo? busy = versions.FirstOrDefault(each =>
+            each.State == AppVersionState.Stopping || (each.State == AppVersionState.Upgrading && each.Version == traffic?.Active)
+        );
+        return busy is not null ? $"Waiting for version {busy.Version}. {busy.Reason}" : null;
+    }
+
+    private async Task<HostState?> TryReadAsync(DaemonState daemon)
+    {
+        (NodeClient client, CancellationToken cancellation) = (node.Client, work.Cancellation);
+        IReadOnlyList<SettingInfo> settings = await client.GetSettingsAsync(cancellation).ConfigureAwait(false);
+        // First, because the other lists change until a handover has ended.
+        IReadOnlyList<HandoverInfo> handovers = await client.GetHandoversAsync(cancellation).ConfigureAwait(false);
+        IReadOnlyList<AppVersionInfo> versions = await client.GetVersionsAsync(cancellation).ConfigureAwait(false);
+        List<UpgradeApplication> upgrades = [];
+        foreach (SettingInfo setting in settings.Where(each => each is { Name: PlanSetting, Value: not null }))
+        {
+            string name = setting.Application;
+            HandoverInfo? handover = handovers.FirstOrDefault(each => each.Application == name);
+            TrafficInfo? traffic = await client.FindTrafficAsync(name, cancellation).ConfigureAwait(false);
+            AppVersionInfo[] own = [.. versions.Where(each => each.Application == name)];
+            if (FindOperation(handover, traffic, own) is string operation)
+            {
+                work.Output.Progress(node.Name, operation.TrimEnd());
+                return null;
+            }
+            var states = own.ToDictionary(each => each.Version, each => each.State);
+            upgrades.Add(new(name, ReadPlan(setting), IsManaged(handover), traffic?.Active, states));
+        }
+        bool hasOthers = versions.Any(each =>
+            each.State is not (AppVersionState.Obsolete or AppVersionState.Withdrawn)
+            && !upgrades.Exists(upgrade => upgrade.Name == each.Application)
+        );
+        return new(daemon, upgrades, hasOthers);
+    }
+
+    private DatabaseUpgradePlan ReadPlan(SettingInfo setting)
+    {
+        try
+        {
+            if (JsonSerializer.Deserialize<DatabaseUpgradePlan>(setting.Value!, Json) is { From: not null, To: not null } plan)
+                return plan;
+        }
+        catch (JsonException)
+        {
+            // Reported below.
+        }
+        throw NodeErrorKind.DatabaseUpgradeRefused.At(
+            node.Name,
+            $"the setting {PlanSetting} of '{setting.Application}' is not an upgrade's plan. Remove it with Remove-AppSetting."
+        );
+    }
+}

@@ -1,0 +1,109 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.DatabaseUpgrades;
+
+namespace VersionManager.Fleet.Tests.DatabaseUpgrades;
+
+public sealed class UpgradePlannerTests
+{
+    private static readonly DatabaseUpgradePlan Plan = new(
+        new(15, 1),
+        new(18, 2),
+        "/usr/lib/postgresql/15/bin",
+        "/opt/pg/bin",
+        5432,
+        "postgresql@15-main.service",
+        "/var/lib"
+    );
+
+    [Theory]
+    [InlineData("Absent", false, "InstallDaemon Import Start Switch Export CleanUp RemoveDaemon")]
+    [InlineData("Absent", true, "InstallDaemon Import Start Switch")]
+    [InlineData("Temporary", false, "Import Start Switch Export CleanUp RemoveDaemon")]
+    [InlineData("Permanent", false, "Import Start Switch Export CleanUp")]
+    public void Begin_OtherVersion_EndsAsAsked(string daemon, bool keepRollback, string expected)
+    {
+        var host = new HostState(Enum.Parse<DaemonState>(daemon), []);
+
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin(host, Plan with { Release = new() }, keepRollback)));
+    }
+
+    [Theory]
+    [InlineData("Absent", false, "")]
+    [InlineData("Temporary", false, "RemoveDaemon")]
+    [InlineData("Temporary", true, "CleanUp RemoveDaemon")]
+    [InlineData("Permanent", true, "CleanUp")]
+    public void Begin_WantedVersionServes_RemovesOnlyWhatIsLeft(string daemon, bool hasExported, string expected)
+    {
+        var host = new HostState(
+            Enum.Parse<DaemonState>(daemon),
+            hasExported ? [Server(18, null) with { IsManaged = false }] : []
+        );
+
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin(host, Plan, keepRollback: false)));
+    }
+
+    [Theory]
+    [InlineData(15, AppVersionState.Available, 18, false, "Start Switch Export CleanUp RemoveDaemon")]
+    [InlineData(15, AppVersionState.Failed, 18, true, "Start Switch")]
+    [InlineData(15, AppVersionState.Running, 18, false, "Switch Export CleanUp RemoveDaemon")]
+    [InlineData(18, AppVersionState.Running, 18, false, "Export CleanUp RemoveDaemon")]
+    [InlineData(18, AppVersionState.Running, 18, true, "")]
+    [InlineData(18, AppVersionState.Running, 15, true, "Switch")]
+    [InlineData(18, AppVersionState.Running, 15, false, "Switch Discard Export CleanUp RemoveDaemon")]
+    [InlineData(15, AppVersionState.Upgrading, 15, false, "Discard Export CleanUp RemoveDaemon")]
+    [InlineData(15, AppVersionState.Obsolete, 15, false, "Export CleanUp RemoveDaemon")]
+    public void Continue_AnyState_TakesTheRemainingSteps(int active, AppVersionState copy, int to, bool keeps, string expected)
+    {
+        UpgradeApplication server = Server(active, copy);
+        var host = new HostState(DaemonState.Temporary, [server]);
+
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Continue(host, server, to == 18 ? Plan.To : Plan.From, keeps)));
+    }
+
+    [Theory]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public void Continue_DaemonHasOtherWork_KeepsIt(bool hasApplication, bool hasUpgrade)
+    {
+        UpgradeApplication server = Server(18, AppVersionState.Running);
+        UpgradeApplication[] upgrades = hasUpgrade ? [server, server with { Name = "second" }] : [server];
+        var host = new HostState(DaemonState.Temporary, upgrades, hasApplication);
+
+        Assert.Equal("Export CleanUp", string.Join(' ', UpgradePlanner.Continue(host, server, Plan.To, keepRollback: false)));
+    }
+
+    [Theory]
+    [InlineData("18", 18)]
+    [InlineData("/opt/pg/", 18)]
+    [InlineData("/opt/pg/bin", 18)]
+    [InlineData("15", 15)]
+    [InlineData("17", null)]
+    [InlineData("/opt", null)]
+    public void FindVersion_MajorOrFolder_NamesOneOfTheTwo(string to, int? expected) =>
+        Assert.Equal(expected, new UpgradeGoal(to).FindVersion(Plan)?.Major);
+
+    [Theory]
+    [InlineData(null, null, true)]
+    [InlineData("postgresql@15-main", 5432, true)]
+    [InlineData("postgresql@15-other", null, false)]
+    [InlineData(null, 5433, false)]
+    public void Selects_UnitAndPort_MustBothMatch(string? unit, int? port, bool expected) =>
+        Assert.Equal(expected, new UpgradeGoal("18", unit, port).Selects(Plan));
+
+    [Theory]
+    [InlineData(HandoverKind.Import, HandoverStatus.Succeeded, true)]
+    [InlineData(HandoverKind.Import, HandoverStatus.Failed, false)]
+    [InlineData(HandoverKind.Restart, HandoverStatus.Failed, true)]
+    [InlineData(HandoverKind.Export, HandoverStatus.Failed, true)]
+    [InlineData(HandoverKind.Export, HandoverStatus.Succeeded, false)]
+    public void IsManaged_LastHandover_Decides(HandoverKind kind, HandoverStatus state, bool expected) =>
+        Assert.Equal(expected, HostReader.IsManaged(new("a", "postgresql", Plan.From, kind, state)));
+
+    private static UpgradeApplication Server(int active, AppVersionState? copy)
+    {
+        Dictionary<Version, AppVersionState> versions = new() { [Plan.From] = AppVersionState.Running };
+        if (copy is { } state)
+            versions[Plan.To] = state;
+        return new("postgresql", Plan, IsManaged: true, active == 18 ? Plan.To : Plan.From, versions);
+    }
+}
