@@ -1,0 +1,72 @@
+# Another process starts each upgrade, and is killed. This one, which shares no file with it, finishes with the same command.
+
+BeforeDiscovery {
+    $steps = 'InstallDaemon', 'Import', 'Start', 'Switch', 'Export', 'CleanUp', 'RemoveDaemon'
+    $first = [int]($env:VM_SEED ?? 1)
+    $cuts = foreach ($seed in $first..($first + [int]($env:VM_SEED_COUNT ?? 7) - 1)) {
+        @{ Seed = $seed; Step = $steps[$seed % $steps.Count]; Delay = [Random]::new($seed).Next(2500) }
+    }
+}
+
+BeforeAll {
+    $machine = New-StockHost interrupted
+    $null = $machine | Connect-VmNode
+    $shop = Get-Client $machine
+    . "$PSScriptRoot/../PostgresqlHost/Clients.ps1"
+    $machine | Export-Clixml "$TestDrive/machine.xml"
+
+    function Get-OtherVersion { (Invoke-Sql $shop 'SHOW server_version') -like '15.*' ? '18' : '15' }
+
+    # Returns the operator's shell once it has been in a step for that long.
+    function Start-Operator([string] $To, [string] $Step, [int] $Milliseconds) {
+        $start = [Diagnostics.ProcessStartInfo]::new("$PSHOME/pwsh", [string[]]('-NoProfile', '-Command', "
+            Import-Module $(Get-BuiltFile module/VersionManager/VersionManager.psd1)
+            Import-Clixml $TestDrive/machine.xml | Connect-VmNode | Invoke-DatabaseUpgrade -To $To -MaxPause 1m -Force -Verbose"))
+        $start.RedirectStandardOutput = $true
+        $start.Environment['XDG_DATA_HOME'] = $start.Environment['TMPDIR'] = (New-Item "$TestDrive/$(New-Guid)" -Type Directory)
+        $shell = [Diagnostics.Process]::Start($start)
+        do { $line = $shell.StandardOutput.ReadLine() ?? $(throw "The command has ended before its step $Step.") }
+        until ($line -like "*step $Step,*")
+        # The moment of the fault, not a wait for anything.
+        Start-Sleep -Milliseconds $Milliseconds
+        $shell
+    }
+
+    function Assert-Finished([string] $To) {
+        $stale = $To -eq '18' ? 15 : 18
+        Get-Cluster | Should -Be ("$To/main 5432 online", "$stale/main 5433 down" | Sort-Object)
+        Remove-Cluster $stale main
+        (Get-HostFact $machine) -match 'vmproxy|vmgateway|versionmanager|\.sockets|\.placeholder' | Should -BeNullOrEmpty
+        Assert-Acknowledged
+    }
+}
+
+AfterAll { Remove-VmTestbed "interrupted-$PID" }
+
+It 'finishes after the shell is killed in the step <_>' -ForEach $steps {
+    $to, $killedIn = (Get-OtherVersion), $_
+
+    $null = Invoke-UnderClients {
+        (Start-Operator $to $killedIn 300).Kill()
+        Assert-Upgrade $to
+    }
+
+    Assert-Finished $to
+}
+
+It 'serves and finishes after a power cut <Delay> ms into the step <Step>, with seed <Seed>' -ForEach $cuts {
+    $to = Get-OtherVersion
+    Start-Client
+    Wait-Client
+    $shell = Start-Operator $to $Step $Delay
+
+    Stop-TestbedNode -Testbed "interrupted-$PID" -Node n1
+    $shell.Kill()
+    Start-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Address $machine.Address
+    Wait-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Deadline (Get-Date).AddSeconds(120)
+
+    Wait-Until { try { Invoke-Sql $shop 'SELECT 1' } catch { $null } } -TimeoutSeconds 180 -Because 'the server is back by itself'
+    $null = $machine | Connect-VmNode -Force 3>$null
+    $null = Invoke-UnderClients { Assert-Upgrade $to }
+    Assert-Finished $to
+}

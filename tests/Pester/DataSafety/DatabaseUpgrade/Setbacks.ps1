@@ -1,0 +1,51 @@
+# Upgrades that end on the old version, on a host with the operator's own daemon and on one without.
+
+BeforeAll {
+    $machine = New-StockHost setback
+    $null = $machine | Connect-VmNode
+    $shop = Get-Client $machine
+    . "$PSScriptRoot/../PostgresqlHost/Clients.ps1"
+    $original = Get-HostFact $machine
+}
+
+AfterAll { Remove-VmTestbed "setback-$PID" }
+
+It 'hands the server back as it was when the switch is refused' {
+    Invoke-Sql $shop 'CREATE TRIGGER logged BEFORE UPDATE ON pooled FOR EACH ROW
+        EXECUTE FUNCTION suppress_redundant_updates_trigger()', 'ALTER TABLE pooled ENABLE ALWAYS TRIGGER logged'
+    try { $run = Invoke-UnderClients { Invoke-Upgrade 18 } }
+    finally { Invoke-Sql $shop 'DROP TRIGGER logged ON pooled' }
+
+    "$($run.Errors)" | Should -BeLike '*logged*ReplicaTrigger*'
+    "$($run.Lines)" | Should -BeLike '*the upgrade is undone*'
+    Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
+}
+
+It 'goes back from -KeepRollback to the original cluster, with the writes made on 18' {
+    $null = Invoke-UnderClients { Assert-Upgrade 18 @{ KeepRollback = $true } }
+    "$((Invoke-Upgrade 17).Errors)" | Should -BeLike '*Finish it with -To 18, or go back with -To 15*'
+
+    $null = Invoke-UnderClients { Assert-Upgrade 15 }
+
+    Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
+}
+
+It "leaves the operator's daemon and its application, and copies to the data's own disk" {
+    Invoke-Host $machine 'systemctl stop postgresql@15-main; mv /var/lib/postgresql /var/lib/moved
+        mount -t tmpfs -o X-mount.mkdir tmpfs /var/lib/postgresql; cp -aT /var/lib/moved /var/lib/postgresql
+        systemctl start postgresql@15-main'
+    "$((Invoke-Upgrade 18).Errors)" -match 'run: (.*) \[DiskNotRoots\]' | Should -BeTrue
+    Invoke-Host $machine "$($Matches[1]); systemctl enable --quiet postgresql@15-main"
+    $on = @{ Node = $machine.Name; ErrorAction = 'Stop'; InformationAction = 'Ignore' }
+    $null = Install-VmNode @on
+    $folder = (New-Item "$TestDrive/idle/notes" -Force).DirectoryName
+    $null = New-AppRelease $folder idle 1.0 -Start /bin/sleep, infinity | Publish-AppVersion @on | Wait-AppUpgrade 6>$null
+
+    $null = Invoke-UnderClients { Assert-Upgrade 18 }
+
+    Get-Cluster | Should -Be '15/main 5433 down', '18/main 5432 online'
+    Invoke-Host $machine 'systemctl is-enabled postgresql@18-main' | Should -Be enabled
+    Invoke-Host $machine 'ls /var/lib/postgresql' | Should -Be 15, 18
+    (Get-AppVersion @on | Where-Object State -NE Obsolete).Application | Should -Be idle
+    @(Get-AppSetting @on) + @(Get-AppFolder @on | Where-Object IsGranted) | Should -BeNullOrEmpty
+}
