@@ -8,9 +8,9 @@ shift
 VM_RUNNING_STEPS=$(mktemp)
 export VM_RUNNING_STEPS
 
-# The command gets a process group of its own, in which it does not ignore SIGINT.
+# The command gets a process group of its own, and does not ignore SIGINT even if the caller does.
 set -m
-"$@" &
+env --default-signal=INT "$@" &
 command=$!
 sleep "$limit" &
 timer=$!

@@ -39,7 +39,8 @@ Invoke-Suite (New-Suite Quick true), (New-Suite Hung sh '-c', 'echo `$`$ >$TestD
     ForEach-Object { New-Item $TestDrive/finished }
 "@
 
-        $output = env "PATH=$TestDrive/timer:$env:PATH" "$TestDrive/.ci/run" 2>&1
+        # A job in the background of a script ignores SIGINT.
+        $output = env --ignore-signal=INT "PATH=$TestDrive/timer:$env:PATH" "$TestDrive/.ci/run" 2>&1
 
         $LASTEXITCODE | Should -Be 124
         $output[-2, -1].ForEach{ "$_".Trim() } |
