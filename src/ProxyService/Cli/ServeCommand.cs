@@ -140,7 +140,7 @@ internal static class ServeCommand
                             PeerStore = store,
                             Authentication = authentication,
                             Unmanaged = configuration.Unmanaged,
-                            AcceptsPeers = !configuration.Temporary,
+                            AcceptsPeers = !configuration.Temporary || configuration.Clustered,
                             Offload = kernel.Offload && !configuration.Temporary,
                             FlowCache = configuration.FlowCache,
                             SettingsRecord = NodeCleaner.SettingsRecordIn(options.RunFolder),

@@ -52,6 +52,7 @@ internal sealed class ConfigurationReader(string path, byte[] content)
             FindFault: c => c.Coordinator?.FindFault()
         ),
         ["temporary"] = Flag,
+        ["clustered"] = Flag,
         ["failPoint"] = new("a whole number from 0", c => c.FailPoint >= 0),
     };
 

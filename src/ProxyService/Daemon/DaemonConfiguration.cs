@@ -97,9 +97,12 @@ internal sealed record DaemonConfiguration
     /// (docs/reference/coordinator.md).</summary>
     public CoordinatorSettings? Coordinator { get; set; }
 
-    /// <summary>Whether <c>Invoke-DatabaseUpgrade</c> has installed the daemon, and will remove it. Such a daemon accepts no
-    /// other nodes.</summary>
+    /// <summary>Whether <c>Invoke-DatabaseUpgrade</c> has installed the daemon, and will remove it. Such a daemon opens no
+    /// port unless it is <c>clustered</c>.</summary>
     public bool Temporary { get; set; }
+
+    /// <summary>Whether a <c>temporary</c> daemon accepts other nodes. The command sets this once they have a fleet key.</summary>
+    public bool Clustered { get; set; }
 
     /// <summary>For crash tests: the daemon exits at this point between durable writes, counted from its start; 0 for
     /// never.</summary>

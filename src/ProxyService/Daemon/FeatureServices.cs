@@ -249,6 +249,7 @@ internal static class FeatureServices
             .AddSingleton<IImports>(provider => provider.GetRequiredService<HandoverTable>())
             .AddAlias<IImportedServers, HandoverTable>()
             .AddSingleton<SocketHold>()
+            .AddTransient<ExportSocketHold>()
             .AddSingleton<LoopbackLease>()
             .AddWith<HostShell>(parts.RunFolder)
             .AddWith<HostScript>(parts.Network.Address)

@@ -19,6 +19,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
     private const string Displaced = ".vmproxy";
 
     private readonly Lock _lock = new();
+    private readonly HashSet<GrantedPath> _held = [];
     private readonly ConcurrentDictionary<GrantedPath, string> _problems = new();
 
     /// <summary>Why a socket is not published although a version gets clients; null if it is.</summary>
@@ -32,7 +33,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
     {
         lock (_lock)
         {
-            foreach (GrantedPath grant in store.All.Where(grant => grant.Kind == FolderKind.Socket))
+            foreach (GrantedPath grant in store.All.Where(grant => grant.Kind == FolderKind.Socket).Except(_held))
             {
                 try
                 {
@@ -86,6 +87,47 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         }
     }
 
+    /// <summary>Where the socket of a host's service is while a link has its place.</summary>
+    public static string DisplacedOf(GrantedPath grant) => grant.HostPath + Displaced;
+
+    /// <summary>Leads a socket's new clients to a listener until <see cref="EndHold"/>, and displaces a service's socket.</summary>
+    /// <param name="grant">The socket.</param>
+    /// <param name="listener">The listener's path.</param>
+    /// <param name="isRepeated">Whether to do nothing if the hold has ended.</param>
+    public void Hold(GrantedPath grant, string listener, bool isRepeated = false) =>
+        TryChange(
+            grant,
+            (folder, name) =>
+            {
+                if (isRepeated && !_held.Contains(grant))
+                    return;
+                _held.Add(grant);
+                File.Delete(folder.PathOf(name + Displaced));
+                if (IsOurs(folder.PathOf(name)) || FileSystemCalls.TryLink(folder.PathOf(name), folder.PathOf(name + Displaced)))
+                    Replace(folder, name, listener);
+            }
+        );
+
+    /// <summary>Gives the path to a version's listener, or without one to the service.</summary>
+    public void EndHold(GrantedPath grant, string? listener)
+    {
+        lock (_lock)
+        {
+            _held.Remove(grant);
+            TryChange(
+                grant,
+                (folder, name) =>
+                {
+                    if (listener is null)
+                        Unlink(grant.HostPath);
+                    else
+                        Replace(folder, name, listener);
+                    File.Delete(folder.PathOf(name + Displaced));
+                }
+            );
+        }
+    }
+
     /// <summary>Makes it an ordinary link, once the service has stopped.</summary>
     public static void Unpin(GrantedPath grant)
     {
@@ -102,6 +144,24 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         File.Delete(staged);
         File.CreateSymbolicLink(staged, target);
         FileSystemCalls.Rename(staged, folder.PathOf(name));
+    }
+
+    // Clients then get errors, but the export must go on.
+    private void TryChange(GrantedPath grant, Action<FolderHandle, string> change)
+    {
+        lock (_lock)
+        {
+            try
+            {
+                using FolderHandle? folder = FolderHandle.Find(Path.GetDirectoryName(grant.HostPath)!);
+                if (folder is not null)
+                    change(folder, Path.GetFileName(grant.HostPath));
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException or Win32Exception)
+            {
+                _problems[grant] = $"The socket {grant.HostPath} is not held. {error.Message}";
+            }
+        }
     }
 
     private void Link(string path, string target)

@@ -18,6 +18,7 @@ internal sealed class ExportSteps(
     HostService service,
     ExportedUnit unit,
     HostScript script,
+    ExportSocketHold sockets,
     FolderGrants folders,
     ExportedState state,
     PortRegistry ports,
@@ -36,6 +37,7 @@ internal sealed class ExportSteps(
         await follow.UnfollowAsync(record.Key, cancellation);
         foreach (CarriedDirectives carried in await service.FindCarriedAsync(record.Key, record.Request, cancellation))
             SystemdUnits.WriteDropIn(carried.Unit, CarriedDirectives.FileName, carried.DropIn);
+        sockets.Hide(record);
         await service.BlockAsync(record, cancellation);
         state.Move(record.Key, record.Plan);
         if (record.Plan.WritesUnit == true)
@@ -48,6 +50,7 @@ internal sealed class ExportSteps(
     public async Task ReplaceAsync(HandoverRecord record, CancellationToken cancellation)
     {
         await gateway.HoldAsync(record, cancellation);
+        sockets.Begin(record);
         await guest.EnterAsync(record, HandoverStage.Held, cancellation);
         await gateway.StopAsync(record, cancellation);
         await guest.StopAsync(
@@ -68,6 +71,7 @@ internal sealed class ExportSteps(
         // After a reboot, a unit that is not enabled yet is down.
         if (!_isStarted && store.Find(record.Key) is not null)
             await service.StartAsync(record, cancellation);
+        sockets.Release(toHost: true);
         foreach (PortEntry port in ports.All.Where(port => port.Application == record.Key.Application).ToArray())
             ports.Unregister(port.Application, port.Managed);
         await gateway.ReleaseAsync(record, toHost: true, cancellation);
@@ -89,6 +93,7 @@ internal sealed class ExportSteps(
         versions.SetLeft(application);
         foreach (string socket in folders.SocketsOf(application))
             folders.Revoke(application, new FolderGrant(FolderKind.Socket, socket));
+        ExportSocketHold.Unhide(record);
         await service.UnblockAsync(record, cancellation);
         if (record.Plan.WritesUnit == true)
             await unit.EnableAsync(record.Key, cancellation);
@@ -108,6 +113,7 @@ internal sealed class ExportSteps(
     /// <inheritdoc/>
     public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)
     {
+        ExportSocketHold.Unhide(record);
         // The unit stays blocked, because it is configured for the guest's data.
         await service.BlockAsync(record, cancellation);
         if (record.HasPaused)
@@ -120,6 +126,7 @@ internal sealed class ExportSteps(
         if (versions.View.StateOf(record.Key).ShallRun && !versions.View.Running.Contains(record.Key))
             await guest.RestoreAsync(record, cancellation);
         await guest.EnterAsync(record, HandoverStage.Open, cancellation);
+        sockets.Release(toHost: false);
         if (record.HasPaused)
             _ = await gateway.StartAsync(record, cancellation);
         await gateway.ReleaseAsync(record, toHost: false, cancellation);

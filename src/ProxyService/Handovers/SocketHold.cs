@@ -23,8 +23,13 @@ internal sealed class SocketHold(
         if (!paths.HostAccepts(plan))
             return false;
         // Without a unit, the recipes send a signal.
-        return plan.Unit is null
-            || (await units.ReadAsync(application, plan.Unit, cancellation)).StopsBySignal(service.FindServer(plan.Ports ?? []));
+        if (plan.Unit is null)
+            return true;
+        UnitStatus unit = await units.ReadAsync(application, plan.Unit, cancellation);
+        // A recipe imports a server without ports only as its unit's main process.
+        return unit.StopsBySignal(
+            plan.Ports is [] && int.TryParse(unit["MainPID"], out int main) ? main : service.FindServer(plan.Ports ?? [])
+        );
     }
 
     /// <summary>Adds to an import's plan which clients do not wait.</summary>

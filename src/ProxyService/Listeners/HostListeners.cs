@@ -192,7 +192,7 @@ internal sealed class HostListeners(
         bool Stays(EndPoint name) =>
             name is IPEndPoint address
                 ? entry.Scope == ListenerScope.All && managed.Contains(address.Port)
-                : entry.IsImporting || (entry.Scope != ListenerScope.None && managed is not []);
+                : entry.IsImporting || (entry.Scope != ListenerScope.None && (managed is not [] || accepting is not []));
     }
 
     private void Admit(Entry entry)
