@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Commands;
 using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
 
 namespace VersionManager.Recipes;
 
@@ -8,6 +9,17 @@ internal static class AllRecipes
 {
     public static IReadOnlyList<Recipe> List { get; } =
     [new Etcd.EtcdRecipe(), new Mysql.MysqlRecipe(), new Postgresql.PostgresqlRecipe(), new Redis.RedisRecipe()];
+
+    /// <summary>Finds the host's server, and has its recipe plan the upgrade. Returns the exit status.</summary>
+    public static int PlanUpgrade(Hook hook)
+    {
+        ServerSearch search = UpgradeSearch.Find(
+            hook["VM_UNIT"],
+            hook["VM_PORT"],
+            [.. List.SelectMany(each => each.ProcessNames)]
+        );
+        return List.First(recipe => recipe.ProcessNames.Contains(search.Process!.Name)).PlanUpgrade(hook, search);
+    }
 
     public static Recipe Named(string name) =>
         List.FirstOrDefault(recipe => recipe.Name == name) ?? throw new HookException($"There is no recipe '{name}'.");

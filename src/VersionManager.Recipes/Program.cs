@@ -11,4 +11,8 @@ if (args is not [string recipe, string command, .. string[] arguments])
 
 Libc.SetUmask(0b000_111_111);
 var hook = Hook.OfThisProcess(command == HostPhases.Command ? Console.Error : Console.Out);
+
+// The module runs this one without a daemon, before it knows the server's recipe.
+if (args is ["any", HostPhases.Command, "plan-upgrade"])
+    return hook.Run(() => AllRecipes.PlanUpgrade(hook));
 return hook.Run(() => AllRecipes.Named(recipe).Run(hook, command, arguments));

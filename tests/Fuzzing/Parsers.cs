@@ -47,6 +47,7 @@ public static class Parsers
             ["postgresql-rules"] = RecipeParsers.EditRules,
             ["postgresql-settings"] = RecipeParsers.EditSettings,
             ["postgresql-wal"] = RecipeParsers.ReadWal,
+            ["service-files"] = RecipeParsers.EditService,
             ["elf"] = ReadElf,
             ["error-output"] = ReadErrorOutput,
             ["etcd"] = EtcdParsers.Read,

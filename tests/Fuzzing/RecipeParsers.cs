@@ -68,6 +68,22 @@ internal static class RecipeParsers
             throw new InvalidOperationException("An object could be taken for another.");
     }
 
+    public static void EditService(byte[] input)
+    {
+        string raw = Encoding.Latin1.GetString(input);
+        var unit = new Recipes.Hosts.UnitProgram(raw, ["mariadbd"]);
+        if (unit.Own is not null && unit.Override("/opt/bin/mariadbd", ["--a"], notifies: false).Any(line => line.Contains('\n')))
+            throw new InvalidOperationException("A directive has become two lines.");
+        HashSet<string> removed = ["expire_logs_days", "ssl", "extended"];
+        var mysql = new Recipes.Mysql.Handovers.OptionAdapter(removed);
+        if (mysql.Adapt(raw) is var adapted && (adapted.Count('\n') != raw.Count('\n') || mysql.Adapt(adapted) != adapted))
+            throw new InvalidOperationException("An option file has lost a line, or changes again.");
+        const string Mark = "#\u0100";
+        string marked = new Recipes.Redis.Handovers.SettingAdapter(removed).Adapt(raw, Mark);
+        if (Recipes.Redis.Handovers.SettingAdapter.Restore(marked, Mark) != raw)
+            throw new InvalidOperationException("A configuration is not restored.");
+    }
+
     public static void EditSettings(byte[] input)
     {
         string raw = Encoding.Latin1.GetString(input);

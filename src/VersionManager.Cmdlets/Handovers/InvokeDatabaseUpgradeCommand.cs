@@ -1,16 +1,20 @@
+using System.Collections;
 using System.Management.Automation;
+using System.Net;
+using System.Security;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Control;
 using VersionManager.Fleet;
 using VersionManager.Fleet.DatabaseUpgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Moves a host's PostgreSQL server to another major version under load, and leaves an ordinary service.</summary>
+/// <summary>Moves a PostgreSQL, MySQL, MariaDB, Redis, Valkey or etcd server to another version under load, and leaves an ordinary service.</summary>
 /// <remarks>
 /// It checks the host, installs a temporary daemon if there is none, copies and verifies the data, moves the clients, hands the
 /// new version to the host and removes what it has installed. If the copy is refused or fails, the old server is handed back.
 /// An older version goes back with every write. After an interruption, run the same command again, from any computer.
-/// Hosts are upgraded one at a time, up to the first failure. Servers with standbys are refused.
+/// Give all hosts of a cluster. Separate servers and clusters are upgraded one at a time, up to the first failure.
 /// </remarks>
 /// <example>
 /// <code>Invoke-DatabaseUpgrade n1 -To 18 -WhatIf</code>
@@ -36,7 +40,8 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     [ValidateNotNullOrEmpty]
     public override NodeReference[] Node { get; set; } = [];
 
-    /// <summary>A major version that is installed on the host, such as 18, or the folder of its programs there.</summary>
+    /// <summary>A version that is installed on the host, such as 18 or 8.4, the folder of its programs there, or the code name of
+    /// a Debian release.</summary>
     [Parameter(Mandatory = true)]
     [ValidateNotNullOrEmpty]
     [TextTransformation]
@@ -63,6 +68,12 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     [PauseTransformation]
     public TimeSpan? MaxPause { get; set; }
 
+    /// <summary>Options of the server's recipe, by name, such as MYSQL_ROOT_PASSWORD. A value is text or a SecureString. The
+    /// hosts keep them until the upgrade ends.</summary>
+    [Parameter]
+    [ValidateNotNull]
+    public Hashtable Setting { get; set; } = [];
+
     /// <summary>The SSH key for a host whose own daemon requires signatures.</summary>
     [Parameter]
     [ValidateNotNullOrEmpty]
@@ -80,81 +91,79 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     /// <inheritdoc/>
     protected override void EndProcessing()
     {
-        var goal = new UpgradeGoal(To, Unit, Port, KeepRollback) { MaxPause = MaxPause, SigningKey = FullPathOf(SigningKey) };
-        NodeReference[] nodes = [.. _nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase)];
-        PreparedDatabaseUpgrade?[] plans = [.. nodes.Select(node => Prepare(node, goal))];
-        int count = 0;
-        // No host changes unless all have passed their checks.
-        if (IsWhatIf || !plans.Contains(null))
-            count = plans.OfType<PreparedDatabaseUpgrade>().TakeWhile(Upgrade).Count() + 1;
-        if (
-            !IsWhatIf
-            && nodes.Length > 1
-            && nodes.Skip(count).ToArray() is [_, ..] skipped
-            && !Cancellation.IsCancellationRequested
-        )
-            WriteWarning($"Nothing was changed on {NodeNames.Of(skipped)}.");
+        var goal = new UpgradeGoal(To, Unit, Port, KeepRollback)
+        {
+            MaxPause = MaxPause,
+            SigningKey = FullPathOf(SigningKey),
+            Settings = Setting.Cast<DictionaryEntry>().ToDictionary(entry => $"{entry.Key}", ReadSetting),
+        };
+        Upgrade(goal, [.. _nodes.DistinctBy(node => node.Name, StringComparer.OrdinalIgnoreCase)], mayRepair: true);
         base.EndProcessing();
     }
 
     private protected override void ProcessNode(NodeReference node) => _nodes.Add(node);
 
-    private PreparedDatabaseUpgrade? Prepare(NodeReference node, UpgradeGoal goal) =>
-        Attempt(
-            node.Name,
-            async work =>
-            {
-                VmNode connected = await node.ConnectAsync(work.Cancellation).ConfigureAwait(false);
-                return await PreparedDatabaseUpgrade.PrepareAsync(connected, goal, work).ConfigureAwait(false);
-            }
-        );
-
-    // Returns false if the host has failed.
-    private bool Upgrade(PreparedDatabaseUpgrade plan)
+    private SetSettingRequest ReadSetting(DictionaryEntry entry)
     {
-        if (plan.Steps.Count > 0 && !IsConfirmed(plan))
-            return true;
-        _hasStarted = true;
-        bool hasRun = false;
-        DatabaseUpgrade? result = Attempt(
-            plan.Node.Name,
-            async work =>
-            {
-                DatabaseUpgrade? done = await new UpgradeRunner(plan, work).RunAsync().ConfigureAwait(false);
-                hasRun = true;
-                return done;
-            }
-        );
-        if (result is not null)
-            WriteObject(result);
-        else if (hasRun)
-            return Prepare(new NodeReference(plan.Node), plan.Goal) is { } next && Upgrade(next);
-        return hasRun;
+        (string name, object? value) = ($"{entry.Key}", entry.Value is PSObject wrapped ? wrapped.BaseObject : entry.Value);
+        if (!UpgradeGoal.IsOption(name) || value is not (string or SecureString or int))
+        {
+            string message = TerminalText.EscapeLine(
+                $"-Setting takes a recipe's options with text values, and '{name}' is not one."
+            );
+            RefuseArgument(message, nameof(ProblemCode.InvalidRequest), ErrorCategory.InvalidArgument, name);
+        }
+        return value is SecureString secret
+            ? new(new NetworkCredential("", secret).Password, true)
+            : new($"{value}", name.Contains("PASSWORD", StringComparison.Ordinal));
     }
+
+    // No host changes unless all have passed their checks.
+    private void Upgrade(UpgradeGoal goal, NodeReference[] nodes, bool mayRepair)
+    {
+        Progress.Begin(Activity, nodes.Length);
+        PreparedDatabaseUpgrade[]? plans = RunWorkflow(work => new UpgradeSurvey(goal, work).TryRunAsync(nodes));
+        if (plans is [{ Plan: null } repair])
+        {
+            if (!mayRepair)
+                WriteError(ErrorRecords.Of(repair.Hosts[0].Refuse("its temporary daemon has stopped again."), repair.Names));
+            else if (IsConfirmed(repair) && TryRun(repair))
+                Upgrade(goal, nodes, mayRepair: false);
+            return;
+        }
+        string[] skipped = plans is null
+            ? [.. nodes.Select(node => node.Name)]
+            : [.. plans.SkipWhile(TryUpgrade).Skip(1).Select(plan => plan.Names)];
+        if (!IsWhatIf && nodes.Length > 1 && skipped is not [] && !Cancellation.IsCancellationRequested)
+            WriteWarning($"Nothing was changed on {NodeNames.Of(skipped)}.");
+    }
+
+    private bool TryUpgrade(PreparedDatabaseUpgrade plan) => (plan.Steps.Count > 0 && !IsConfirmed(plan)) || TryRun(plan);
 
     private bool IsConfirmed(PreparedDatabaseUpgrade plan)
     {
-        foreach (string warning in plan.Plan?.Release?.Warnings ?? [])
-            WriteWarning($"{plan.Node.Name}: {warning}");
+        foreach (string warning in plan.Warnings())
+            WriteWarning(TerminalText.Escape(warning));
         string description = TerminalText.Escape(plan.Describe());
-        return (Force && !IsWhatIf) || ShouldProcess(description, description, $"Upgrade the database on {plan.Node.Name}?");
+        return (Force && !IsWhatIf) || ShouldProcess(description, description, $"Upgrade the database on {plan.Names}?");
     }
 
-    // Returns null after an error or Ctrl-C.
-    private T? Attempt<T>(string node, Func<FleetWork, Task<T?>> workflow)
-        where T : class
+    // Returns false after an error or Ctrl-C.
+    private bool TryRun(PreparedDatabaseUpgrade plan)
     {
-        Progress.Begin(Activity, 1);
-        return RunWorkflow(async work =>
+        _hasStarted = true;
+        DatabaseUpgrade[]? results = RunWorkflow(async work =>
         {
-            T? result = null;
+            DatabaseUpgrade[]? done = null;
             await work.ForEachAsync(
-                    [node],
-                    async _ => result = await workflow(work).ConfigureAwait(false),
-                    (_, error) => work.Fail(error, node)
+                    [plan],
+                    async _ => done = await new UpgradeRunner(plan, work).RunAsync().ConfigureAwait(false),
+                    (_, error) => work.Fail(error, (error as NodeException)?.Node ?? plan.Names)
                 )
                 .ConfigureAwait(false);
-            return result;
+            return done;
         });
+        Array.ForEach(results ?? [], WriteObject);
+        return results is not null;
     }
 }

@@ -40,7 +40,7 @@ public sealed partial class NewAppReleaseCommand
         var release = new DistributionRelease(LocalPath(this, From), Distribution);
         Recipe recipe = RecipeCatalog.BuiltIn.Load(release.RecipeName);
         string node = BuildNode[0].Name;
-        DistributionRelease.Planned? planned = Evaluate(async output =>
+        DistributionBuild? planned = Evaluate(async output =>
         {
             output.Progress(node, $"Reading the package lists of {Distribution}");
             VmNode connected = await BuildNode[0].ConnectAsync(Cancellation).ConfigureAwait(false);

@@ -18,8 +18,8 @@ internal sealed record CutoverOptions(
     /// <summary>Whether the cutover waits after its pre-copy.</summary>
     public bool CopyOnly { get; init; }
 
-    /// <summary>The id of a check's warning that the caller deals with itself; null to show all.</summary>
-    public string? OmittedFinding { get; init; }
+    /// <summary>Chooses the warnings that the operator gets.</summary>
+    public Func<string, bool> ShowsWarning { get; init; } = _ => true;
 
     /// <summary>The request for a node that switches by itself.</summary>
     public SwitchRequest RequestFor(Version target) =>

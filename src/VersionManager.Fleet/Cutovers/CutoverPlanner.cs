@@ -126,7 +126,7 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
                 ? [(draft.Application, from), (draft.Application, plan.To)]
                 : [];
             List<string> poolers = await UnsafePooler.FindAsync(node, versions, work.Cancellation).ConfigureAwait(false);
-            foreach (string warning in poolers.Concat(plan.Warnings ?? []).Where(IsShown))
+            foreach (string warning in poolers.Concat(plan.Warnings ?? []).Where(options.ShowsWarning))
                 work.Output.WriteWarning($"{node.Name}: {warning}");
             return draft with { Plan = plan, Signer = options.Signer };
         }
@@ -135,9 +135,6 @@ internal sealed class CutoverPlanner(CutoverOptions options, FleetWork work)
             return draft with { Running = await draft.JoinAsync(node, busy, work.Cancellation).ConfigureAwait(false) };
         }
     }
-
-    private bool IsShown(string warning) =>
-        options.OmittedFinding is not string id || !warning.EndsWith($"[{id}]", StringComparison.Ordinal);
 
     private void Fail(NodeReference node, Exception error)
     {

@@ -9,12 +9,14 @@ namespace VersionManager.Fleet.DatabaseUpgrades;
 internal sealed class ApplicationCleanup(VmNode node, UpgradeGoal goal, FleetWork work)
 {
     /// <summary>Stops a version permanently, and deletes its data if the daemon has created it.</summary>
-    public async Task DiscardAsync(string application, Version version, bool removeState)
+    public Task DiscardAsync(string application, Version version, bool removeState) =>
+        StopAsync(application, version, new(DrainSeconds: 0, Obsolete: true, removeState, Force: false));
+
+    public async Task StopAsync(string application, Version version, StopVersionRequest request)
     {
         AppVersionInfo? found = await node.Client.FindVersionAsync(application, version, work.Cancellation).ConfigureAwait(false);
         if (found?.State == AppVersionState.Upgrading)
             await node.Client.CancelUpgradeAsync(application, version, work.Cancellation).ConfigureAwait(false);
-        var request = new StopVersionRequest(DrainSeconds: 0, Obsolete: true, removeState, Force: false);
         await new VersionStop(application, version, request, goal.RecordSigner, work.Output)
             .RunAsync(node, work.Cancellation)
             .ConfigureAwait(false);
@@ -49,7 +51,7 @@ internal sealed class ApplicationCleanup(VmNode node, UpgradeGoal goal, FleetWor
         NodeFacts facts = await NodeFacts.ProbeSystemAsync(node.Connection, work.Cancellation).ConfigureAwait(false);
         // The service may own the disk, so root follows no link there.
         string commands = $"""
-            rmdir -- {ShellText.Quote($"/var/lib/{UpgradeGoal.Recipe}-{application.Name}.sockets")} 2>/dev/null || :
+            rmdir -- {ShellText.Quote($"/var/lib/{application.Plan.Recipe}-{application.Name}.sockets")} 2>/dev/null || :
             cd -P {ShellText.Quote(application.Plan.Disk)} 2>/dev/null && disk=$PWD && cd -P vmproxy-state 2>/dev/null || exit 0
             [ "$PWD" = "$disk/vmproxy-state" ] || exit 0
             find {ShellText.Quote($"./{application.Name}")} -xdev -type d -empty -delete 2>/dev/null || :

@@ -23,7 +23,13 @@ internal sealed class HostReader(VmNode node, FleetWork work)
                 or { Kind: HandoverKind.Import, State: HandoverStatus.Failed }
             );
 
-    public async Task<HostState> ReadAsync(NodeFacts facts)
+    public async Task<HostState> ReadAsync(NodeFacts facts) =>
+        await ReadDaemonAsync(facts).ConfigureAwait(false) with
+        {
+            Suite = facts.Suite,
+        };
+
+    private async Task<HostState> ReadDaemonAsync(NodeFacts facts)
     {
         if (facts is { DaemonSha256: "", UsesPackage: false })
             return new(facts.IsTemporary ? DaemonState.Incomplete : DaemonState.Absent, []);
@@ -86,13 +92,18 @@ internal sealed class HostReader(VmNode node, FleetWork work)
                 return null;
             }
             var states = own.ToDictionary(each => each.Version, each => each.State);
-            upgrades.Add(new(name, ReadPlan(setting), IsManaged(handover), traffic?.Active, states));
+            upgrades.Add(
+                new(name, ReadPlan(setting), IsManaged(handover), traffic?.Active, states)
+                {
+                    IsExported = handover is { Kind: HandoverKind.Export, State: HandoverStatus.Succeeded },
+                }
+            );
         }
         bool hasOthers = versions.Any(each =>
             each.State is not (AppVersionState.Obsolete or AppVersionState.Withdrawn)
             && !upgrades.Exists(upgrade => upgrade.Name == each.Application)
         );
-        return new(daemon, upgrades, hasOthers);
+        return new(daemon, upgrades, hasOthers) { FleetKey = node.FleetKeys is [string key, ..] ? key : null };
     }
 
     private DatabaseUpgradePlan ReadPlan(SettingInfo setting)

@@ -30,6 +30,9 @@ internal sealed record UpgradeApplication(
     IReadOnlyDictionary<Version, AppVersionState> Versions
 )
 {
+    /// <summary>Whether the host has the server again.</summary>
+    public bool IsExported { get; init; }
+
     /// <summary>Null if the node has no such version.</summary>
     public AppVersionState? StateOf(Version version) => Versions.TryGetValue(version, out AppVersionState state) ? state : null;
 }
@@ -42,4 +45,11 @@ internal sealed record HostState(
     DaemonState Daemon,
     IReadOnlyList<UpgradeApplication> Upgrades,
     bool HasOtherApplications = false
-);
+)
+{
+    /// <summary>The code name of the host's Debian release.</summary>
+    public string Suite { get; init; } = "";
+
+    /// <summary>The fingerprint of the daemon's fleet key; null without one.</summary>
+    public string? FleetKey { get; init; }
+}

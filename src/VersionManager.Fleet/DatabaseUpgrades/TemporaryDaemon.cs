@@ -1,10 +1,12 @@
+using System.Net;
+using VersionManager.Contracts;
 using VersionManager.Fleet.Install;
 using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.DatabaseUpgrades;
 
 /// <summary>The daemon that an upgrade installs on a host without one.</summary>
-/// <remarks>It opens no port. Its fleet key is thrown away, so it also trusts no node to which the server connects.</remarks>
+/// <remarks>It opens a port only for a cluster. Its fleet key is thrown away, so no further node can join.</remarks>
 internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
 {
     private NodeLayout Layout => node.Connection.Layout;
@@ -41,10 +43,42 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
             grep -q '"temporary": true' "$f" || { echo 'another daemon is being installed' >&2; exit 1; }
             """;
         await RunAsync(facts, "writing the configuration", commands).ConfigureAwait(false);
-        var setup = new NodeSetup(Programs, Signers: null, FleetKeys.Generate()) { IsTemporary = true };
-        await new NodeInstaller(node, setup, installDependencies: true, new RestartTurns()) { Warn = work.Output.WriteWarning }
-            .InstallAsync(force: false, Report, work.Cancellation)
+        await RunInstallerAsync(restarts: false).ConfigureAwait(false);
+        // The stopped daemon of a cluster has its key.
+        if (node.FleetKeys.Count == 0)
+            await JoinAsync(FleetKeys.Generate()).ConfigureAwait(false);
+    }
+
+    public async Task JoinAsync(FleetKeys keys)
+    {
+        string request = await node.Client.RequestCertificateAsync(work.Cancellation).ConfigureAwait(false);
+        await node
+            .Client.JoinFleetAsync(keys.Sign(request, IPAddress.Parse(node.IPAddress!)), work.Cancellation)
             .ConfigureAwait(false);
+        await node.RefreshAsync(work.Cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Restarts the daemon with its port. It must have the cluster's key.</summary>
+    public async Task OpenPortAsync(NodeFacts facts)
+    {
+        string commands = $$"""
+            f={{ShellText.Quote(Layout.ConfigurationPath)}}; umask 022
+            echo '{ "temporary": true, "clustered": true }' >"$f.new"; sync "$f.new"; mv "$f.new" "$f"; sync -f "$f"
+            """;
+        await RunAsync(facts, "writing the configuration", commands).ConfigureAwait(false);
+        await RunInstallerAsync(restarts: true).ConfigureAwait(false);
+    }
+
+    /// <exception cref="NodeException">The host cannot connect to another one's daemon.</exception>
+    public async Task RequireReachableAsync(NodeFacts facts, VmNode other)
+    {
+        string address = $"{IPAddress.Parse(other.IPAddress!)}";
+        string commands = $"timeout 10 bash -c ': </dev/tcp/{address}/{WellKnown.OverlayPort}' 2>/dev/null || echo unreachable";
+        if ((await RunAsync(facts, "connecting", commands).ConfigureAwait(false)).Contains("unreachable"))
+            throw NodeErrorKind.DatabaseUpgradeRefused.At(
+                node.Name,
+                $"it cannot connect to {other.Name} at {address}:{WellKnown.OverlayPort}. Allow that port between the hosts."
+            );
     }
 
     public async Task RemoveAsync(NodeFacts facts)
@@ -59,6 +93,12 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
             .UninstallAsync(keepState: false, Report, work.Cancellation)
             .ConfigureAwait(false);
     }
+
+    private Task<NodeInstallation> RunInstallerAsync(bool restarts) =>
+        new NodeInstaller(node, new(Programs, Signers: null, Keys: null) { IsTemporary = true }, installDependencies: true, new())
+        {
+            Warn = work.Output.WriteWarning,
+        }.InstallAsync(restarts, Report, work.Cancellation);
 
     private void Report(string status) => work.Output.Progress(node.Name, status);
 

@@ -5,13 +5,17 @@ using VersionManager.Fleet.Signing;
 namespace VersionManager.Fleet.DatabaseUpgrades;
 
 /// <summary>The arguments of Invoke-DatabaseUpgrade.</summary>
-/// <param name="To">A major version, or a folder of programs on the host.</param>
+/// <param name="To">A version, a folder of programs on the host, or a Debian release.</param>
 /// <param name="Unit">The server's unit; null for any.</param>
 /// <param name="Port">The server's port; null for any.</param>
 /// <param name="KeepRollback">Whether the server stays managed.</param>
 internal sealed record UpgradeGoal(string To, string? Unit = null, int? Port = null, bool KeepRollback = false)
 {
-    public const string Recipe = "postgresql";
+    /// <summary>The recipe's options, such as a password.</summary>
+    public IReadOnlyDictionary<string, SetSettingRequest> Settings { get; init; } = new Dictionary<string, SetSettingRequest>();
+
+    /// <summary>The Debian release that is asked for; null for a version or a folder.</summary>
+    public string? Suite => To.All(char.IsAsciiLetterLower) ? To : null;
 
     public TimeSpan? MaxPause { get; init; }
 
@@ -22,18 +26,26 @@ internal sealed record UpgradeGoal(string To, string? Unit = null, int? Port = n
 
     public RecordSigner RecordSigner => SigningKey is null ? RecordSigner.None : new(SigningKey);
 
+    /// <summary>Whether a name can be that of a recipe's option. The survey's shell gets it as a variable.</summary>
+    public static bool IsOption(string name) =>
+        name.Split('_') is ["POSTGRES" or "MYSQL" or "REDIS" or "ETCD", _, ..]
+        && name.All(c => char.IsAsciiLetterUpper(c) || char.IsAsciiDigit(c) || c == '_');
+
     /// <summary>Whether the unit and the port, if they are given, are those of an upgrade in progress.</summary>
     public bool Selects(DatabaseUpgradePlan plan) =>
         (Port is null || Port == plan.Port) && (Unit is null || plan.Unit == Unit || plan.Unit == $"{Unit}.service");
 
-    /// <summary>The one of an upgrade's two versions that is asked for; null for neither.</summary>
-    public Version? FindVersion(DatabaseUpgradePlan plan)
+    /// <summary>The one of an upgrade's two releases that is asked for; null for neither, or for both.</summary>
+    public Version? FindRelease(DatabaseUpgradePlan plan)
     {
-        if (Names(plan.To, plan.ToPrograms))
-            return plan.To;
-        return Names(plan.From, plan.FromPrograms) ? plan.From : null;
+        bool isTo = To == plan.Suite || Names(plan.To, plan.Suite is null ? plan.ToPrograms : null);
+        if (isTo == Names(plan.From, plan.FromPrograms))
+            return null;
+        return isTo ? plan.ToRelease : plan.FromRelease;
 
-        bool Names(Version version, string programs) =>
-            To == $"{version.Major}" || programs == To.TrimEnd('/') || programs == $"{To.TrimEnd('/')}/bin";
+        bool Names(Version version, string? programs) =>
+            $"{version}.".StartsWith($"{To}.", StringComparison.Ordinal)
+            || programs == To.TrimEnd('/')
+            || programs == $"{To.TrimEnd('/')}/bin";
     }
 }

@@ -6,6 +6,9 @@ internal enum UpgradeStep
 {
     InstallDaemon,
 
+    /// <summary>Gives the temporary daemons of a cluster one fleet key, and then opens their port.</summary>
+    JoinFleet,
+
     /// <summary>Stores the plan and the wanted version's release on the node, and takes the server over.</summary>
     Import,
 
@@ -14,6 +17,9 @@ internal enum UpgradeStep
 
     /// <summary>Copies and verifies the data, and moves the clients.</summary>
     Switch,
+
+    /// <summary>Stops the imported version, whose programs the host's upgrade will replace. It can be started again.</summary>
+    StopOld,
 
     /// <summary>Deletes the copy, because the imported version has the clients and all writes.</summary>
     Discard,
@@ -26,59 +32,83 @@ internal enum UpgradeStep
     RemoveDaemon,
 }
 
-/// <summary>Decides which steps lead from a host's state to the wanted version.</summary>
+/// <summary>Decides which steps lead from the state of a server's hosts to the wanted version.</summary>
+/// <remarks>Each step is taken on all hosts that need it before the next begins.</remarks>
 internal static class UpgradePlanner
 {
-    /// <summary>The steps for a server that the host runs itself.</summary>
-    public static IEnumerable<UpgradeStep> Begin(HostState host, DatabaseUpgradePlan plan, bool keepRollback)
+    /// <summary>The steps for a server that the hosts run themselves.</summary>
+    public static IEnumerable<UpgradeStep> Begin(HostState[] hosts, DatabaseUpgradePlan plan, bool keepRollback)
     {
         if (plan.Release is null)
-            return Remove(host, ending: null);
-        return
+            return Remove(hosts, ending: null);
+        UpgradeStep[] switching =
         [
-            .. When(host.Daemon == DaemonState.Absent, UpgradeStep.InstallDaemon),
+            .. When(hosts.Any(host => host.Daemon == DaemonState.Absent), UpgradeStep.InstallDaemon),
+            .. When(hosts is [{ Daemon: not DaemonState.Permanent }, _, ..], UpgradeStep.JoinFleet),
             UpgradeStep.Import,
             UpgradeStep.Start,
             UpgradeStep.Switch,
-            .. keepRollback ? [] : (UpgradeStep[])[UpgradeStep.Export, UpgradeStep.CleanUp, .. RemoveDaemon(host, ending: null)],
-        ];
-    }
-
-    /// <summary>The steps for a server that an earlier run has imported.</summary>
-    public static IEnumerable<UpgradeStep> Continue(HostState host, UpgradeApplication server, Version wanted, bool keepRollback)
-    {
-        UpgradeStep[] switching =
-        [
-            .. When(server.StateOf(wanted) != AppVersionState.Running, UpgradeStep.Start),
-            .. When(server.Active != wanted, UpgradeStep.Switch),
         ];
         if (keepRollback)
             return switching;
-        bool hasCopy = server.StateOf(server.Plan.To) is not (null or AppVersionState.Obsolete);
+        if (plan.Suite is not null)
+            return [.. switching, UpgradeStep.StopOld];
         return
         [
             .. switching,
-            .. When(wanted == server.Plan.From && hasCopy, UpgradeStep.Discard),
             UpgradeStep.Export,
-            .. Remove(host, server),
+            UpgradeStep.CleanUp,
+            .. When(hosts.Any(host => IsUnused(host, null)), UpgradeStep.RemoveDaemon),
+        ];
+    }
+
+    /// <summary>The steps for a server that an earlier run has imported on at least one of its hosts.</summary>
+    public static IEnumerable<UpgradeStep> Continue(HostState[] hosts, string application, Version wanted, bool keepRollback)
+    {
+        UpgradeApplication[] all = [.. hosts.SelectMany(host => host.Upgrades).Where(each => each.Name == application)];
+        UpgradeApplication[] managed = [.. all.Where(each => each.IsManaged)];
+        DatabaseUpgradePlan plan = all[0].Plan;
+        bool isForward = wanted != plan.FromRelease;
+        UpgradeStep[] switching =
+        [
+            .. When(hosts is [{ Daemon: DaemonState.Temporary }, _, ..] && !ShareKey(hosts), UpgradeStep.JoinFleet),
+            .. When(isForward && all.Any(each => !each.IsManaged && !each.IsExported), UpgradeStep.Import),
+            .. When(managed.Any(each => each.StateOf(wanted) != AppVersionState.Running), UpgradeStep.Start),
+            .. When(managed.Any(each => each.Active != wanted), UpgradeStep.Switch),
+        ];
+        if (keepRollback && !all.Any(each => each.IsExported))
+            return switching;
+        if (isForward && plan.Suite is { } suite && hosts.Any(host => host.Suite != suite))
+            return
+            [
+                .. switching,
+                .. When(managed.Any(each => each.StateOf(plan.FromRelease) != AppVersionState.Available), UpgradeStep.StopOld),
+            ];
+        bool hasCopy = managed.Any(each => each.StateOf(plan.ToRelease) is not (null or AppVersionState.Obsolete));
+        return
+        [
+            .. switching,
+            .. When(!isForward && hasCopy, UpgradeStep.Discard),
+            UpgradeStep.Export,
+            .. Remove(hosts, application),
         ];
     }
 
     /// <summary>The steps that remove what upgrades have left.</summary>
-    /// <param name="host">The host.</param>
-    /// <param name="ending">A server that will have been exported by then.</param>
-    public static IEnumerable<UpgradeStep> Remove(HostState host, UpgradeApplication? ending) =>
+    /// <param name="hosts">The hosts.</param>
+    /// <param name="ending">An application that will have been exported by then.</param>
+    public static IEnumerable<UpgradeStep> Remove(HostState[] hosts, string? ending) =>
         [
-            .. When(ending is not null || host.Upgrades.Any(each => !each.IsManaged), UpgradeStep.CleanUp),
-            .. host.Daemon == DaemonState.Absent ? [] : RemoveDaemon(host, ending),
+            .. When(ending is not null || hosts.Any(host => host.Upgrades.Any(each => !each.IsManaged)), UpgradeStep.CleanUp),
+            .. When(hosts.Any(host => host.Daemon != DaemonState.Absent && IsUnused(host, ending)), UpgradeStep.RemoveDaemon),
         ];
 
-    private static UpgradeStep[] RemoveDaemon(HostState host, UpgradeApplication? ending) =>
-        When(
-            host is { Daemon: not DaemonState.Permanent, HasOtherApplications: false }
-                && !host.Upgrades.Any(each => each.IsManaged && each != ending),
-            UpgradeStep.RemoveDaemon
-        );
+    public static bool ShareKey(HostState[] hosts) =>
+        hosts.DistinctBy(host => host.FleetKey).ToArray() is [{ FleetKey: not null }];
+
+    private static bool IsUnused(HostState host, string? ending) =>
+        host is { Daemon: not DaemonState.Permanent, HasOtherApplications: false }
+        && !host.Upgrades.Any(each => each.IsManaged && each.Name != ending);
 
     private static UpgradeStep[] When(bool applies, UpgradeStep step) => applies ? [step] : [];
 }

@@ -1,11 +1,8 @@
 using System.Diagnostics;
-using System.Text.Json;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Cutovers;
 using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Install;
-using VersionManager.Fleet.Publishing;
-using VersionManager.Fleet.Recipes;
 using VersionManager.Fleet.Upgrades;
 
 namespace VersionManager.Fleet.DatabaseUpgrades;
@@ -15,40 +12,45 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
 {
     private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(10);
 
-    private readonly VmNode _node = prepared.Node;
+    private readonly UpgradeHost[] _hosts = prepared.Hosts;
     private readonly UpgradeGoal _goal = prepared.Goal;
     private readonly string _application = prepared.Application;
-    private readonly ApplicationCleanup _cleanup = new(prepared.Node, prepared.Goal, work);
-    private AppHandover? _import;
-    private AppCutover? _cutover;
-    private AppHandover? _export;
-    private IReadOnlyDictionary<string, string>? _exportVariables;
+    private readonly UpgradeSummary _summary = new(prepared);
 
     private DatabaseUpgradePlan Plan => prepared.Plan!;
 
-    /// <summary>Returns null if the host must be planned again.</summary>
-    public async Task<DatabaseUpgrade?> RunAsync()
+    /// <summary>Returns a result for each host, or none if the hosts must be planned again.</summary>
+    public async Task<DatabaseUpgrade[]> RunAsync()
     {
         var clock = Stopwatch.StartNew();
+        if (_hosts[0].Server is not null)
+            await new UpgradeImport(prepared, work).StoreSettingsAsync().ConfigureAwait(false);
         foreach (UpgradeStep step in prepared.Steps)
         {
             try
             {
-                work.Output.WriteVerbose($"{_node.Name}: step {step}, after {clock.Elapsed.TotalSeconds:0.0} s.");
+                work.Output.WriteVerbose($"{prepared.Names}: step {step}, after {clock.Elapsed.TotalSeconds:0.0} s.");
                 await RunAsync(step).ConfigureAwait(false);
             }
-            catch (Exception error) when (step <= UpgradeStep.Switch && IsDefinite(error))
+            catch (Exception error) when (step <= UpgradeStep.Switch && IsDefinite(error) && prepared.Plan is not null)
             {
+                if (
+                    RecipeSurvey.Reword(error.Message) != error.Message
+                    || error.Message.Contains(" the secret ", StringComparison.Ordinal)
+                )
+                    work.Output.WriteWarning("Give a recipe's settings and secrets to this command with -Setting.");
                 await TryHandBackAsync(step).ConfigureAwait(false);
                 throw;
             }
             catch (Exception error) when (step > UpgradeStep.Switch && IsDefinite(error))
             {
-                work.Output.WriteWarning($"{_node.Name}: {prepared.Wanted} has the clients. Run the command again to finish.");
+                work.Output.WriteWarning(
+                    $"{prepared.Names}: {Plan.ServerOf(prepared.Wanted)} has the clients. Run the command again to finish."
+                );
                 throw;
             }
         }
-        return prepared.Plan is null ? null : Summarize();
+        return prepared.Plan is null ? [] : [.. _hosts.Select(_summary.Of)];
     }
 
     // After any other error, the node may still be working on the step.
@@ -61,108 +63,133 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
     private Task RunAsync(UpgradeStep step) =>
         step switch
         {
-            UpgradeStep.InstallDaemon => new TemporaryDaemon(_node, work).InstallAsync(),
+            UpgradeStep.InstallDaemon => OnAllAsync(InstallAsync),
+            UpgradeStep.JoinFleet => JoinFleetAsync(),
             UpgradeStep.Import => ImportAsync(),
             UpgradeStep.Start => StartAsync(),
             UpgradeStep.Switch => SwitchAsync(),
-            UpgradeStep.Discard => _cleanup.DiscardAsync(_application, Plan.To, removeState: true),
+            UpgradeStep.StopOld => OnAllAsync(host =>
+                CleanupOf(host)
+                    .StopAsync(
+                        _application,
+                        Plan.FromRelease,
+                        new(DrainSeconds: 0, Obsolete: false, RemoveState: false, Force: false)
+                    )
+            ),
+            UpgradeStep.Discard => OnManagedAsync(host =>
+                CleanupOf(host).DiscardAsync(_application, Plan.ToRelease, removeState: true)
+            ),
             UpgradeStep.Export => ExportAsync(),
-            UpgradeStep.CleanUp => CleanUpAsync(),
-            _ => RemoveDaemonAsync(),
+            UpgradeStep.CleanUp => OnAllAsync(CleanUpAsync),
+            _ => OnAllAsync(RemoveDaemonAsync),
         };
 
-    private Task<HostState> ReadAsync() =>
-        new HostReader(_node, work).ReadIdleAsync(
-            prepared.Host.Daemon == DaemonState.Permanent ? DaemonState.Permanent : DaemonState.Temporary
-        );
+    private Task OnAllAsync(Func<UpgradeHost, Task> action) => Task.WhenAll(_hosts.Select(action));
+
+    private Task OnManagedAsync(Func<UpgradeHost, Task> action) =>
+        OnAllAsync(async host =>
+        {
+            if (await ReadAsync(host).ConfigureAwait(false) is { Server.IsManaged: true } present)
+                await action(present).ConfigureAwait(false);
+        });
+
+    private ApplicationCleanup CleanupOf(UpgradeHost host) => new(host.Node, _goal, work);
+
+    private async Task<UpgradeHost> ReadAsync(UpgradeHost host)
+    {
+        DaemonState daemon = host.State.Daemon == DaemonState.Permanent ? DaemonState.Permanent : DaemonState.Temporary;
+        HostState state = await new HostReader(host.Node, work).ReadIdleAsync(daemon).ConfigureAwait(false);
+        return host with { State = state with { Suite = host.State.Suite } };
+    }
 
     private async Task TryHandBackAsync(UpgradeStep failed)
     {
         try
         {
-            if (failed != UpgradeStep.InstallDaemon)
-                await HandBackAsync().ConfigureAwait(false);
-            else if (prepared.Host.Daemon == DaemonState.Absent)
-                await RemoveDaemonAsync().ConfigureAwait(false);
+            await (failed == UpgradeStep.InstallDaemon ? OnAllAsync(RemoveDaemonAsync) : HandBackAsync()).ConfigureAwait(false);
         }
         catch (Exception error) when (error is ProblemException or NodeException)
         {
-            work.Output.WriteWarning($"{error.Message} To undo the upgrade, run the command with -To {Plan.From.Major}.");
+            work.Output.WriteWarning(
+                $"{error.Message} To undo the upgrade, run the command with -To {Plan.ArgumentFor(Plan.FromRelease)}."
+            );
         }
     }
 
     private async Task HandBackAsync()
     {
-        HostState host = await ReadAsync().ConfigureAwait(false);
-        UpgradeApplication? server = host.Upgrades.FirstOrDefault(each => each.Name == _application && each.IsManaged);
-        bool wasManaged = !prepared.Steps.Contains(UpgradeStep.Import);
+        UpgradeHost[] hosts = await Task.WhenAll(_hosts.Select(ReadAsync)).ConfigureAwait(false);
+        UpgradeApplication[] managed =
+        [
+            .. hosts.Select(host => host.Server).OfType<UpgradeApplication>().Where(each => each.IsManaged),
+        ];
+        bool wasKept = _hosts[0].Server is not null && _goal.KeepRollback;
         if (
-            server is not null
-            && (server.Active != Plan.From || prepared.Wanted == Plan.From || (wasManaged && _goal.KeepRollback))
+            managed is not []
+            && (managed.Any(each => each.Active != Plan.FromRelease) || prepared.Wanted == Plan.FromRelease || wasKept)
         )
             return;
-        IEnumerable<UpgradeStep> steps = server is null
-            ? UpgradePlanner.Remove(host, ending: null)
-            : UpgradePlanner.Continue(host, server, Plan.From, keepRollback: false);
-        var back = new UpgradeRunner(prepared with { Wanted = Plan.From }, work);
+        HostState[] states = [.. hosts.Select(host => host.State)];
+        IEnumerable<UpgradeStep> steps = managed is []
+            ? UpgradePlanner.Remove(states, ending: null)
+            : UpgradePlanner.Continue(states, _application, Plan.FromRelease, keepRollback: false);
+        var back = new UpgradeRunner(prepared with { Wanted = Plan.FromRelease }, work);
         foreach (UpgradeStep step in steps)
             await back.RunAsync(step).ConfigureAwait(false);
-        if (server is not null)
+        if (managed is not [])
             work.Output.WriteHost(
-                $"{_node.Name}: the upgrade is undone. Version {Plan.From} serves as before, with every write."
+                $"{prepared.Names}: the upgrade is undone. Version {Plan.From} serves as before, with every write."
             );
     }
 
-    private async Task ImportAsync()
+    private Task InstallAsync(UpgradeHost host) =>
+        host.State.Daemon is DaemonState.Absent or DaemonState.Incomplete
+            ? new TemporaryDaemon(host.Node, work).InstallAsync()
+            : Task.CompletedTask;
+
+    private async Task JoinFleetAsync()
     {
-        // The releases have the server's configuration, and this folder is private.
-        DirectoryInfo folder = Directory.CreateTempSubdirectory("vm-upgrade-");
-        try
-        {
-            var record = new SetSettingRequest(JsonSerializer.Serialize(Plan with { Release = null }, HostReader.Json));
-            await _node
-                .Client.SetSettingAsync(_application, HostReader.PlanSetting, record, work.Cancellation)
-                .ConfigureAwait(false);
-            var request = new HandoverRequest(HandoverKind.Import, Plan.From, Plan: new(), Port: Plan.Port);
-            PlannedHandover import = await new HandoverSurvey(_node, request, work.Cancellation)
-                .ImportAsync(
-                    _application,
-                    UpgradeGoal.Recipe,
-                    (_, _) => Path.Combine(folder.FullName, "from"),
-                    _goal.ReleaseSigner
-                )
-                .ConfigureAwait(false);
-            // Sent before the import, so that a later run needs nothing from this computer.
-            PlannedHandover wanted = import with
+        var keys = FleetKeys.Generate();
+        if (!UpgradePlanner.ShareKey([.. _hosts.Select(host => host.State)]))
+            await OnAllAsync(host => new TemporaryDaemon(host.Node, work).JoinAsync(keys)).ConfigureAwait(false);
+        await OnAllAsync(host => new TemporaryDaemon(host.Node, work).OpenPortAsync(host.Facts)).ConfigureAwait(false);
+        await OnAllAsync(async host =>
             {
-                Request = request with { Version = Plan.To, Plan = Plan.Release },
-            };
-            Recipe recipe = RecipeCatalog.BuiltIn.Load(UpgradeGoal.Recipe);
-            var maker = new RecipeImport(recipe, wanted, Path.Combine(folder.FullName, "to"), isClustered: false)
-            {
-                WaitsForSwitch = true,
-            };
-            maker.Check();
-            import.CheckRelease?.Invoke();
-            await new Publication(maker.Build(_goal.ReleaseSigner, work), work)
-                .SendAsync(_node, _node.Name, start: false)
-                .ConfigureAwait(false);
-            _import = await new HandoverDriver(work).RunAsync(import).ConfigureAwait(false);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
+                foreach (UpgradeHost other in _hosts.Where(other => other != host))
+                    await new TemporaryDaemon(host.Node, work)
+                        .RequireReachableAsync(host.Facts, other.Node)
+                        .ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
     }
+
+    private async Task ImportAsync() =>
+        _summary.Imports = await new UpgradeImport(prepared, work).RunAsync().ConfigureAwait(false);
 
     private async Task StartAsync()
     {
-        (NodeClient client, Version version) = (_node.Client, prepared.Wanted!);
-        // After the import, so that only the copy goes there.
-        await client.GrantFolderAsync(_application, new(FolderKind.Disk, Plan.Disk), work.Cancellation).ConfigureAwait(false);
-        await client.NewGuestAsync(new(_application, version, Isolation: null), work.Cancellation).ConfigureAwait(false);
-        await new UpgradeFollower(_node, work.Output)
-            .StartedAsync(_application, version, StartTimeout, work.Cancellation)
+        (Version version, CancellationToken cancellation) = (prepared.Wanted!, work.Cancellation);
+        string[] members = [.. _hosts.Select(host => host.Node.IPAddress).OfType<string>()];
+        // After the import, so that only the copy goes to the disk. One node's start makes the others start too.
+        await OnManagedAsync(async host =>
+            {
+                await host
+                    .Node.Client.GrantFolderAsync(_application, new(FolderKind.Disk, host.Plan!.Disk), cancellation)
+                    .ConfigureAwait(false);
+                if (members.Length > 1)
+                    await host.Node.Client.AddMembersAsync(_application, members, cancellation).ConfigureAwait(false);
+            })
+            .ConfigureAwait(false);
+        await OnManagedAsync(async host =>
+            {
+                if (host.Server!.StateOf(version) != AppVersionState.Running)
+                    await host
+                        .Node.Client.NewGuestAsync(new(_application, version, Isolation: null), cancellation)
+                        .ConfigureAwait(false);
+                await new UpgradeFollower(host.Node, work.Output)
+                    .StartedAsync(_application, version, StartTimeout, cancellation)
+                    .ConfigureAwait(false);
+            })
             .ConfigureAwait(false);
     }
 
@@ -171,78 +198,61 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
         var options = new CutoverOptions(_goal.MaxPause, AcceptDataLoss: false, SkipMigration: false, Exclude: [], Include: [])
         {
             Signer = _goal.RecordSigner,
-            // After the export, the host's tools are the new version's.
-            OmittedFinding = _goal.KeepRollback ? null : "HostClientsTooOld",
+            ShowsWarning = _summary.IsNews,
         };
+        NodeReference[] nodes = [.. _hosts.Select(host => new NodeReference(host.Node))];
         IReadOnlyList<PlannedCutover> planned = await work.RequireAsync(strict =>
-                new SwitchPlanner(options, strict).PlanAsync(_application, [new NodeReference(_node)], [prepared.Wanted!])
+                new SwitchPlanner(options, strict).PlanAsync(_application, nodes, [prepared.Wanted!])
             )
             .ConfigureAwait(false);
-        _cutover = await new CutoverRunner(planned.Single(), work).RunAsync().ConfigureAwait(false);
+        _summary.Cutover = await new CutoverRunner(planned.Single(), work).RunAsync().ConfigureAwait(false);
         // The daemon refuses the next steps until the switch is cleaned up.
-        await ReadAsync().ConfigureAwait(false);
+        await OnAllAsync(ReadAsync).ConfigureAwait(false);
     }
 
     private async Task ExportAsync()
     {
-        var plan = new HostPlan(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" });
-        PlannedHandover export = await new HandoverSurvey(_node, new(HandoverKind.Export, Plan: plan), work.Cancellation)
-            .ExportAsync(_application)
+        var request = new HandoverRequest(
+            HandoverKind.Export,
+            Plan: new(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" })
+        );
+        UpgradeHost[] hosts = await Task.WhenAll(_hosts.Select(ReadAsync)).ConfigureAwait(false);
+        PlannedHandover[] plans = await Task.WhenAll(
+                from host in hosts
+                where host.Server is { IsManaged: true }
+                select new HandoverSurvey(host.Node, request, work.Cancellation).ExportAsync(_application)
+            )
             .ConfigureAwait(false);
-        if (export.Request.Version != prepared.Wanted)
-            throw NodeErrorKind.HandoverFailed.At(_node.Name, $"another command has switched to {export.Request.Version}.");
-        foreach (string warning in export.Plan.Warnings ?? [])
-            work.Output.WriteWarning($"{_node.Name}: {warning}");
-        _exportVariables = export.Plan.Variables;
-        _export = await new HandoverDriver(work).RunAsync(export).ConfigureAwait(false);
+        if (plans.FirstOrDefault(plan => plan.Request.Version != prepared.Wanted) is { } other)
+            throw NodeErrorKind.HandoverFailed.At(other.Node.Name, $"another command has switched to {other.Request.Version}.");
+        foreach (PlannedHandover export in await ReplicaSet.ArrangeAsync(plans).ConfigureAwait(false))
+        {
+            foreach (string warning in (export.Plan.Warnings ?? []).Where(_summary.IsNews))
+                work.Output.WriteWarning($"{export.Node.Name}: {warning}");
+            _summary.Exports.Add((await new HandoverDriver(work).RunAsync(export).ConfigureAwait(false), export.Plan));
+        }
     }
 
     // An application that has appeared since the plan belongs to another operator, who is about to import it.
-    private async Task CleanUpAsync()
+    private async Task CleanUpAsync(UpgradeHost host)
     {
-        work.Output.Progress(_node.Name, "Cleaning up");
-        string[] own = [_application, .. prepared.Host.Upgrades.Where(each => !each.IsManaged).Select(each => each.Name)];
-        HostState host = await ReadAsync().ConfigureAwait(false);
-        foreach (UpgradeApplication application in host.Upgrades.Where(each => !each.IsManaged && own.Contains(each.Name)))
-            await _cleanup.RunAsync(application).ConfigureAwait(false);
+        work.Output.Progress(host.Node.Name, "Cleaning up");
+        string[] own = [_application, .. host.State.Upgrades.Where(each => !each.IsManaged).Select(each => each.Name)];
+        HostState present = (await ReadAsync(host).ConfigureAwait(false)).State;
+        foreach (UpgradeApplication application in present.Upgrades.Where(each => !each.IsManaged && own.Contains(each.Name)))
+            await CleanupOf(host).RunAsync(application).ConfigureAwait(false);
     }
 
     // Another command may have begun to use the daemon since the plan was made.
-    private async Task RemoveDaemonAsync()
+    private async Task RemoveDaemonAsync(UpgradeHost host)
     {
-        NodeFacts facts = await NodeFacts.ProbeAsync(_node.Connection, work.Cancellation).ConfigureAwait(false);
-        HostState host = await new HostReader(_node, work).ReadAsync(facts).ConfigureAwait(false);
-        if (host is { Upgrades.Count: 0, HasOtherApplications: false })
-            await new TemporaryDaemon(_node, work).RemoveAsync(facts).ConfigureAwait(false);
-        else
-            work.Output.WriteWarning($"{_node.Name}: the temporary daemon stays, because it has another application now.");
-    }
-
-    private DatabaseUpgrade Summarize()
-    {
-        Version wanted = prepared.Wanted!;
-        bool isManaged = _goal.KeepRollback && Plan.From != Plan.To;
-        Version other = wanted == Plan.To ? Plan.From : Plan.To;
-        string[] managed =
-        [
-            $"Get-AppTraffic {_application} -Node {_node.Name} says whether going back is quick.",
-            $"To finish, run the command again with -To {wanted.Major}, or with -To {other.Major}, and without -KeepRollback.",
-        ];
-        string[] installed =
-            prepared.Packages.Count == 0 ? [] : [$"These packages stay installed: {string.Join(", ", prepared.Packages)}"];
-        string[] advice = isManaged ? managed : Variable("EXPORT_ADVICE")?.Split('\n') ?? [];
-        return new(_node.Name, Plan.Port, prepared.Serving, wanted, isManaged)
-        {
-            Unit = isManaged ? null : _export?.Unit ?? Plan.Unit,
-            Verification = _cutover?.VerificationSummary,
-            ImportPause = _import?.Pause,
-            SwitchPause = _cutover?.Pause,
-            ExportPause = _export?.Pause,
-            Data = Variable("EXPORTED_DATA"),
-            OldData = Variable("EXPORT_OLD_DATA"),
-            NextSteps = new TextList<string>([.. installed, .. advice]),
-        };
-
-        string? Variable(string name) => _exportVariables?.GetValueOrDefault(name);
+        NodeFacts facts = await NodeFacts.ProbeAsync(host.Node.Connection, work.Cancellation).ConfigureAwait(false);
+        if (
+            await new HostReader(host.Node, work).ReadAsync(facts).ConfigureAwait(false) is
+            { Upgrades.Count: 0, HasOtherApplications: false }
+        )
+            await new TemporaryDaemon(host.Node, work).RemoveAsync(facts).ConfigureAwait(false);
+        else if (facts.IsTemporary)
+            work.Output.WriteWarning($"{host.Node.Name}: the temporary daemon stays, because it has another application.");
     }
 }

@@ -26,9 +26,13 @@ internal sealed partial record DebianServer(string Name, string? Package, string
 
     /// <summary>Returns null for a recipe whose program has no such packages.</summary>
     public static DebianServer? Of(string recipe, ReleaseManifest release) =>
+        Of(recipe, release.Environment.GetValueOrDefault("POSTGRES_BIN", ""));
+
+    /// <summary>Likewise, given the folder of the installed programs.</summary>
+    public static DebianServer? Of(string recipe, string programs) =>
         recipe switch
         {
-            "postgresql" => Postgresql(PostgresqlMajor().Match(release.Environment.GetValueOrDefault("POSTGRES_BIN", ""))),
+            "postgresql" => Postgresql(PostgresqlMajor().Match(programs)),
             "mysql" => new("mariadb-server", "mariadb-server", "MYSQL_BIN")
             {
                 Extensions = ["/usr/lib/mysql/plugin"],
@@ -36,6 +40,7 @@ internal sealed partial record DebianServer(string Name, string? Package, string
                 PreviousPackage = "mariadb-backup",
             },
             "redis" => new("(redis|valkey)-server", "redis-server", "REDIS_BIN") { Extensions = ["/usr/lib/redis/modules"] },
+            "etcd" => new("etcd-server", "etcd-server", "ETCD_BIN") { Tools = ["etcd-client"] },
             _ => null,
         };
 

@@ -27,6 +27,13 @@ internal sealed class DistributionFacts(string text)
     /// <summary>The packages on which its package <c>postgresql</c> depends.</summary>
     public IEnumerable<string> Defaults => _values["default"];
 
+    /// <summary>The upstream version of a server's package in the other suite; null if it is unknown.</summary>
+    public Version? VersionOf(string package) =>
+        _values["version"].FirstOrDefault(line => line.StartsWith($"{package} ", StringComparison.Ordinal)) is { } line
+        && Version.TryParse(line[(package.Length + 1)..].Split(':')[^1].Split('-', '+', '~')[0], out Version? version)
+            ? version
+            : null;
+
     public IEnumerable<string> Installed => _values["installed"];
 
     /// <summary>The installed packages that have files in the folders of the server's extensions.</summary>

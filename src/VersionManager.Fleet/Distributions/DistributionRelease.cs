@@ -8,10 +8,6 @@ namespace VersionManager.Fleet.Distributions;
 /// <summary>Makes the successor of an imported release, with the programs of another Debian suite.</summary>
 internal sealed class DistributionRelease
 {
-    private const string Archive = "usr.tar",
-        PackageList = "usr.packages",
-        MissingLocale = "missing locale ";
-
     private readonly ReleaseFolder _from;
     private readonly string _suite;
     private readonly DebianServer _server;
@@ -28,7 +24,7 @@ internal sealed class DistributionRelease
             ?? throw new ReleaseException(
                 ReleaseErrorKind.InvalidRelease,
                 from,
-                $"'{from}' is not a release of Debian's PostgreSQL, MariaDB or Redis. Give the one that Import-AppVersion wrote."
+                $"'{from}' is not a release of Debian's PostgreSQL, MariaDB, Redis or etcd. Give the one that Import-AppVersion wrote."
             );
     }
 
@@ -36,55 +32,32 @@ internal sealed class DistributionRelease
 
     /// <summary>Asks a node which packages the release needs. It changes nothing.</summary>
     /// <exception cref="NodeException">The node cannot make the release.</exception>
-    public async Task<Planned> PlanAsync(VmNode node, IReadOnlyList<string> wanted, CancellationToken cancellation)
+    public async Task<DistributionBuild> PlanAsync(VmNode node, IReadOnlyList<string> wanted, CancellationToken cancellation)
     {
         NodeFacts host = await NodeFacts.ProbeAsync(node.Connection, cancellation).ConfigureAwait(false);
-        var scripts = new NodeScripts(node.Connection, host.Sudo, _suite);
-        RemoteResult observed = await scripts
-            .RunAsync("observe.sh", [], _server.Extensions, null, cancellation)
-            .ConfigureAwait(false);
-        var facts = new DistributionFacts(observed.Output);
-        string list = Path.Combine(_from.Path, PackageList);
+        var scripts = new NodeScripts(node.Connection, host.Sudo, _suite, node.Connection.Layout.StateFolder);
+        string list = Path.Combine(_from.Path, DistributionBuild.PackageList);
         string[] kept = File.Exists(list) ? File.ReadAllLines(list) : [];
-        return new(scripts, facts, DistributionPlan.Decide(_server, facts, _suite, wanted, kept, scripts.Fault));
+        return await DistributionBuild.PlanAsync(scripts, _server, wanted, kept, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Has the node install the packages, and saves the result and the imported configuration in a folder.</summary>
     /// <remarks>Configuration files that the folder has already are kept, because the operator may have edited them.</remarks>
     /// <exception cref="NodeException">The node failed. The folder has no new file.</exception>
-    public async Task WriteAsync(Planned planned, string folder, Action<string> warn, CancellationToken cancellation)
+    public async Task WriteAsync(DistributionBuild planned, string folder, Action<string> warn, CancellationToken cancellation)
     {
         bool isNew = !Directory.Exists(folder);
-        string partial = Path.Combine(Directory.CreateDirectory(folder).FullName, Archive + ".partial");
+        Directory.CreateDirectory(folder);
         // An import's folder is private, because the host's files may have been.
         if (isNew && !OperatingSystem.IsWindows())
             File.SetUnixFileMode(folder, File.GetUnixFileMode(_from.Path));
         try
         {
-            RemoteResult built;
-            using (FileStream archive = File.Create(partial))
-            {
-                (string, string)[] variables =
-                [
-                    ("sources", string.Join(' ', planned.Facts.Sources)),
-                    ("packages", string.Join(',', planned.Plan.Packages)),
-                    ("previous", _server.PreviousPackage ?? ""),
-                ];
-                built = await planned
-                    .Scripts.RunAsync("build.sh", variables, planned.Plan.Folders, archive, cancellation)
-                    .ConfigureAwait(false);
-            }
-            foreach (
-                string line in built.Error.Split('\n').Where(line => line.StartsWith(MissingLocale, StringComparison.Ordinal))
-            )
-                warn($"The release lacks the locale {line[MissingLocale.Length..]}. If it is used, add it to /etc/locale.gen.");
+            await planned.WriteAsync(folder, warn, cancellation).ConfigureAwait(false);
             CopyConfiguration(folder);
-            File.WriteAllText(Path.Combine(folder, PackageList), string.Join('\n', planned.Plan.Packages) + "\n");
-            File.Move(partial, Path.Combine(folder, Archive), overwrite: true);
         }
         finally
         {
-            File.Delete(partial);
             if (isNew && !Directory.EnumerateFileSystemEntries(folder).Any())
                 Directory.Delete(folder);
         }
@@ -101,7 +74,7 @@ internal sealed class DistributionRelease
         environment[_server.BinVariable] = plan.Bin;
         return recipe.Defaults with
         {
-            Usr = Archive,
+            Usr = DistributionBuild.Archive,
             User = from.User,
             Environment = environment,
             Ports = from.Ports,
@@ -129,7 +102,4 @@ internal sealed class DistributionRelease
             File.Copy(Path.Combine(_from.Path, name), target);
         }
     }
-
-    /// <summary>A plan, and the node that has supplied its facts.</summary>
-    internal sealed record Planned(NodeScripts Scripts, DistributionFacts Facts, DistributionPlan Plan);
 }

@@ -4,8 +4,10 @@ using VersionManager.Fleet.Ssh;
 namespace VersionManager.Fleet.Distributions;
 
 /// <summary>Runs the scripts of this folder on a node, as root.</summary>
-internal sealed class NodeScripts(NodeConnection connection, string sudo, string suite)
+internal sealed class NodeScripts(NodeConnection connection, string sudo, string suite, string scratch)
 {
+    public string Suite => suite;
+
     public NodeException Fault(string reason) =>
         NodeErrorKind.DistributionFailed.At(connection.Name, $"no release for '{suite}' was made: {reason}".TrimEnd());
 
@@ -17,7 +19,7 @@ internal sealed class NodeScripts(NodeConnection connection, string sudo, string
         CancellationToken cancellation
     )
     {
-        (string Name, string Value)[] all = [.. variables, ("suite", suite), ("scratch", connection.Layout.StateFolder)];
+        (string Name, string Value)[] all = [.. variables, ("suite", suite), ("scratch", scratch)];
         string settings = string.Concat(all.Select(variable => $"{variable.Name}={ShellText.Quote(variable.Value)}\n"));
         // The braces keep a partial script from running.
         using var input = new MemoryStream(

@@ -19,9 +19,13 @@ for file in "$work"/sources/*; do
         rm "$file"
     fi
 done
-apt cache pkgnames | sed 's/^/available /'
+apt cache pkgnames | tee "$work/names" | sed 's/^/available /'
+grep -Ex '(mariadb|redis|valkey|etcd)-server|postgresql-[0-9]+' "$work/names" | while read -r name; do
+    apt cache show --no-all-versions "$name" | sed -n "s/^Version:/version $name/p"
+done
 apt cache depends postgresql 2>/dev/null | sed -n 's/^ *Depends: /default /p'
 dpkg-query --show --showformat '${db:Status-Status} ${Package}\n' | grep '^installed '
+[ $# -gt 0 ] || exit 0
 find "$@" -maxdepth 1 -regextype egrep -regex '.*\.(so|control|stop|syn|ths|rules)' -xtype f 2>/dev/null | while read -r file; do
     # A link may be one of Debian's alternatives.
     if owner=$(dpkg-query --search "$file" 2>/dev/null || dpkg-query --search "$(realpath "$file")" 2>/dev/null); then

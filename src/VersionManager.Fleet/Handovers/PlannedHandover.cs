@@ -26,6 +26,12 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
 
     public HostPlan Plan => Request.Plan!;
 
+    // A recipe asks for that, and daemons since 0.6.0 do it.
+    private bool HoldsSockets =>
+        Plan.Variables?.ContainsKey("EXPORT_SOCKET_HOLD") == true
+        && Version.TryParse(Node.DaemonVersion, out Version? daemon)
+        && daemon >= new Version(0, 6);
+
     public string Name => $"{Application} {Request.Version}";
 
     /// <summary>Asks a node for the plan of a request.</summary>
@@ -72,7 +78,7 @@ internal sealed record PlannedHandover(VmNode Node, string Application, Handover
         if (Request.Kind == HandoverKind.Import && Plan.Unit is not null)
             yield return $"A drop-in keeps {service} from starting until Export-AppVersion.";
         yield return "New TCP connections wait during the restart. Open ones are closed.";
-        if (Request.Kind == HandoverKind.Export)
+        if (Request.Kind == HandoverKind.Export && !HoldsSockets)
             yield return "Clients of a Unix socket get errors meanwhile.";
     }
 }

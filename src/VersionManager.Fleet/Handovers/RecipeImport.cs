@@ -15,6 +15,9 @@ internal sealed class RecipeImport(Recipe recipe, PlannedHandover planned, strin
     /// <summary>Whether the version gets its data and clients only when a switch is asked for.</summary>
     public bool WaitsForSwitch { get; init; }
 
+    /// <summary>An archive in the folder that becomes the guest's /usr; null for the host's.</summary>
+    public string? Usr { get; init; }
+
     private IReadOnlyDictionary<string, string> Files => planned.Plan.Files ?? new Dictionary<string, string>();
 
     /// <summary>What may differ between the releases of two nodes.</summary>
@@ -85,6 +88,7 @@ internal sealed class RecipeImport(Recipe recipe, PlannedHandover planned, strin
             State = plan.State?.OfType<string>().ToArray() ?? defaults.State,
             StopTimeoutSeconds = plan.StopTimeoutSeconds ?? defaults.StopTimeoutSeconds,
             Clustered = isClustered,
+            Usr = Usr,
             Migration = WaitsForSwitch
                 ? (defaults.Migration ?? new()) with
                 {

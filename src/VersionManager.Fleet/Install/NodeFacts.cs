@@ -85,6 +85,9 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
     /// <summary>Whether the configuration is that of a daemon which a database upgrade has installed for itself.</summary>
     public bool IsTemporary => this["temporary"] == "1";
 
+    /// <summary>The code name of the distribution's release, such as <c>bookworm</c>; empty if it has none.</summary>
+    public string Suite => this["suite"];
+
     /// <summary>The prefix of a command that needs root.</summary>
     public string Sudo => IsRoot ? "" : "sudo -n ";
 
@@ -128,6 +131,7 @@ internal sealed partial record NodeFacts(IReadOnlyDictionary<string, string> Val
             + "echo networks=$(ip -4 route show table all 2>/dev/null | grep -v ' dev vg' | grep -o '^[a-z ]*100[.][0-9./]*' | grep -o '100[.].*'); "
             + "[ \"$(id -u)\" -ne 0 ] && sudo -n true 2>/dev/null && echo sudo=1; "
             + $"grep -qs '\"temporary\": true' {ShellText.Quote(connection.Layout.ConfigurationPath)} && echo temporary=1; "
+            + "echo suite=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release 2>/dev/null); "
             + $"echo signers={DigestOf(connection.Layout.AllowedSignersPath)}; "
             + $"echo operators={DigestOf(connection.Layout.AllowedOperatorsPath)}; "
             + $"for t in {tools}; do echo tool.$t=$(command -v $t); done; true";

@@ -28,7 +28,7 @@ internal sealed class NodeInstaller(VmNode node, NodeSetup setup, bool installDe
         if (facts.IsTemporary && !setup.IsTemporary)
             throw NodeErrorKind.InstallFailed.At(
                 node.Name,
-                "it has the temporary daemon of Invoke-DatabaseUpgrade, which accepts no other nodes. Finish that upgrade first."
+                "it has the temporary daemon of Invoke-DatabaseUpgrade, which is removed at the end. Finish that upgrade first."
             );
         NodePreflight.RequirePlatform(node.Name, facts, setup.Programs);
         facts = await InstallDependenciesAsync(facts, script, report, cancellation).ConfigureAwait(false);

@@ -2,7 +2,7 @@ namespace VersionManager.Fleet;
 
 /// <summary>The result of <c>Invoke-DatabaseUpgrade</c> on a host. What this run has not done is null.</summary>
 /// <param name="Node">The host.</param>
-/// <param name="Port">The server's TCP port.</param>
+/// <param name="Port">The server's TCP port; 0 if it has none.</param>
 /// <param name="From">The version that served before this run.</param>
 /// <param name="To">The version that serves now.</param>
 /// <param name="IsManaged">Whether the server still runs under the daemon, beside the other version.</param>
@@ -29,6 +29,6 @@ public sealed record DatabaseUpgrade(string Node, int Port, Version? From, Versi
     /// <summary>The folder with the data of the previous version, which lacks the later writes.</summary>
     public string? OldData { get; init; }
 
-    /// <summary>What remains for the operator, a sentence each.</summary>
+    /// <summary>What else has changed, and what remains for the operator, a sentence each.</summary>
     public IReadOnlyList<string> NextSteps { get; init; } = new TextList<string>([]);
 }

@@ -12,11 +12,15 @@ internal abstract class Recipe
 
     public abstract HookServer PauseHooks { get; }
 
+    /// <summary>The names of the processes that an import can be given.</summary>
+    public abstract string[] ProcessNames { get; }
+
+    /// <inheritdoc cref="HostPhases.PlanUpgrade"/>
+    public int PlanUpgrade(Hook hook, ServerSearch search) => HostPhases.PlanUpgrade(hook, search, NewImport, NewUpgrade(hook));
+
     /// <summary>Returns the exit status.</summary>
     public int Run(Hook hook, string command, string[] arguments)
     {
-        if (command == HostPhases.Command && arguments is ["plan-upgrade"])
-            return HostPhases.PlanUpgrade(hook, NewImport, NewUpgrade(hook));
         if (command == HostPhases.Command)
             return HostPhases.Run(hook, arguments, NewImport, NewExport);
         if (command == HookServer.Command && arguments is [string marker])
@@ -31,7 +35,7 @@ internal abstract class Recipe
 
     protected abstract IExport NewExport(Hook hook);
 
-    protected virtual IUpgrade NewUpgrade(Hook hook) => throw UnknownCommand("host plan-upgrade");
+    protected abstract IUpgrade NewUpgrade(Hook hook);
 
     /// <summary>The steps for each server of the guest. They connect only when they are called.</summary>
     protected abstract IReadOnlyList<ICutoverSteps> NewCutover(Hook hook);

@@ -14,8 +14,12 @@ internal sealed class EtcdRecipe : Recipe
 {
     public override string Name => "etcd";
 
+    public override string[] ProcessNames => ["etcd"];
+
     public override HookServer PauseHooks =>
         new(Run, VersionPair.Prepare, ("pause", ["pause"]), ("verify", ["verify"]), ("resume", ["resume"]));
+
+    protected override IUpgrade NewUpgrade(Hook hook) => new Upgrade(hook);
 
     protected override IImport NewImport(Hook hook) => new Import(hook);
 

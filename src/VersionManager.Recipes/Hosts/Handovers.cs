@@ -37,9 +37,6 @@ internal interface IExport
 /// <summary>A recipe's part of the plan of Invoke-DatabaseUpgrade. It has the rights of the server's account.</summary>
 internal interface IUpgrade
 {
-    /// <summary>The name of a server's process, by which the host's only server is found.</summary>
-    string ProcessName { get; }
-
     /// <summary>Changes nothing.</summary>
     /// <param name="search">The server.</param>
     /// <param name="discover">Plans its import.</param>

@@ -128,22 +128,27 @@ internal static partial class HostFiles
     }
 
     /// <summary>Renames a folder to a free path, and leaves a link to it. The old path is never missing.</summary>
-    public static void MoveAndLink(string from, string to)
+    /// <param name="from">The folder.</param>
+    /// <param name="to">Its new path.</param>
+    /// <param name="link">The link's text, if it is not that path.</param>
+    public static void MoveAndLink(string from, string to, string? link = null)
     {
-        if (LinkTarget(from) == to)
+        link ??= to;
+        if (LinkTarget(from) == link)
             return;
-        if (Exists(to) && LinkTarget(to) != to)
+        if (Exists(to) && LinkTarget(to) != link)
             throw new HookException($"{HostRules.Occupied.Of(to)}");
-        Link(to, to);
+        Link(to, link);
         Exchange(from, to);
     }
 
     /// <summary>Undoes as much of <see cref="MoveAndLink"/> as has happened.</summary>
-    public static void UndoMoveAndLink(string from, string to)
+    public static void UndoMoveAndLink(string from, string to, string? link = null)
     {
-        if (LinkTarget(from) == to)
+        link ??= to;
+        if (LinkTarget(from) == link)
             Exchange(from, to);
-        if (LinkTarget(to) == to)
+        if (LinkTarget(to) == link)
             DeleteName(to);
     }
 

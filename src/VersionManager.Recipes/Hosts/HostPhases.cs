@@ -38,11 +38,10 @@ internal static class HostPhases
         return 0;
     }
 
-    /// <summary>The phase "plan-upgrade". The module runs it without a daemon, and names the wanted programs in VM_TO.</summary>
-    public static int PlanUpgrade(Hook hook, Func<Hook, IImport> import, IUpgrade upgrade)
+    /// <summary>Prints the plan of an upgrade to the programs that VM_TO names, and returns the exit status.</summary>
+    public static int PlanUpgrade(Hook hook, ServerSearch search, Func<Hook, IImport> import, IUpgrade upgrade)
     {
-        string? port = hook["VM_PORT"] ?? (hook["VM_UNIT"] is null ? ServerSearch.FindOnlyPort(upgrade.ProcessName) : null);
-        ServerSearch search = EnterServer(ServerSearch.Observe(hook["VM_UNIT"], port));
+        EnterServer(search);
         DatabaseUpgradePlan plan = upgrade.Plan(search, () => Discover(hook, import, search));
         Console.WriteLine(JsonSerializer.Serialize(plan, PlanJson.Default.DatabaseUpgradePlan));
         return 0;
@@ -126,10 +125,12 @@ internal static class HostPhases
     {
         ExportedRelease.Enter(hook);
         Finding[] packages = ReleasePackages.Observe(hook).Check().Require();
-        HostPlan plan = export(hook).Plan();
+        HostPlan plan = InPlaceExport.Complete(export(hook).Plan(), hook);
         IExport planned = export(After(plan, hook));
         Step[] steps = [.. planned.Prepare(), .. planned.Adopt(), .. planned.Finish()];
-        return plan.With([.. packages, .. steps.SelectMany(step => step.Check()), .. Describe(steps)]);
+        return InPlaceExport
+            .Advise(plan, hook, steps)
+            .With([.. packages, .. steps.SelectMany(step => step.Check()), .. Describe(steps)]);
     }
 
     private static void Export(IExport export, Step marker, string phase)

@@ -21,16 +21,6 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
         "That is not supported."
     );
 
-    public static readonly Rule NoServerFound = Rule.Refusal(
-        "No {program} of the host listens on a TCP port.",
-        "Start it first."
-    );
-
-    public static readonly Rule SeveralServers = Rule.Refusal(
-        "The host has servers on the ports {ports}.",
-        "Choose one with -Port or -Unit."
-    );
-
     // They run a container for a unit, or hold its published port.
     private static readonly string[] Engines =
     [
@@ -63,31 +53,6 @@ internal sealed record ServerSearch(bool HasSystemd, string? Unit, string? Port,
             [.. unit is null ? found : found.Select(process => process with { Unit = Systemd.Property(unit, "Id") })]
         );
     }
-
-    /// <summary>The port of the host's only server whose process has this name.</summary>
-    /// <exception cref="Hooks.HookException">There is none, or several.</exception>
-    public static string FindOnlyPort(string name)
-    {
-        int[] named = HostProcess.Named(name);
-        string[] ports =
-        [
-            .. Listener
-                .All()
-                .Where(each => each.Port > 0 && named.Contains(each.Process))
-                .Select(each => $"{each.Port}")
-                .Distinct(),
-        ];
-        CheckOnly(name, ports).Require();
-        return ports[0];
-    }
-
-    public static IEnumerable<Finding> CheckOnly(string name, string[] ports) =>
-        ports switch
-        {
-            [] => [NoServerFound.Of(name)],
-            [_] => [],
-            _ => [SeveralServers.Of(ports.Order(StringComparer.Ordinal).ToArray())],
-        };
 
     public static bool IsContainer(string name, bool hasOwnProcessIds) => hasOwnProcessIds || Engines.Contains(name);
 

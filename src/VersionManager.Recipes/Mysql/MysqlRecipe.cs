@@ -15,7 +15,11 @@ internal sealed class MysqlRecipe : Recipe
     public override string Name => "mysql";
 
     // The supervising process has the connections.
+    public override string[] ProcessNames => Upgrade.Programs;
+
     public override HookServer PauseHooks => new(Run, connect: null, ("verify", ["verify"]));
+
+    protected override IUpgrade NewUpgrade(Hook hook) => new Upgrade(hook);
 
     protected override IImport NewImport(Hook hook) => new Import(hook);
 

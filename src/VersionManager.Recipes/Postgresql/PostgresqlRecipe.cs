@@ -16,6 +16,8 @@ internal sealed class PostgresqlRecipe : Recipe
 {
     public override string Name => "postgresql";
 
+    public override string[] ProcessNames => ["postgres", "patroni"];
+
     public override HookServer PauseHooks => new(Run, Prepare, ("pause", ["pooler", "PAUSE"]), ("resume", ["pooler", "RESUME"]));
 
     protected override IImport NewImport(Hook hook) => new Import(hook);

@@ -17,7 +17,11 @@ internal sealed class RedisRecipe : Recipe
 {
     public override string Name => "redis";
 
+    public override string[] ProcessNames => Service.Programs;
+
     public override HookServer PauseHooks => new(Run, ServerPair.Prepare);
+
+    protected override IUpgrade NewUpgrade(Hook hook) => new Upgrade(hook);
 
     protected override IImport NewImport(Hook hook) => new Import(hook);
 

@@ -1,6 +1,4 @@
-using VersionManager.Recipes.Rules;
-
-namespace VersionManager.Recipes.Postgresql.Servers;
+namespace VersionManager.Recipes.Rules;
 
 /// <summary>Lets a decision be written as a list of its rules.</summary>
 internal static class RuleExtensions

@@ -24,7 +24,7 @@ public sealed class UpgradePlannerTests
     {
         var host = new HostState(Enum.Parse<DaemonState>(daemon), []);
 
-        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin(host, Plan with { Release = new() }, keepRollback)));
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin([host], Plan with { Release = new() }, keepRollback)));
     }
 
     [Theory]
@@ -39,7 +39,7 @@ public sealed class UpgradePlannerTests
             hasExported ? [Server(18, null) with { IsManaged = false }] : []
         );
 
-        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin(host, Plan, keepRollback: false)));
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Begin([host], Plan, keepRollback: false)));
     }
 
     [Theory]
@@ -57,7 +57,10 @@ public sealed class UpgradePlannerTests
         UpgradeApplication server = Server(active, copy);
         var host = new HostState(DaemonState.Temporary, [server]);
 
-        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Continue(host, server, to == 18 ? Plan.To : Plan.From, keeps)));
+        Assert.Equal(
+            expected,
+            string.Join(' ', UpgradePlanner.Continue([host], server.Name, to == 18 ? Plan.To : Plan.From, keeps))
+        );
     }
 
     [Theory]
@@ -69,8 +72,79 @@ public sealed class UpgradePlannerTests
         UpgradeApplication[] upgrades = hasUpgrade ? [server, server with { Name = "second" }] : [server];
         var host = new HostState(DaemonState.Temporary, upgrades, hasApplication);
 
-        Assert.Equal("Export CleanUp", string.Join(' ', UpgradePlanner.Continue(host, server, Plan.To, keepRollback: false)));
+        Assert.Equal(
+            "Export CleanUp",
+            string.Join(' ', UpgradePlanner.Continue([host], server.Name, Plan.To, keepRollback: false))
+        );
     }
+
+    [Theory]
+    [InlineData("Absent", "InstallDaemon JoinFleet Import Start Switch")]
+    [InlineData("Permanent", "Import Start Switch")]
+    public void Begin_Cluster_GetsKeysUnlessTheDaemonsAreTheOperators(string daemon, string expected)
+    {
+        var host = new HostState(Enum.Parse<DaemonState>(daemon), []);
+
+        Assert.Equal(
+            expected,
+            string.Join(' ', UpgradePlanner.Begin([host, host], Plan with { Release = new() }, keepRollback: true))
+        );
+    }
+
+    [Theory]
+    [InlineData(15, false, "a", 18, "Import Start Switch Export CleanUp RemoveDaemon")]
+    [InlineData(15, false, "b", 18, "JoinFleet Import Start Switch Export CleanUp RemoveDaemon")]
+    [InlineData(15, false, "a", 15, "Discard Export CleanUp RemoveDaemon")]
+    [InlineData(18, true, "a", 18, "Export CleanUp RemoveDaemon")]
+    public void Continue_OneMemberIsOnItsHost_CompletesTheImportOrTheExport(
+        int active,
+        bool isExported,
+        string key,
+        int to,
+        string expected
+    )
+    {
+        UpgradeApplication server = Server(active, isExported ? AppVersionState.Running : AppVersionState.Available);
+        HostState[] hosts =
+        [
+            new(DaemonState.Temporary, [server]) { FleetKey = "a" },
+            new(DaemonState.Temporary, [server with { IsManaged = false, IsExported = isExported }]) { FleetKey = key },
+        ];
+
+        Assert.Equal(
+            expected,
+            string.Join(' ', UpgradePlanner.Continue(hosts, server.Name, to == 18 ? Plan.To : Plan.From, false))
+        );
+    }
+
+    [Theory]
+    [InlineData("bookworm", "StopOld")]
+    [InlineData("trixie", "Export CleanUp RemoveDaemon")]
+    public void Continue_DebianRelease_ExportsOnceTheHostHasIt(string suite, string expected)
+    {
+        UpgradeApplication server = Server(18, AppVersionState.Running) with { Plan = Plan with { Suite = "trixie" } };
+        var host = new HostState(DaemonState.Temporary, [server]) { Suite = suite };
+
+        Assert.Equal(expected, string.Join(' ', UpgradePlanner.Continue([host], server.Name, Plan.To, keepRollback: false)));
+    }
+
+    [Theory]
+    [InlineData("redis", "7.0.15", "9.0.1", 0, "7.0.15 9.0.1")]
+    [InlineData("redis", "7.0.15", "9.0.1", 2, "7.0.15.2 9.0.1.2")]
+    [InlineData("redis", "9.0.1", "7.0.15", 1, "9.0.1.1 9.0.1.2")]
+    [InlineData("postgresql", "18.2", "15.1", 0, "18.2 15.1")]
+    public void Releases_Versions_PutTheHooksInTheRightGuest(string recipe, string from, string to, int revision, string expected)
+    {
+        DatabaseUpgradePlan plan = Plan with { Recipe = recipe, From = new(from), To = new(to), Revision = revision };
+
+        Assert.Equal(expected, $"{plan.FromRelease} {plan.ToRelease}");
+    }
+
+    [Theory]
+    [InlineData("MYSQL_ROOT_PASSWORD", true)]
+    [InlineData("LD_PRELOAD", false)]
+    [InlineData("REDIS_A;id", false)]
+    public void IsOption_Name_MustBeARecipes(string name, bool expected) => Assert.Equal(expected, UpgradeGoal.IsOption(name));
 
     [Theory]
     [InlineData("18", 18)]
@@ -79,8 +153,8 @@ public sealed class UpgradePlannerTests
     [InlineData("15", 15)]
     [InlineData("17", null)]
     [InlineData("/opt", null)]
-    public void FindVersion_MajorOrFolder_NamesOneOfTheTwo(string to, int? expected) =>
-        Assert.Equal(expected, new UpgradeGoal(to).FindVersion(Plan)?.Major);
+    public void FindRelease_MajorOrFolder_NamesOneOfTheTwo(string to, int? expected) =>
+        Assert.Equal(expected, new UpgradeGoal(to).FindRelease(Plan)?.Major);
 
     [Theory]
     [InlineData(null, null, true)]

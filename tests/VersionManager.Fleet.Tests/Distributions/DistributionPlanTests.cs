@@ -79,10 +79,17 @@ public sealed class DistributionPlanTests
     }
 
     [Theory]
-    [InlineData("etcd", "/usr/lib/postgresql/15/bin")]
+    [InlineData("own", "/usr/lib/postgresql/15/bin")]
     [InlineData("postgresql", "/opt/postgresql/bin")]
     public void Of_ProgramsThatAreNotDebians_IsNull(string recipe, string bin) =>
         Assert.Null(DebianServer.Of(recipe, Release(bin)));
+
+    [Theory]
+    [InlineData("version server 1:11.8.3-0+deb13u1", "11.8.3")]
+    [InlineData("version server-2 1.0\nversion server 17.6+dfsg-1", "17.6")]
+    [InlineData("version server next", null)]
+    public void VersionOf_DebianVersion_IsTheUpstreamOne(string lines, string? expected) =>
+        Assert.Equal(expected, new DistributionFacts(lines).VersionOf("server")?.ToString());
 
     private static string Facts(string lines) =>
         string.Join(

@@ -1,5 +1,5 @@
 using VersionManager.Contracts.Control;
-using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Rules;
 using static VersionManager.Recipes.Tests.ImportCases;
@@ -9,7 +9,7 @@ namespace VersionManager.Recipes.Tests;
 public sealed class PostgresqlUpgradeTests
 {
     private static readonly DatabaseUpgradePlan Plan = new(new(15, 1), new(18, 2), "/old", "/new", 5432, null, "/var/lib");
-    private static readonly UpgradeFacts Stock = new(Plan, Debian.Server, HasPatroni: false);
+    private static readonly UpgradeFacts Stock = new(Plan, Debian.Server);
     private static readonly ClusterFiles Files = new("15/main", "18/main", "/etc/postgresql/18/main", "/data/18");
 
     private static readonly DebianCluster[] Clusters = DebianCluster.Parse(
@@ -22,9 +22,7 @@ public sealed class PostgresqlUpgradeTests
         ("", Stock with { Plan = Plan with { To = new(12, 1) } }),
         ("SameMajorVersion", Stock with { Plan = Plan with { To = new(15, 2) } }),
         ("UnsupportedMajor", Stock with { Plan = Plan with { From = new(13, 1), To = new(14, 1) } }),
-        ("ReplicatedServer", Stock with { HasPatroni = true }),
-        ("ReplicatedServer", Stock with { Server = Standby.Server }),
-        ("ReplicatedServer", Stock with { Server = Debian.Server with { PhysicalSlots = 1 } }),
+        ("", Stock with { Server = Standby.Server }),
         ("SubscriptionBlocksUpgrade", Stock with { Server = Debian.Server with { HasSubscriptions = true } }),
     ];
 
@@ -45,17 +43,23 @@ public sealed class PostgresqlUpgradeTests
     }
 
     [Theory]
-    [InlineData(false, "b [Syslog]")]
-    [InlineData(true, "a [LogFileStops] b [Syslog]")]
-    public void SelectWarnings_OfImport_KeepsThoseThatApply(bool staysManaged, string expected) =>
-        Assert.Equal(
-            expected,
-            string.Join(' ', UpgradeFacts.SelectWarnings(["a [LogFileStops]", "b [Syslog]", "c [OtherDisk]"], staysManaged))
-        );
+    [InlineData("force_parallel_mode = on\nwork_mem = 1", 17, "debug_parallel_query = on\nwork_mem = 1", "")]
+    [InlineData("old_snapshot_threshold = 1", 16, "old_snapshot_threshold = 1", "")]
+    [InlineData("db_user_namespace = on", 17, "db_user_namespace = on", "ProtectiveSettingMissing")]
+    public void AdaptByList_Major_ChangesOnlyWhatItHasRemoved(string settings, int major, string expected, string ids)
+    {
+        (string adapted, List<Finding> findings) = SettingAdapter.AdaptByList(settings, major);
+
+        Assert.Equal((expected, ids), (adapted, findings.Ids()));
+    }
 
     [Fact]
-    public void FindPrograms_MissingFolder_IsRefused() =>
-        Assert.Contains("[NoSuchPrograms]", Assert.Throws<HookException>(() => Upgrade.FindPrograms("/missing")).Message);
+    public void Certain_FindingOfOneMethodOrOfTheImport_IsLeftToTheSwitch()
+    {
+        Finding[] both = [ServerDecision.WalLevelTooLow.Of(), ServerDecision.PreparedTransaction.Of("a")];
+
+        Assert.Equal("PreparedTransaction", Preflight.Certain([both, [.. both, DatabaseDecision.ViolatedCheck.Of("b")]]).Ids());
+    }
 
     [Theory]
     [InlineData("postgres (PostgreSQL) 15.18 (Debian 15.18-0+deb12u1)", "15.18")]

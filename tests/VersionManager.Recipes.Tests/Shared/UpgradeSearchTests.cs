@@ -1,3 +1,4 @@
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 
 namespace VersionManager.Recipes.Tests;
@@ -9,7 +10,7 @@ public sealed class UpgradeSearchTests
     [InlineData("", "5432")]
     [InlineData("SeveralServers", "5433", "5432")]
     public void CheckOnly_Ports_NeedsExactlyOne(string ids, params string[] ports) =>
-        Assert.Equal(ids, ServerSearch.CheckOnly("postgres", ports).Ids());
+        Assert.Equal(ids, UpgradeSearch.CheckOnly(ports).Ids());
 
     [Theory]
     [InlineData("/var/lib/postgresql/15/main", "/", "/", "/var/lib")]
@@ -34,6 +35,85 @@ public sealed class UpgradeSearchTests
     [InlineData(101, "1755", false)]
     public void Protects_OwnerAndMode_KeepOthersFromRenaming(uint owner, string mode, bool expected) =>
         Assert.Equal(expected, CopyDisk.Protects(owner, (UnixFileMode)Convert.ToInt32(mode, 8)));
+
+    [Theory]
+    [InlineData(false, "b [Syslog]")]
+    [InlineData(true, "a [LogFileStops] b [Syslog]")]
+    public void SelectWarnings_OfImport_KeepsThoseThatApply(bool staysManaged, string expected) =>
+        Assert.Equal(
+            expected,
+            string.Join(' ', UpgradeDraft.SelectWarnings(["a [LogFileStops]", "b [Syslog]", "c [OtherDisk]"], staysManaged, []))
+        );
+
+    [Theory]
+    [InlineData(0, "/d/redis", "/d/redis.old", "/d/redis2.7.0.15")]
+    [InlineData(1, "/d/redis.7.0.15")]
+    [InlineData(3, "/d/redis.7.0.15", "/d/redis.9.0.1.2")]
+    public void NextRevision_EarlierOldData_IsAboveAll(int expected, params string[] neighbours) =>
+        Assert.Equal(expected, UpgradeDraft.NextRevision("/d/redis", neighbours));
+
+    [Theory]
+    [InlineData("8", true)]
+    [InlineData("8.4.3", true)]
+    [InlineData("8.", false)]
+    [InlineData("8.40", false)]
+    public void Matches_Text_MustBeWholeParts(string to, bool expected) =>
+        Assert.Equal(expected, ProgramSearch.Matches(to, new(8, 4, 3)));
+
+    [Theory]
+    [InlineData("/missing", "NoSuchPrograms")]
+    [InlineData("3", "NoSuchPrograms")]
+    [InlineData("2", "SeveralPrograms")]
+    public void Find_NoneOrSeveral_IsRefused(string to, string id)
+    {
+        var search = new ProgramSearch(["true", "nologin"], _ => new(2, 0)) { Usual = _ => ["/usr/bin", "/usr/sbin"] };
+        var hook = new Hook(new Dictionary<string, string> { ["VM_TO"] = to }, TextWriter.Null);
+
+        Assert.Contains($"[{id}]", Assert.Throws<HookException>(() => search.Find(hook, new("/running", new(1, 0)))).Message);
+    }
+
+    [Fact]
+    public void Find_VersionInAFolderOfOthers_IsNotRun()
+    {
+        DirectoryInfo folder = Directory.CreateTempSubdirectory("programs-");
+        try
+        {
+            File.Copy("/usr/bin/true", $"{folder.FullName}/db");
+            var search = new ProgramSearch(["db"], _ => throw new InvalidOperationException("It has run."))
+            {
+                Usual = _ => [folder.FullName],
+            };
+            var hook = new Hook(new Dictionary<string, string> { ["VM_TO"] = "2" }, TextWriter.Null);
+
+            Assert.Throws<HookException>(() => search.Find(hook, new("/running", new(1, 0))));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void CheckFiles_FileInTheDataFolder_IsRefused()
+    {
+        var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
+        var draft = new UpgradeDraft(hook, new(new(7, 0), new(8, 0), "/a", "/b", 1, null, ""), "/data");
+
+        draft.CheckFiles([null, "/data.conf", "/data/users.acl"]);
+
+        Assert.Contains("/data/users.acl", Assert.Single(draft.Findings).Message);
+    }
+
+    [Fact]
+    public void DescribeEnd_SameVersionFromAnotherFolder_IsRefused()
+    {
+        var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
+        var draft = new UpgradeDraft(hook, new(new(7, 0), new(7, 0), "/a", "/b", 1, null, ""), "/data");
+
+        draft.DescribeEnd(keepsUnit: false);
+
+        Assert.Equal("SameVersion", draft.Findings.Ids());
+    }
 
     [Fact]
     public void Check_UnprotectedFolder_IsRefused() =>

@@ -18,6 +18,21 @@ internal sealed class Export(Hook hook) : IExport
 
     private bool IsOrigin => _origin is not null && _new.Version == hook["VM_ORIGIN_VERSION"];
 
+    // Whether a later version takes the imported member's unit and data directory.
+    private bool Succeeds =>
+        !IsOrigin
+        && InPlaceExport.IsAsked(hook)
+        && _originUnit is not null
+        && Account.IsCurrent(_origin?.Account)
+        && Host.CanReplace(_origin!.Data, _state)
+        && UnitProgram.Observe(_originUnit, "etcd").CanRun(Program);
+
+    // The guest chooses which file it runs, so the host's program is the one that the release names.
+    private string Program =>
+        IsOrigin
+            ? _origin!.Program
+            : Host.Locate("etcd", Variable.Bin.Text(hook)) ?? Path.Join(Variable.Bin.Text(hook) ?? "/usr/bin", "etcd");
+
     private bool IsImported => HostFiles.Exists($"{_state}/imported");
 
     public HostPlan Plan()
@@ -25,15 +40,16 @@ internal sealed class Export(Hook hook) : IExport
         (RunningMember member, MemberClient client) = ObserveGuest();
         Finding[] quorum = client.RequireQuorum();
         var service = HostService.Observe(
-            IsOrigin ? _originUnit
+            IsOrigin || Succeeds ? _originUnit
             : Systemd.IsRunning ? _new.Unit
             : null
         );
         string[] taken = ExportedRelease.IsUnfinished ? [] : [.. _new.Paths.Where(HostFiles.Exists)];
         var facts = new ExportFacts(member, service, _origin, _originUnit, IsImported, taken);
-        (HostPlan plan, List<Finding> findings) = IsOrigin
-            ? facts.DecideReturn()
-            : facts.DecideNew(_new, ExportFolder.Observe(_state, _new.Name));
+        (HostPlan plan, List<Finding> findings) =
+            IsOrigin || Succeeds ? facts.DecideReturn() : facts.DecideNew(_new, ExportFolder.Observe(_state, _new.Name));
+        if (Succeeds)
+            plan = plan with { State = [_origin!.Data], SetAside = true };
         return plan.With([.. quorum, .. findings]);
     }
 
@@ -41,7 +57,9 @@ internal sealed class Export(Hook hook) : IExport
     {
         RunningMember? member = null;
         yield return new ServiceStep(null, () => member = PassLeadership());
-        if (IsOrigin || !Systemd.IsRunning)
+        if (Succeeds)
+            yield return new SetUnitProgram(_originUnit!, ["etcd"], Program, _origin!.Program, "NOTIFY_SOCKET");
+        if (IsOrigin || Succeeds || !Systemd.IsRunning)
             yield break;
         yield return new InstallFile(
             _new.OptionsFile,
@@ -51,9 +69,23 @@ internal sealed class Export(Hook hook) : IExport
         yield return new InstallUnit(Systemd.FileOf(_new.Unit), () => _new.Describe(member!, _state));
     }
 
+    // A guest that found no data would start empty, so a link takes the folder's place at the same moment.
+    public IEnumerable<Step> Adopt()
+    {
+        (string nested, string member, string link) = ($"{_state}/data/member", $"{_state}/member", "../member");
+        if (Succeeds)
+            yield return new ServiceStep(
+                null,
+                () => HostFiles.MoveAndLink(nested, member, link),
+                () => HostFiles.UndoMoveAndLink(nested, member, link)
+            );
+    }
+
     public IEnumerable<Step> Finish()
     {
-        if (!IsOrigin && Systemd.IsRunning)
+        if (Succeeds)
+            yield return new ServiceStep(null, () => HostFiles.Delete($"{_state}/data"));
+        else if (!IsOrigin && Systemd.IsRunning)
             yield return new EnableUnit(_new.Unit, _originUnit);
         yield return new ServiceStep(Step.RemovesRecipeFiles, () => DataDirectory.RemoveRecipeFiles(_state));
     }
@@ -75,11 +107,8 @@ internal sealed class Export(Hook hook) : IExport
             ?? throw new HookException(
                 $"etcd does not run in the guest of {_new.Application} {_new.Version}. See Get-AppTraffic."
             );
-        // The guest chooses which file it runs, so the host's program is the one that the release names.
-        string? bin = Variable.Bin.Text(hook);
-        string program = IsOrigin ? _origin!.Program : Host.Locate("etcd", bin) ?? Path.Join(bin ?? "/usr/bin", "etcd");
-        (IsOrigin ? [] : Host.CheckProgram(program)).Require();
-        var member = RunningMember.Observe(process with { Program = program, Account = Account.Current });
+        (IsOrigin ? [] : Host.CheckProgram(Program)).Require();
+        var member = RunningMember.Observe(process with { Program = Program, Account = Account.Current });
         member.DecideOptions().Require();
         var client = new MemberClient(hook, member);
         member.DecideProgram(client.ReadVersion()).Require();

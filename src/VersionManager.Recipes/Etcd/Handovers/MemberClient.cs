@@ -24,12 +24,15 @@ internal sealed class MemberClient(Hook hook, MemberOptions options, Endpoint cl
 
     public string ReadVersion() => AskPeerPort(port => port.ReadVersion());
 
+    public Peer[] ReadPeers() =>
+        AskPeerPort(port => port.GetJson<Peer[]>("/members", json => [.. (json?.AsArray() ?? []).Select(Read)]));
+
     /// <summary>Refuses to take this member down unless all are healthy. Returns the warnings.</summary>
     public Finding[] RequireQuorum()
     {
         var clock = Stopwatch.StartNew();
         _identity = options.SchemeOf(MemberOptions.ClientUrls) == "https" ? FindIdentity() : null;
-        Peer[] peers = AskPeerPort(port => port.GetJson<Peer[]>("/members", json => [.. (json?.AsArray() ?? []).Select(Read)]));
+        Peer[] peers = ReadPeers();
         var quorum = new Quorum(
             peers,
             options.SchemeOf(MemberOptions.PeerUrls),

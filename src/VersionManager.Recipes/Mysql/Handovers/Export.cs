@@ -19,14 +19,21 @@ internal sealed class Export : IExport
     // Only for a MariaDB that does.
     private readonly OriginService? _origin;
 
+    // Null unless it returns with other programs than those imported.
+    private readonly ProgramChange? _change;
+
     public Export(Hook hook)
     {
         _hook = hook;
+        var change = ProgramChange.Observe(hook);
         bool CanReplace(string data) => Account.IsCurrent(hook["ORIGIN_ACCOUNT"]) && Host.CanReplace(data, DataOf(hook));
-        _new = ReturnsToOrigin(hook, CanReplace) ? null : Describe(hook);
+        _new = ReturnsToOrigin(hook, CanReplace, changesProgram: change is not null) ? null : Describe(hook);
+        _change = _new is null ? change : null;
         _server =
             _new?.Server ?? (ReplacesOrigin ? HostServer.Origin(hook) with { Data = DataOf(hook) } : HostServer.Origin(hook));
-        _origin = _new is null ? _server.OnHost.OriginOf(hook, _server) : null;
+        if (_change is not null)
+            _server = _server with { Programs = HostServer.ProgramsOf(_change.Program) };
+        _origin = _new is null ? _server.OnHost.OriginOf(hook, _server, _change) : null;
     }
 
     // The daemon sets the imported version's data aside.
@@ -36,16 +43,11 @@ internal sealed class Export : IExport
     /// A later MariaDB returns too, since a host has only one such package. It gets a new unit if it has its own programs on the
     /// host or another user, or if its data cannot take the place of the imported data, as when that is a mount point.
     /// </summary>
-    public static bool ReturnsToOrigin(Hook hook, Func<string, bool> canReplace) =>
+    public static bool ReturnsToOrigin(Hook hook, Func<string, bool> canReplace, bool changesProgram = false) =>
         hook["ORIGIN_DATA"] is string data
         && (
             hook.Require("VM_VERSION") == hook["VM_ORIGIN_VERSION"]
-            || (
-                hook["ORIGIN_FLAVOR"] == "mariadb"
-                && (hook["VM_ROOT"] is not null || (Options.Bin.Text(hook) ?? "/usr/bin") == hook["ORIGIN_PROGRAMS"])
-                && LogsOf(hook).SequenceEqual(OriginLogs(hook))
-                && canReplace(data)
-            )
+            || ((changesProgram || RunsPackagedMariaDb(hook)) && LogsOf(hook).SequenceEqual(OriginLogs(hook)) && canReplace(data))
         );
 
     public HostPlan Plan()
@@ -64,7 +66,15 @@ internal sealed class Export : IExport
                 : facts is null ? null
                 : [facts.Folder.Target, .. logs.Select(log => log.Target)],
             SetAside: ReplacesOrigin ? true : null,
-            Variables: new Dictionary<string, string> { ["EXPORT_ROLE"] = restart.Role }
+            Variables: new Dictionary<string, string>
+            {
+                ["EXPORT_ROLE"] = restart.Role,
+
+                [InPlaceExport.Notes] = string.Join(
+                    '\n',
+                    [.. origin?.Check().Texts(Severity.Note) ?? [], .. _change?.Notes ?? []]
+                ),
+            }
         );
         return plan.With([
             .. restart.Check(),
@@ -83,6 +93,8 @@ internal sealed class Export : IExport
         );
         foreach (CreateLink log in PlaceLogs().Where(log => log.Link != log.Target))
             yield return log;
+        foreach (Step step in _change?.Prepare() ?? [])
+            yield return step;
         if (_origin is not null)
             yield return _origin.KeepSettings();
         if (_new is null)
@@ -98,11 +110,16 @@ internal sealed class Export : IExport
         yield return new ServiceStep(Step.RemovesRecipeFiles, _server.RemoveRecipeFiles);
         if (_new is not null)
             yield return new EnableUnit(_new.Unit, _hook["VM_ORIGIN_UNIT"]);
-        if (ReplacesOrigin)
+        // A package's upgrade may have disabled the unit. Otherwise it starts at boot as it did before.
+        if (ReplacesOrigin && (_change is null || _hook["VM_ROOT"] is not null))
             yield return new EnableUnit(_hook.Require("VM_ORIGIN_UNIT"));
         if (_origin is not null)
             yield return new ServiceStep(null, _origin.SetDebianFlag);
     }
+
+    private static bool RunsPackagedMariaDb(Hook hook) =>
+        hook["ORIGIN_FLAVOR"] == "mariadb"
+        && (hook["VM_ROOT"] is not null || (Options.Bin.Text(hook) ?? "/usr/bin") == hook["ORIGIN_PROGRAMS"]);
 
     // After the plan, VM_HOST_STATE is where the daemon has moved the folder.
     private static string DataOf(Hook hook) => hook.Require("VM_HOST_STATE").Split(':')[0];

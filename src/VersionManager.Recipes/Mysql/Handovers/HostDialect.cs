@@ -58,7 +58,7 @@ internal abstract class HostDialect
     public virtual void CompleteImport(Options options) { }
 
     /// <summary>Null if the imported unit needs no preparation for an export.</summary>
-    public virtual OriginService? OriginOf(Hook hook, HostServer server) => null;
+    public virtual OriginService? OriginOf(Hook hook, HostServer server, ProgramChange? change) => null;
 
     /// <summary>The lines that a new service needs beyond the stated options.</summary>
     public virtual string[] KeptOptions(HostServer server, Dictionary<string, string> stated) => [];

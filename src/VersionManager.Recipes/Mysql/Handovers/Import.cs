@@ -61,7 +61,7 @@ internal sealed class Import(Hook hook) : IImport
             yield return new ServiceStep(null, () => ClientOf(server).Execute(server.OnHost.DropAccounts));
     }
 
-    private ImportFacts Observe(HostProcess process)
+    public ImportFacts Observe(HostProcess process)
     {
         string banner = Host.Command(process.Program, "--no-defaults", "--version").Text();
         StartRules.CheckVersion(banner).Require();

@@ -112,7 +112,7 @@ internal sealed class MariaDbHost : HostDialect
             Finding.Note("An upgrade copies the data with mariadb-backup."),
         ];
 
-    public override OriginService OriginOf(Hook hook, HostServer server) => new(hook, server);
+    public override OriginService OriginOf(Hook hook, HostServer server, ProgramChange? change) => new(hook, server, change);
 
     public override string[] KeptOptions(HostServer server, Dictionary<string, string> stated) =>
         [

@@ -7,12 +7,12 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Mysql.Handovers;
 
 /// <summary>Readies the unit from which a MariaDB was imported. Its package may have been upgraded since.</summary>
-internal sealed class OriginService(Hook hook, HostServer server)
+internal sealed class OriginService(Hook hook, HostServer server, ProgramChange? change)
 {
     // Debian's and Red Hat's packages include these.
     private static readonly string[] OptionFolders = ["/etc/mysql/mariadb.conf.d", "/etc/my.cnf.d"];
 
-    private readonly string _program = hook.Require("ORIGIN_SERVER");
+    private readonly string _program = change?.Program ?? hook.Require("ORIGIN_SERVER");
 
     private string? OptionFile =>
         OptionFolders.FirstOrDefault(HostFiles.IsFolder) is { } folder
@@ -22,7 +22,7 @@ internal sealed class OriginService(Hook hook, HostServer server)
     public OriginFacts Observe()
     {
         string unit = hook.Require("VM_ORIGIN_UNIT");
-        Version? installed = InstalledVersion();
+        Version? installed = ReadVersion(_program);
         if (installed is null)
             throw new HookException($"{OriginFacts.HostLacksServer.Of(_program)}");
         var client = HostClient.OfRecipe(server);
@@ -55,7 +55,7 @@ internal sealed class OriginService(Hook hook, HostServer server)
         if (
             server.Data != "/var/lib/mysql"
             || !HostFiles.IsFile("/etc/mysql/debian-start")
-            || InstalledVersion() is not { } version
+            || ReadVersion(change?.Packaged ?? _program) is not { } version
         )
             return;
         string flag = $"{server.Data}/debian-{version.ToString(2)}.flag";
@@ -87,6 +87,6 @@ internal sealed class OriginService(Hook hook, HostServer server)
             new InstallFile(file, "640", () => "").Undo();
     }
 
-    private Version? InstalledVersion() =>
-        StartRules.ParseVersion(Host.Command(_program, "--no-defaults", "--version").TryText() ?? "");
+    private static Version? ReadVersion(string program) =>
+        StartRules.ParseVersion(Host.Command(program, "--no-defaults", "--version").TryText() ?? "");
 }

@@ -1,6 +1,5 @@
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Checking;

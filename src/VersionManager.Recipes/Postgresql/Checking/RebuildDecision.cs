@@ -1,5 +1,4 @@
 using VersionManager.Recipes.Postgresql.Copying;
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Settings;
 using VersionManager.Recipes.Rules;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Settings;
 using VersionManager.Recipes.Rules;
 

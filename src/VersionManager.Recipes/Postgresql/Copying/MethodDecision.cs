@@ -1,4 +1,3 @@
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Copying;

@@ -37,9 +37,14 @@ internal sealed record ClusterSuccessor(string Cluster, string? Data, string? St
     /// <param name="major">The successor's major version.</param>
     /// <param name="bin">The folder of its programs.</param>
     /// <param name="mount">The mount point of the copy's file system.</param>
-    public static ClusterSuccessor? Observe(Origin? origin, string major, string bin, string mount)
+    /// <param name="isInstalled">False for the package of a Debian release that the host has yet to get.</param>
+    public static ClusterSuccessor? Observe(Origin? origin, string major, string bin, string mount, bool isInstalled = true)
     {
-        if (origin is not { Cluster: string old, Patroni: null } || origin.Major == major || !HostPaths.IsDebians(bin, major))
+        if (
+            origin is not { Cluster: string old, Patroni: null }
+            || origin.Major == major
+            || (isInstalled && !HostPaths.IsDebians(bin, major))
+        )
             return null;
         string name = old.Split('/')[1];
         string folder = HostPaths.ClusterFolder($"{major}/{name}");

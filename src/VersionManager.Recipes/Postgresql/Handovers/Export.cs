@@ -92,10 +92,9 @@ internal sealed class Export : IExport
         );
     }
 
-    // Only Invoke-DatabaseUpgrade asks for one. Its release has the host's configuration, which therefore still applies.
     private ClusterSuccessor? FindSuccessor(DataMove move)
     {
-        if (_hook["EXPORT_IN_PLACE"] is null || !HostFiles.IsFile(_version.Origin?.Config))
+        if (!InPlaceExport.IsAsked(_hook) || !HostFiles.IsFile(_version.Origin?.Config))
             return null;
         var successor = ClusterSuccessor.Observe(_version.Origin, move.Major!, move.Bin, move.Places[0].Mount);
         return successor is not null && _tablespaces.HasAnyInState() ? successor with { Data = null } : successor;

@@ -9,10 +9,6 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// <summary>Adapts configuration files to another major version. That version's server says which settings it lacks.</summary>
 internal static partial class SettingAdapter
 {
-    public static readonly Rule ProtectiveSettingMissing = Rule.Refusal(
-        "PostgreSQL {major} lacks the setting {name}, which affects access or durability.",
-        "If the server can do without it, remove it from the configuration and reload."
-    );
     public static readonly Rule ConfigurationRejected = Rule.Refusal(
         "PostgreSQL {major} would not start with the configuration: {error}.",
         "Change that on the running server first."
@@ -25,6 +21,35 @@ internal static partial class SettingAdapter
         ("force_parallel_mode", "debug_parallel_query"),
         ("ssl_ecdh_curve", "ssl_groups"),
     ];
+
+    // The settings that each major version has removed, for programs that cannot be asked.
+    private static readonly (int Major, string Names)[] Removed =
+    [
+        (13, "wal_keep_segments"),
+        (14, "operator_precedence_warning vacuum_cleanup_index_scale_factor"),
+        (15, "stats_temp_directory"),
+        (16, "force_parallel_mode promote_trigger_file vacuum_defer_cleanup_age"),
+        (17, "db_user_namespace old_snapshot_threshold trace_recovery_messages"),
+    ];
+
+    public static bool IsRemoved(string name, int major) =>
+        Removed.Any(each => each.Major <= major && each.Names.Split(' ').Contains(name, StringComparer.OrdinalIgnoreCase));
+
+    /// <summary>Adapts the text of a postgresql.conf without includes to a newer major version.</summary>
+    public static (string Settings, List<Finding> Findings) AdaptByList(string settings, int major)
+    {
+        string[] lines = settings.Split('\n');
+        List<Finding> findings = [];
+        for (int index = 0; index < lines.Length; index++)
+        {
+            if (!IsRemoved(Setting().Match(lines[index]).Groups["name"].Value, major))
+                continue;
+            (string? adapted, Finding finding) = AdaptLine(lines[index], $"{major}");
+            lines[index] = adapted ?? lines[index];
+            findings.Add(finding);
+        }
+        return (string.Join('\n', lines), findings);
+    }
 
     /// <summary>Edits the files in a folder until the server accepts its postgresql.conf, or until a refusal.</summary>
     public static List<Finding> Adapt(string bin, string major, string folder)
@@ -64,7 +89,7 @@ internal static partial class SettingAdapter
         if (Rename(name, value) is string line)
             return (line, Finding.Note($"The setting {name} becomes {line.Split(' ')[0]}."));
         if (IsProtective(name))
-            return (null, ProtectiveSettingMissing.Of(major, name));
+            return (null, UpgradeDraft.ProtectiveSettingMissing.Of(major, name));
         return ($"#{raw.TrimEnd('\r')}\t# not in PostgreSQL {major}", Finding.Note($"The setting {name} is dropped."));
     }
 

@@ -11,19 +11,6 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// <summary>Observes a server of the host, and the programs to which it is to be upgraded.</summary>
 internal sealed partial class Upgrade(Hook hook) : IUpgrade
 {
-    public static readonly Rule NoSuchPrograms = Rule.Refusal(
-        "The host has no PostgreSQL server for '{to}' that {user} can run.",
-        "Install it, and give its major version, such as 18, or the folder of its programs."
-    );
-
-    public string ProcessName => "postgres";
-
-    /// <summary>The folders that a major version or a path can mean.</summary>
-    public static string[] Candidates(string to) =>
-        to.All(char.IsAsciiDigit) ? [$"/usr/lib/postgresql/{to}/bin", $"/usr/pgsql-{to}/bin"]
-        : to is ['/', ..] ? [to.TrimEnd('/'), $"{to.TrimEnd('/')}/bin"]
-        : [];
-
     /// <summary>Reads the output of <c>postgres --version</c>. A beta counts as minor version 0.</summary>
     public static Version? ParseVersion(string text) =>
         VersionText().Match(text) is { Success: true } match ? Version.Parse($"{match.Groups[1]}.0{match.Groups[2]}") : null;
@@ -34,55 +21,65 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         process.Check().Require();
         var server = ServerFacts.Observe(hook, process);
         ImportPlan.CheckVersion(server).Require();
-        (string bin, Version version) = FindPrograms(hook.Require("VM_TO"));
-        var from = new Version(server.Version / 10000, server.Version % 10000);
-        var disk = CopyDisk.Observe(process.Data);
+        ServerProgram from = new($"{process.Bin}/postgres", new(server.Version / 10000, server.Version % 10000));
+        ServerProgram to = FindProgram(from);
         int port = int.Parse(process.Port, CultureInfo.InvariantCulture);
-        var plan = new DatabaseUpgradePlan(from, version, process.Bin, bin, port, process.Unit, disk.Folder);
-        if (HostFiles.IsSame(bin, process.Bin))
-            return plan with { To = from };
+        var plan = new DatabaseUpgradePlan(from.Version, to.Version, from.Folder, to.Folder, port, process.Unit, "")
+        {
+            Hosts = server.IsStandby ? 0 : 1 + Math.Max(server.Streams, server.PhysicalSlots),
+        };
+        if (to == from)
+            return plan;
 
-        var facts = new UpgradeFacts(plan, server, process.Patroni is not null);
-        facts.CheckServer().Concat(HostRules.Plain(bin)).Concat(Host.CheckProgram($"{bin}/postgres")).Require();
+        var facts = new UpgradeFacts(plan, server);
+        facts.CheckServer().Require();
         HostPlan import = discover();
+        var draft = new UpgradeDraft(hook, plan, process.Data);
+        draft.CheckUnit(process.Unit, ["postgres"], from.File);
         Origin origin = Origin.Parse(hook.With(import.Variables!))!;
-        string major = $"{version.Major}";
-        var successor = ClusterSuccessor.Observe(origin, major, bin, disk.Mount);
+        (string bin, string major) = (to.Folder, $"{to.Version.Major}");
+        var successor = ClusterSuccessor.Observe(origin, major, bin, draft.Disk.Mount, isInstalled: !to.IsOfSuite);
         // Tablespaces may have to move with the data, which only the export knows.
         if (successor is not null && HostFiles.Entries($"{process.Data}/pg_tblspc") is not [])
             successor = successor with { Data = null };
-        (string settings, List<Finding> adapted) = Adapt(bin, major, import.Files!["postgresql.conf"]);
-        List<Finding> findings =
-        [
-            .. disk.Check(SizeOf(process.Data)),
-            .. adapted.Require(),
-            .. facts.CheckAlterSystem(name => IsKnown(bin, name)),
+        string stated = import.Files!["postgresql.conf"];
+        (string settings, List<Finding> adapted) = to.IsOfSuite
+            ? SettingAdapter.AdaptByList(stated, to.Version.Major)
+            : Adapt(bin, major, stated);
+        draft.Lasting.AddRange(adapted.Require());
+        draft.Findings.AddRange([
+            .. facts.CheckAlterSystem(name =>
+                to.IsOfSuite ? !SettingAdapter.IsRemoved(name, to.Version.Major) : IsKnown(bin, name)
+            ),
             .. facts.CheckFiles(process.Data, successor is not null),
-            .. successor?.TryConfiguration(origin.Cluster!, bin) ?? [],
             .. UpgradeFacts.DescribeEnd(successor, origin),
-        ];
-        HostPlan release = new(
-            Version: version,
-            User: import.User,
-            Ports: import.Ports,
-            HostPorts: import.HostPorts,
-            StopTimeoutSeconds: import.StopTimeoutSeconds,
-            Environment: new Dictionary<string, string> { ["POSTGRES_BIN"] = bin },
-            Files: new Dictionary<string, string>(import.Files) { ["postgresql.conf"] = settings },
-            Warnings: [.. UpgradeFacts.SelectWarnings(import.Warnings ?? [], staysManaged: hook["VM_KEEP_ROLLBACK"] is not null)]
-        );
-        return plan with { Release = release.With(findings.Distinct()) };
+        ]);
+        if (!to.IsOfSuite && successor is not null)
+            draft.Lasting.AddRange(successor.TryConfiguration(origin.Cluster!, bin));
+        // The second plan of a cluster's primary differs only in the release.
+        if (!to.IsOfSuite && !server.IsStandby && hook["IMPORT_REPLICAS"] is null)
+            draft.Findings.AddRange(new Preflight(hook, plan, process, server).Run());
+        var files = new Dictionary<string, string>(import.Files) { ["postgresql.conf"] = settings };
+        return draft.Complete(import, "POSTGRES_BIN", files, ImportPlan.ClusterBackups);
     }
 
-    /// <exception cref="HookException">The host has none.</exception>
-    public static (string Bin, Version Version) FindPrograms(string to)
+    private ServerProgram FindProgram(ServerProgram running)
     {
-        foreach (string bin in Candidates(to).Where(folder => HostFiles.CanExecute($"{folder}/postgres")))
+        // Debian's PostgreSQL is not in /usr/bin. The last line is the release's own major version.
+        string? packaged =
+            hook["VM_TO"] == "/usr" ? Host.Command("/usr/share/postgresql-common/supported-versions").TryText() : null;
+        var search = new ProgramSearch(["postgres"], file => ParseVersion(Host.Command(file, "--version").TryText() ?? ""))
         {
-            if (ParseVersion(Host.Run($"{bin}/postgres", "--version")) is { } version)
-                return (bin, version);
-        }
-        throw new HookException($"{NoSuchPrograms.Of(to, Account.Current.User)}");
+            Usual = to => FindPackages(to.Split('.')[0]) is [_, ..] packages ? packages : ProgramSearch.FindPrefixes(),
+        };
+        return search.Find(packaged is null ? hook : hook.With("VM_TO", packaged.Split('\n')[^1]), running);
+
+        static string[] FindPackages(string major) =>
+            [
+                .. new[] { $"/usr/lib/postgresql/{major}/bin", $"/usr/pgsql-{major}/bin" }.Where(bin =>
+                    HostFiles.IsFile($"{bin}/postgres")
+                ),
+            ];
     }
 
     private static (string Settings, List<Finding> Findings) Adapt(string bin, string major, string settings) =>
@@ -99,13 +96,6 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
             HostFiles.Write($"{folder}/postgresql.conf", $"{RawText.From(name)} = ''\n");
             return SettingAdapter.FindUnknown(HostService.ConfigurationError(bin, "-D", folder) ?? "") is null;
         });
-
-    // du exits with 1 if the server deletes a file meanwhile.
-    private static long SizeOf(string data) =>
-        long.Parse(
-            Host.Command("sh", "-c", "du -sB1 --exclude=pg_wal . 2>/dev/null | cut -f1").In(data).Text(),
-            CultureInfo.InvariantCulture
-        );
 
     [GeneratedRegex(@"\(PostgreSQL\) ([0-9]{1,3})(?:\.([0-9]{1,4}))?")]
     private static partial Regex VersionText();

@@ -1,21 +1,16 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Checking;
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
 /// <summary>Decides whether one command can upgrade a server, before anything restarts it.</summary>
-internal sealed record UpgradeFacts(DatabaseUpgradePlan Plan, ServerFacts Server, bool HasPatroni)
+internal sealed record UpgradeFacts(DatabaseUpgradePlan Plan, ServerFacts Server)
 {
     public static readonly Rule SameMajorVersion = Rule.Refusal(
         "The server runs PostgreSQL {major} already, from {folder}.",
         "Another minor version needs only a restart with its programs."
-    );
-    public static readonly Rule ReplicatedServer = Rule.Refusal(
-        "The server is a standby, has standbys or their slots, or is managed by Patroni.",
-        "Upgrade all its hosts step by step, as docs/recipes/postgresql-replicated.md describes."
     );
     public static readonly Rule SubscriptionBlocksUpgrade = Rule.Refusal(
         "The server has a subscription.",
@@ -35,20 +30,11 @@ internal sealed record UpgradeFacts(DatabaseUpgradePlan Plan, ServerFacts Server
         "Move the setting to postgresql.conf, and run: ALTER SYSTEM RESET {name}"
     );
 
-    /// <summary>Leaves out the import's warnings that the upgrade has dealt with, or that end with it.</summary>
-    public static IEnumerable<string> SelectWarnings(IEnumerable<string> ofImport, bool staysManaged)
-    {
-        Rule[] whileManaged = [HostRules.FilesNeedSharedFolder, HostRules.LogFileStops, ImportPlan.ClusterBackups];
-        Rule[] omitted = [DataDisk.OtherDisk, .. staysManaged ? [] : whileManaged];
-        return ofImport.Where(text => !omitted.Any(rule => text.EndsWith($"[{rule.Id}]", StringComparison.Ordinal)));
-    }
-
     public IEnumerable<Finding> CheckServer() =>
         [
             .. SameMajorVersion.When(Plan.From.Major == Plan.To.Major, Plan.From.Major, Plan.FromPrograms),
             .. ServerDecision.Version($"{Plan.From}", Plan.From.Major, isNewer: Plan.From > Plan.To),
             .. ServerDecision.Version($"{Plan.To}", Plan.To.Major, isNewer: Plan.To > Plan.From),
-            .. ReplicatedServer.When(HasPatroni || Server.IsStandby || Server.Streams + Server.PhysicalSlots > 0),
             .. SubscriptionBlocksUpgrade.When(Server.HasSubscriptions),
         ];
 

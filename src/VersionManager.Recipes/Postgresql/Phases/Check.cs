@@ -97,7 +97,7 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
         return RebuildDecision.Obstacles(_cutover.To, new ReverseReplication(servers).Obstacle(), hasOtherCopy);
     }
 
-    private static T Read<T>(Server server, string script, JsonTypeInfo<T> type) =>
+    public static T Read<T>(Server server, string script, JsonTypeInfo<T> type) =>
         JsonSerializer.Deserialize(RawText.Decode(server.Psql().Scripts(script).Run()), type)!;
 
     private static ServerRole RoleOf(Server server) =>
@@ -200,7 +200,12 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
                 _cutover.Members
             );
 
-    private IEnumerable<Finding> CheckDatabase(Database database, PrimaryFacts facts, CopyDecision decision)
+    /// <summary>Reads the facts about one database of the source.</summary>
+    public static (DatabaseFacts Objects, ExpressionFacts Expressions) Observe(
+        ServerPair servers,
+        Database database,
+        CopyDecision decision
+    )
     {
         Tool psql = servers
             .Source.Psql(database.Name)
@@ -209,11 +214,16 @@ internal sealed class Check(ServerPair servers, CopyHistory history)
             .Set("avoided", CopyDecision.Literal(decision.Avoided()))
             .Scripts("tables", "as-owner", "check-database", "check-expressions");
         string[] lines = RawText.Decode(psql.Run()).Split('\n');
-        var judged = new DatabaseDecision(
-            facts,
+        return (
             JsonSerializer.Deserialize(lines[0], CatalogJson.Default.DatabaseFacts)!,
             JsonSerializer.Deserialize(lines[1], CatalogJson.Default.ExpressionFacts)!
         );
+    }
+
+    private IEnumerable<Finding> CheckDatabase(Database database, PrimaryFacts facts, CopyDecision decision)
+    {
+        (DatabaseFacts objects, ExpressionFacts expressions) = Observe(servers, database, decision);
+        var judged = new DatabaseDecision(facts, objects, expressions);
         if (!judged.AllowsTrial)
             _untried.Add(database.Name);
         return judged.Findings();

@@ -9,7 +9,10 @@ using VersionManager.Recipes.Rules;
 namespace VersionManager.Recipes.Postgresql.Phases;
 
 /// <summary>Finds definitions that the target rejects, by restoring them there and dropping them again.</summary>
-internal sealed class Trial(ServerPair servers, bool isLogical)
+/// <param name="servers">The source and the target.</param>
+/// <param name="isLogical">Whether the copy will be a dump and restore.</param>
+/// <param name="hostFolder">A private folder if the target runs on the host; null in a guest.</param>
+internal sealed class Trial(ServerPair servers, bool isLogical, string? hostFolder = null)
 {
     // The check hook may take five minutes.
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
@@ -71,8 +74,13 @@ internal sealed class Trial(ServerPair servers, bool isLogical)
             + dump.Definitions("--schema-only", "--no-owner", "--no-privileges", "--no-subscriptions", "--no-tablespaces")
             + (isLogical ? $"\\set ECHO none\n{dump.ExtensionCheck()}" : "");
 
+        // A role may have added a call of its function since the check, and the restore would run that as a superuser.
+        if (hostFolder is not null && script.Contains("CREATE FUNCTION", StringComparison.Ordinal))
+            return;
+
         // A switch runs the check twice.
-        string passed = $"/tmp/postgresql-trial.{_target.Version}.{DatabaseDump.Checksum(new StringReader(script))}";
+        string passed =
+            $"{hostFolder ?? "/tmp"}/postgresql-trial.{_target.Version}.{DatabaseDump.Checksum(new StringReader(script))}";
         if (File.Exists(passed))
             return;
         _hook.Activity = null;

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Os;
-using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Pooling;

@@ -135,6 +135,24 @@ internal sealed class Options
     public Tool Program(string name, params string[] arguments) =>
         new(Path.Combine(Bin, name), [.. arguments], Hook.Variables.ToImmutableDictionary(), ToolMessages.Explain);
 
+    /// <summary>The path of pg_dump or a relative. They cannot read a newer server, so they are the predecessor's if it is newer.</summary>
+    public string DumpProgram(string name)
+    {
+        string older = Hook["VM_PREDECESSOR_STATE"] ?? "/nonexistent";
+        foreach (string data in (string[])[$"{older}/1", $"{older}/0/data"])
+        {
+            bool isNewer = int.TryParse(Files.ReadOrEmpty($"{data}/PG_VERSION"), out int major) && major > DataMajor;
+            // The server records its command line there.
+            string program = Path.Join(
+                Path.GetDirectoryName(Files.ReadOrEmpty($"{data}/postmaster.opts").Split(" \"")[0].TrimEnd()),
+                name
+            );
+            if (isNewer && Path.IsPathRooted(program) && Libc.IsExecutable(program))
+                return program;
+        }
+        return Path.Combine(Bin, name);
+    }
+
     /// <summary>
     /// A client program. It gets none of the connection settings that the environment has for users' own clients.
     /// </summary>

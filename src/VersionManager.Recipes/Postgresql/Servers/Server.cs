@@ -211,7 +211,10 @@ internal sealed class Server
     /// <summary>A client program. Unlike an argument, PGDATABASE is never parsed as a connection string.</summary>
     public Tool Client(string program, string? database = null, params string[] arguments) =>
         _options
-            .Client(program, ["--no-password", .. arguments])
+            .Client(
+                program is "pg_dump" or "pg_dumpall" or "pg_restore" ? _options.DumpProgram(program) : program,
+                ["--no-password", .. arguments]
+            )
             .WithVariable("PGHOST", Host)
             .WithVariable("PGPORT", $"{_options.Port}")
             .WithVariable("PGUSER", _options.Superuser)

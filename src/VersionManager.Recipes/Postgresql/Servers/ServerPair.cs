@@ -10,6 +10,10 @@ internal sealed class ServerPair(Options options)
     private Server? _source;
     private Server? _target;
 
+    /// <summary>For two servers of the host, before an import.</summary>
+    public ServerPair(Options options, Server source, Server target)
+        : this(options) => (_source, _target) = (source, target);
+
     public Options Options => options;
 
     public Hook Hook => options.Hook;

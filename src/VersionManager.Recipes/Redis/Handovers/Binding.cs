@@ -8,7 +8,9 @@ internal sealed record Binding(Listener[] Listeners, string[] HostAddresses)
 {
     public const string Loopback = "127.0.0.1";
 
-    public static readonly Rule NoTcpPort = Rule.Refusal("The server has no TCP port, which the recipe needs.");
+    public static readonly Rule NoTcpPort = Rule.Refusal(
+        "The server has no TCP port, so it needs a Unix socket and a systemd unit."
+    );
     public static readonly Rule SomeAddresses = Rule.Refusal(
         "The server listens on {address}:{port}, but a guest serves either 127.0.0.1 or every address of its node.",
         "Restrict the port in the host's firewall, and then run CONFIG SET bind '* -::*'. For Sentinel, edit its file."
@@ -20,8 +22,13 @@ internal sealed record Binding(Listener[] Listeners, string[] HostAddresses)
     /// <summary>Whether it names addresses other than loopback. <see cref="Check"/> requires all of them then.</summary>
     public bool IsWide => Named.Length > 0;
 
+    /// <summary>The Unix socket of a unit's server that has no TCP port.</summary>
+    public string? OnlySocket { get; init; }
+
     /// <summary>Where it responds.</summary>
-    public string Address => IsWide && !Listeners.Any(listener => listener.Address == Loopback) ? HostAddresses[0] : Loopback;
+    public string Address => OnlySocket ?? TcpAddress;
+
+    private string TcpAddress => IsWide && !Listeners.Any(listener => listener.Address == Loopback) ? HostAddresses[0] : Loopback;
 
     public int[] Ports => [.. Listeners.Select(listener => listener.Port).Distinct().Order()];
 
@@ -34,7 +41,7 @@ internal sealed record Binding(Listener[] Listeners, string[] HostAddresses)
     public IEnumerable<Finding> Check()
     {
         bool servesAll = HostAddresses.Length > 0 && HostAddresses.All(address => Listeners.Any(each => each.Serves(address)));
-        return Listeners is [] ? [NoTcpPort.Of()]
+        return Listeners is [] && OnlySocket is null ? [NoTcpPort.Of()]
             : Named.FirstOrDefault(listener => listener.Address.Contains(':')) is { } ipv6
                 ? [SomeAddresses.Of($"[{ipv6.Address}]", ipv6.Port)]
             : Named is [var first, ..] && !servesAll ? [SomeAddresses.Of(first.Address, first.Port)]

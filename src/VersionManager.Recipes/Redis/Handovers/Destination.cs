@@ -44,6 +44,12 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
 
     public string AclFile => Path.Join(Service.ConfigFolder, "users.acl");
 
+    /// <summary>Whether the imported service gets other programs.</summary>
+    public bool ChangesProgram => IsOrigin && Service.Program != Origin!.Program;
+
+    /// <summary>Whether the imported server had no TCP port. Its guests have one that only their hooks reach.</summary>
+    public bool IsSocketOnly => Origin?.Port == 0;
+
     public string? SentinelUnit => IsOrigin ? Origin!.SentinelUnit : $"{Name}-sentinel.service";
 
     public string? SentinelConfig => IsOrigin ? Origin!.SentinelConfig : Path.Join(Service.ConfigFolder, "sentinel.conf");
@@ -59,6 +65,13 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
             file?.StartsWith($"{origin.Data}/", StringComparison.Ordinal) == true
         );
 
+    /// <summary>Whether a drop-in can make a server's unit, and its Sentinel's, run a program.</summary>
+    public static bool CanRun(string? unit, string? sentinelUnit, string program) =>
+        unit is not null
+        && new[] { unit, sentinelUnit }
+            .OfType<string>()
+            .All(each => UnitProgram.Observe(each, Service.UnitPrograms).CanRun(program));
+
     /// <param name="hook">The phase.</param>
     /// <param name="index">The server's place in its guest.</param>
     /// <param name="origin">The server that was imported in this place, if any.</param>
@@ -68,11 +81,21 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
         string name = $"{hook.Require("VM_APPLICATION")}-{hook.Require("VM_VERSION")}{Origin.Suffix('-', index)}";
         // A purge of the package deletes the configuration. The imported version then gets a new service too.
         bool isImported = hook["VM_VERSION"] == hook["VM_ORIGIN_VERSION"];
+        string found = (program is null ? Service.Programs : [program])
+            .Select(file => Host.Locate(file, Variables.Bin.Text(hook)))
+            .OfType<string>()
+            .FirstOrDefault("");
+        bool changesProgram =
+            !isImported && found != "" && InPlaceExport.IsAsked(hook) && CanRun(origin?.Unit, origin?.SentinelUnit, found);
         bool isOrigin =
             HostFiles.IsFile(origin?.Config)
             && (
                 isImported
-                || (CanSucceed(origin!, program) && Account.IsCurrent(origin!.User) && Host.CanReplace(origin!.Data, State()))
+                || (
+                    CanSucceed(origin!, changesProgram ? Path.GetFileName(origin!.Program) : program)
+                    && Account.IsCurrent(origin!.User)
+                    && Host.CanReplace(origin!.Data, State())
+                )
             );
         string State() =>
             hook.Require("VM_HOST_STATE").Split(':').ElementAtOrDefault(index)
@@ -81,13 +104,11 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
             ? origin!.FindService() with
             {
                 Data = isImported ? origin.Data : State(),
+                Program = changesProgram ? found : origin.Program,
             }
             : new(
                 Account.Current,
-                (program is null ? Service.Programs : [program])
-                    .Select(file => Host.Locate(file, Variables.Bin.Text(hook)))
-                    .OfType<string>()
-                    .FirstOrDefault(""),
+                found,
                 $"/etc/{name}/redis.conf",
                 State(),
                 index == 0 ? Variables.Socket.Text(hook) : null,
@@ -133,7 +154,10 @@ internal sealed record Destination(int Index, string Name, Service Service, Orig
     {
         (string Name, bool IsWider)[] directives =
         [
-            ("bind", release["bind"] is { } bind && !Bind.IsWildcard(bind.Replace("::*", "*")) && bind != host["bind"]),
+            (
+                "bind",
+                !IsSocketOnly && release["bind"] is { } bind && !Bind.IsWildcard(bind.Replace("::*", "*")) && bind != host["bind"]
+            ),
             ("protected-mode", release["protected-mode"] != "no" && host["protected-mode"] == "no"),
             ("rename-command", release.Named("rename-command").Except(host.Named("rename-command")).Any()),
         ];

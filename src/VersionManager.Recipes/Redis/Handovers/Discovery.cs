@@ -30,12 +30,21 @@ internal static partial class Discovery
         if (process.Account != Account.Current)
             throw new HookException($"{ImportPlanner.SiblingDiffers.Of(search.Port)}");
         var binding = Binding.Observe(process.Id) with { IsForwarded = HostRules.ForwardsClients(hook) };
+        if (
+            binding.Listeners is []
+            && process.Unit is not null
+            && Listener.All().FirstOrDefault(each => each.Process == process.Id) is { } only
+        )
+            binding = binding with { OnlySocket = HostFiles.RealPath(only.Address) };
         binding.Check().Require();
         // Debian's redis-server is a link to another program, which behaves according to its name.
         string program = Path.Join(Path.GetDirectoryName(process.Program), process.Name);
         string? unit = process.Unit;
         var service = new Service(process.Account, program, "", process.Folder, null, unit);
-        HostClient[] clients = [.. binding.Ports.Select(port => HostClient.For(hook, service, new([]), binding.Address, port))];
+        HostClient[] clients =
+        [
+            .. binding.Ports.DefaultIfEmpty(0).Select(port => HostClient.For(hook, service, new([]), binding.Address, port)),
+        ];
         // The port without TLS, or else the lowest.
         HostClient client = LogIn(clients.FirstOrDefault(each => each.Responds(), clients[0]));
         ServerFacts server = client.RequireServer();

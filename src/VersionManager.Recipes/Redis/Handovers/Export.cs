@@ -21,7 +21,12 @@ internal sealed class Export(Hook hook) : IExport
         Dictionary<string, string> variables = [];
         if (hook["VM_ROOT"] is not null)
         {
-            HostClient guest = ReleaseClient(Destination.Observe(hook, 0, null, null));
+            HostClient guest = ReleaseClient(
+                Destination.Observe(hook, 0, null, null) with
+                {
+                    Origin = Origin.ReadAll(hook).FirstOrDefault(),
+                }
+            );
             _program = variables[ProgramVariable] = new Info(string.Concat(guest.Try("INFO").Values)).IsValkey
                 ? "valkey-server"
                 : "redis-server";
@@ -36,6 +41,9 @@ internal sealed class Export(Hook hook) : IExport
             {
                 var unsaved = UnsavedChanges.Observe(service, server, config, isImport: false);
                 findings.AddRange([.. unsaved.Check(), .. unsaved.Steps(false).SelectMany(step => step.Check())]);
+                findings.AddRange(
+                    to.ChangesProgram ? AdapterOf(to).Check(HostConfig.Read(service.Config), new(server.Info.Release)) : []
+                );
                 findings.Add(Finding.Note($"{service.Unit ?? "The server"} starts again with {service.Config}."));
                 if (to.Succeeds)
                     plan = plan with { State = [.. plan.State ?? [], to.Origin!.Data], SetAside = true };
@@ -71,7 +79,8 @@ internal sealed class Export(Hook hook) : IExport
         return plan.With(findings);
     }
 
-    public IEnumerable<Step> Prepare() => Destinations().SelectMany(to => to.IsOrigin ? [SaveChanges(to)] : Install(to));
+    public IEnumerable<Step> Prepare() =>
+        Destinations().SelectMany(to => to.IsOrigin ? [.. ChangeProgram(to), SaveChanges(to)] : Install(to));
 
     public IEnumerable<Step> Adopt() =>
         Destinations()
@@ -114,6 +123,37 @@ internal sealed class Export(Hook hook) : IExport
             new EditFile(file, null, host => ConfigEdits.ReturnedSentinel(host, guest)) { Unit = to.SentinelUnit }.Apply();
         else
             HostFiles.Write(file, guest);
+    }
+
+    private static SettingAdapter AdapterOf(Destination to)
+    {
+        HostConfig none = new([]);
+        // The imported program may have been removed while the server was managed.
+        Service imported = HostFiles.IsFile(to.Origin!.Program) ? to.Origin.FindService() : to.Service;
+        return SettingAdapter.Between(Probe.OfDefaults(imported, none), Probe.OfDefaults(to.Service, none));
+    }
+
+    private static IEnumerable<Step> ChangeProgram(Destination to)
+    {
+        if (!to.ChangesProgram)
+            yield break;
+        Service service = to.Service;
+        // The file's earlier marks are of another program, so they stay.
+        string mark = $"# Not in {service.Program}: ";
+        yield return service.Edit(
+            service.Config,
+            null,
+            text => AdapterOf(to).Adapt(text, mark),
+            text => SettingAdapter.Restore(text, mark)
+        );
+        var step = new SetUnitProgram(service.Unit!, Service.UnitPrograms, service.Program, to.Origin!.Program, "libsystemd.so");
+        yield return step;
+        if (to.SentinelUnit is string sentinel)
+            yield return step with
+            {
+                Unit = sentinel,
+                Arguments = _ => ["--sentinel"],
+            };
     }
 
     private ServiceStep SaveChanges(Destination to) =>
@@ -166,14 +206,23 @@ internal sealed class Export(Hook hook) : IExport
                 .SelectMany(line => Host.CheckProgram(RawText.Decode(Words.Split(line).ElementAtOrDefault(1) ?? "/"))),
             .. to.CheckSentinel(HostFiles.IsFile(to.SentinelConfig)),
         ];
-        return (Destination.AsConfigured(server, client.Config), client.Config, findings.Require());
+        if (to.IsSocketOnly)
+            server = server.With("port", "0");
+        HostConfig config = to.ChangesProgram ? AdapterOf(to).Adapt(client.Config) : client.Config;
+        return (Destination.AsConfigured(server, config), config, findings.Require());
     }
 
     private HostClient OriginClient(Destination to)
     {
         var config = HostConfig.Read(to.Service.Config);
         to.CheckPlace(config).Require();
-        var client = HostClient.For(hook, to.Service, config, Binding.Loopback, to.Origin!.Port);
+        var client = HostClient.For(
+            hook,
+            to.Service,
+            config,
+            to.IsSocketOnly ? to.Origin!.Address : Binding.Loopback,
+            to.Origin!.Port
+        );
         if (!to.Succeeds)
             return client;
         HostClient ofRelease = ReleaseClient(to);
@@ -195,7 +244,9 @@ internal sealed class Export(Hook hook) : IExport
             .. file is null ? [] : HostConfig.Read(file, InRelease("")).Lines,
         ]);
         int port = to.Index == 0 && Variables.Port.Number(hook) is > 0 and int given ? given : config.Port;
-        var client = HostClient.For(hook, to.Service, config, Binding.Loopback, port);
+        HostClient client = to.IsSocketOnly
+            ? HostClient.For(hook, to.Service, config, to.Origin!.Address, 0)
+            : HostClient.For(hook, to.Service, config, Binding.Loopback, port);
         return client with { Password = client.Password ?? config["requirepass"] };
     }
 

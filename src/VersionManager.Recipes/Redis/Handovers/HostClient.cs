@@ -63,7 +63,7 @@ internal sealed record HostClient(Service Service, HostConfig Config, string Add
                     Address,
                     Port,
                     "the server",
-                    Config.IsTlsOnly ? () => Tls.ClientOptions(name => Config[name], ReadFile, isLocal: true) : null,
+                    Config.IsTlsOnly && Port > 0 ? () => Tls.ClientOptions(name => Config[name], ReadFile, isLocal: true) : null,
                     10_000
                 ) ?? throw new HookException($"Could not connect to {Address}");
             Reply? login = Password is [_, ..] ? connection.Try("AUTH", User, Password) : null;

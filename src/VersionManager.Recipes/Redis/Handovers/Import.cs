@@ -112,7 +112,7 @@ internal sealed class Import(Hook hook) : IImport
         if (origin.IsVolatile)
         {
             // A stopped server needs the snapshot, which the plan's ready command deletes.
-            if (ServerSearch.Observe(null, $"{origin.Port}").Process?.Account != Account.Current)
+            if (ServerSearch.Observe(origin.Port == 0 ? origin.Unit : null, $"{origin.Port}").Process?.Account != Account.Current)
                 return;
             ClientOf(origin, service).Call("CONFIG", "SET", "save", "");
         }

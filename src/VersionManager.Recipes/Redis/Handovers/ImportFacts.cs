@@ -101,7 +101,8 @@ internal sealed partial record ImportFacts(
     /// <summary>The lines of the release's configuration.</summary>
     public string[] PublicLines =>
         [
-            $"port {Server["port"]}",
+            // The versions copy over TCP. The node does not manage this port, so no client reaches it.
+            $"port {(Server.Port == 0 ? "6379" : Server["port"])}",
             $"bind {Addresses}",
             $"protected-mode {Server["protected-mode"]}",
             .. Directives.Where(line => !Secret().IsMatch(line)),
@@ -109,7 +110,10 @@ internal sealed partial record ImportFacts(
         ];
 
     public string SecretConfig =>
-        string.Join('\n', [.. Directives.Where(line => Secret().IsMatch(line)), .. Server.Users.Where(line => !IsImplied(line))]);
+        string.Join(
+            '\n',
+            [.. Directives.Where(line => Secret().IsMatch(line)), .. Server.PortableUsers.Where(line => !IsImplied(line))]
+        );
 
     private string[] Directives => Server.Directives(Unsaved.Config, Defaults);
 
@@ -117,7 +121,15 @@ internal sealed partial record ImportFacts(
     private string? ImpliedSocketMode =>
         Server["unixsocketperm"] == "0" && SocketFolder is { AdmitsGroup: true } ? SocketFolder.Mode : null;
 
-    private string Widened => Binding.IsWide ? "*" : Server["bind"];
+    private string Widened
+    {
+        get
+        {
+            if (Server.Port == 0)
+                return Binding.Loopback;
+            return Binding.IsWide ? "*" : Server["bind"];
+        }
+    }
 
     private bool IsProtected => Server["protected-mode"] == "yes" && DeclaredUsers.IsOpen(Server.DefaultUser);
 
@@ -146,8 +158,7 @@ internal sealed partial record ImportFacts(
 
     // The recipe declares this user itself, so that REDIS_PASSWORD can change it.
     private bool IsImplied(string line) =>
-        User == "default"
-        && line.Replace(" sanitize-payload", "").Replace(" alldbs", "") == $"user {DeclaredUsers.Unrestricted(User, Password)}";
+        User == "default" && line.Replace(" sanitize-payload", "") == $"user {DeclaredUsers.Unrestricted(User, Password)}";
 
     private IEnumerable<Finding> CheckFolder(string data)
     {

@@ -68,6 +68,9 @@ internal sealed partial record ServerFacts(
 
     public string DefaultUser => Users.FirstOrDefault(line => line.StartsWith("user default ", StringComparison.Ordinal), "");
 
+    /// <summary>The lines of ACL LIST without Valkey 9's default "alldbs", which Redis rejects.</summary>
+    public IEnumerable<string> PortableUsers => Users.Select(line => line.Replace(" alldbs", ""));
+
     /// <summary>The settings that a handover carries.</summary>
     public IEnumerable<string> Names => Settings.Keys.Where(name => !Own().IsMatch(name)).Order(StringComparer.Ordinal);
 
@@ -78,6 +81,12 @@ internal sealed partial record ServerFacts(
 
     /// <summary>Empty if the server lacks it.</summary>
     public string this[string name] => Settings.GetValueOrDefault(name, "");
+
+    /// <summary>Reads what a program prints for --version.</summary>
+    public static Version? ParseVersion(string text) =>
+        Version.TryParse(text.Split(' ').FirstOrDefault(word => word is ['v', '=', ..])?[2..], out Version? version)
+            ? version
+            : null;
 
     /// <summary>As sha256sum prints it.</summary>
     public static string Checksum(IEnumerable<string> lines) => $"{DeclaredUsers.Hash(ConfigEdits.Join(lines))}  -";
@@ -130,7 +139,7 @@ internal sealed partial record ServerFacts(
 
     // The host may have got a security update since the release was made.
     private bool IsInstalledOrPatched() =>
-        Version.TryParse(Installed.Split(' ').FirstOrDefault(word => word is ['v', '=', ..])?[2..], out Version? host)
+        ParseVersion(Installed) is { } host
         && Version.Parse(Info.Release) is var own
         && (host.Major, host.Minor) == (own.Major, own.Minor)
         && host >= own;

@@ -16,13 +16,16 @@ internal sealed partial record Service(Account Account, string Program, string C
         + "sentinel-state.conf cluster-isolated cluster-nodes-flushed"
     ).Split(' ');
 
-    // Commands of a plan. $1 is the port. A server sleeps in epoll only when it has loaded its data.
+    // Commands of a plan. $1 is the port, or the socket of a server without one. A server sleeps in epoll only when it has loaded its data.
     private const string Find =
-        """pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)""";
+        """pid=$(case $1 in (/*) ss -Hlxp src "unix:*$1";; (*) ss -Hltnp "sport = :$1";; esac | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)""";
     private const string Start = "; [ -z \"$pid\" ] || exit 0; shift; umask 007; exec env -i \"$@\"";
     private const string Ready = "; grep -qsE \"epoll|ep_poll\" \"/proc/$pid/wchan\" || exit; shift; [ $# = 0 ] || exec \"$@\"";
     private const string Discard =
         """cd "$1" && if [ -e transient-snapshot ]; then rm -f -- "$2" transient-snapshot && sync .; fi""";
+
+    /// <summary>The names by which a unit can start the server or Sentinel.</summary>
+    public static string[] UnitPrograms => [.. Programs, "redis-sentinel", "valkey-sentinel"];
 
     public StateFolder State => new(Data);
 
@@ -31,13 +34,16 @@ internal sealed partial record Service(Account Account, string Program, string C
     /// <summary>The name of the socket's folder in /run, if that belongs to the server alone. Otherwise it is empty.</summary>
     public string RuntimeFolder => OwnSocketFolder().Match(Socket ?? "").Groups[1].Value;
 
+    public static Version? ReadVersion(string program) =>
+        ServerFacts.ParseVersion(Host.Command(program, "--version").TryText() ?? "");
+
     /// <summary>The command that deletes a snapshot that only carried the keys through a stop. See Shutdown.cs.</summary>
     public string[] Discarding(string snapshot) => ["sh", "-c", Discard, "discard", Data, snapshot];
 
     /// <summary>Adds its unit and its Sentinel's to a plan, or the commands that a host without a unit needs.</summary>
     public HostPlan AddTo(HostPlan plan, ServerFacts server, string? sentinelUnit, params string[] options)
     {
-        string port = $"{server.Port}";
+        string port = server.Port == 0 ? Socket! : $"{server.Port}";
         plan = plan with { Ready = ["sh", "-c", Find + Ready, "ready", port] };
         if (Unit is not null)
         {

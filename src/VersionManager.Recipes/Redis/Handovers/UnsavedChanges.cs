@@ -73,8 +73,8 @@ internal sealed record UnsavedChanges(
     {
         bool hasUsers = UsersFile == Service.Config;
         if (UsersFile is string file && !hasUsers)
-            yield return (file, ConfigEdits.Join(Server.Users));
-        string[] lines = [.. Settings.SelectMany(Server.Format), .. hasUsers ? Server.Users : []];
+            yield return (file, ConfigEdits.Join(Server.PortableUsers));
+        string[] lines = [.. Settings.SelectMany(Server.Format), .. hasUsers ? Server.PortableUsers : []];
         if (lines is [])
             yield break;
         string text = ConfigEdits.Append(

@@ -27,7 +27,7 @@ internal sealed class Connection : IDisposable
 
     public int QueuedBytes => _output.WrittenCount;
 
-    /// <summary>Returns null if nothing listens.</summary>
+    /// <summary>Returns null if nothing listens. The host can be the path of a Unix socket.</summary>
     public static Connection? TryOpen(
         string host,
         int port,
@@ -40,10 +40,15 @@ internal sealed class Connection : IDisposable
             ? AddressFamily.InterNetworkV6
             : AddressFamily.InterNetwork;
         // Linux applies the send timeout to connecting.
-        var socket = new Socket(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, SendTimeout = 5000 };
+        Socket socket = host is ['/', ..]
+            ? new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { SendTimeout = 5000 }
+            : new(family, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, SendTimeout = 5000 };
         try
         {
-            socket.Connect(host, port);
+            if (host is ['/', ..])
+                socket.Connect(new UnixDomainSocketEndPoint(host));
+            else
+                socket.Connect(host, port);
             socket.SendTimeout = socket.ReceiveTimeout = timeoutMilliseconds;
             var plain = new NetworkStream(socket, ownsSocket: true);
             if (tls is null)

@@ -1,0 +1,53 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Distributions;
+using VersionManager.Fleet.Install;
+
+namespace VersionManager.Fleet.DatabaseUpgrades;
+
+/// <summary>A host, and the server on it that the operator means.</summary>
+internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State)
+{
+    /// <summary>Null until the recipe has planned the upgrade, or an earlier run's plan has been found.</summary>
+    public DatabaseUpgradePlan? Plan { get; init; }
+
+    public string Application { get; init; } = "";
+
+    /// <summary>The programs of another Debian release; null if the host has the wanted ones.</summary>
+    public DistributionBuild? Build { get; init; }
+
+    /// <summary>The packages that the upgrade installs and leaves.</summary>
+    public IReadOnlyList<string> Packages { get; init; } = [];
+
+    /// <summary>The application, if an earlier run has created it.</summary>
+    public UpgradeApplication? Server => State.Upgrades.FirstOrDefault(each => each.Name == Application);
+
+    /// <summary>Changes nothing.</summary>
+    /// <exception cref="NodeException">The host cannot take part in an upgrade.</exception>
+    public static async Task<UpgradeHost> ReadAsync(VmNode node, UpgradeGoal goal, FleetWork work)
+    {
+        work.Output.Progress(node.Name, "Checking the host");
+        NodeFacts facts = await NodeFacts.ProbeAsync(node.Connection, work.Cancellation).ConfigureAwait(false);
+        NodePreflight.RequireSystem(node.Name, facts);
+        var host = new UpgradeHost(node, facts, await new HostReader(node, work).ReadAsync(facts).ConfigureAwait(false));
+        bool needsKey =
+            host.State.Daemon == DaemonState.Permanent && (node.RequiresSignature | node.RequiresSignedRecords) == true;
+        if (needsKey && goal.SigningKey is null)
+            throw host.Refuse("its daemon requires signatures. Give the key with -SigningKey.");
+        return host;
+    }
+
+    /// <summary>Returns the host with the upgrade in progress that the goal selects, or else as it is.</summary>
+    /// <param name="goal">The goal.</param>
+    /// <param name="managed">The applications that have a server on any of the given hosts.</param>
+    public UpgradeHost FindUpgrade(UpgradeGoal goal, IReadOnlySet<string> managed) =>
+        State.Upgrades.Where(each => managed.Contains(each.Name) && goal.Selects(each.Plan)).ToArray() switch
+        {
+            [] => this,
+            [var only] => this with { Application = only.Name, Plan = only.Plan },
+            var all => throw Refuse(
+                $"it is upgrading {string.Join(" and ", all.Select(each => each.Plan.Unit ?? $"port {each.Plan.Port}"))}. Give -Unit or -Port."
+            ),
+        };
+
+    public NodeException Refuse(string reason) => NodeErrorKind.DatabaseUpgradeRefused.At(Node.Name, reason);
+}

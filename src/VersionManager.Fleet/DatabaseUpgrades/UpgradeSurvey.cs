@@ -1,0 +1,111 @@
+using System.Globalization;
+using VersionManager.Contracts.Control;
+using VersionManager.Fleet.Distributions;
+
+namespace VersionManager.Fleet.DatabaseUpgrades;
+
+/// <summary>Checks the hosts, and makes a plan for each server or cluster. It changes nothing.</summary>
+internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
+{
+    /// <summary>Returns null after it has reported why some host cannot be upgraded.</summary>
+    public async Task<PreparedDatabaseUpgrade[]?> TryRunAsync(NodeReference[] nodes)
+    {
+        UpgradeHost[]? hosts = await TryEachAsync(nodes, node => node.Name, ReadAsync).ConfigureAwait(false);
+        if (hosts is null)
+            return null;
+        if (hosts.Where(host => host.State.Daemon == DaemonState.Incomplete).ToArray() is [_, ..] incomplete)
+            return [new(goal, incomplete, [UpgradeStep.InstallDaemon])];
+        HashSet<string> managed =
+        [
+            .. hosts.SelectMany(host => host.State.Upgrades).Where(each => each.IsManaged).Select(each => each.Name),
+        ];
+        hosts = await TryEachAsync(hosts, host => host.Node.Name, host => FindServerAsync(host, managed)).ConfigureAwait(false);
+        if (hosts is null)
+            return null;
+        UpgradeHost[][] groups = [.. hosts.GroupBy(UpgradeGroups.KeyOf).Select(group => group.ToArray())];
+        return await TryEachAsync(groups, group => group[0].Node.Name, PlanAsync).ConfigureAwait(false);
+    }
+
+    // Nodes that meet share the versions of an application, so its name is unique. Files named after it sort by time.
+    private static string NewName() =>
+        string.Create(CultureInfo.InvariantCulture, $"db-{DateTime.UtcNow:yyMMddHHmmss}{Guid.NewGuid().ToString()[..3]}");
+
+    private async Task<TResult[]?> TryEachAsync<T, TResult>(T[] items, Func<T, string> nameOf, Func<T, Task<TResult>> survey)
+        where TResult : class
+    {
+        var results = new TResult?[items.Length];
+        await work.ForEachAsync(
+                Enumerable.Range(0, items.Length),
+                async index => results[index] = await survey(items[index]).ConfigureAwait(false),
+                (index, error) => work.Fail(error, (error as NodeException)?.Node ?? nameOf(items[index]))
+            )
+            .ConfigureAwait(false);
+        return results.Contains(null) ? null : [.. results.OfType<TResult>()];
+    }
+
+    private async Task<UpgradeHost> ReadAsync(NodeReference node) =>
+        await UpgradeHost
+            .ReadAsync(await node.ConnectAsync(work.Cancellation).ConfigureAwait(false), goal, work)
+            .ConfigureAwait(false);
+
+    private async Task<UpgradeHost> FindServerAsync(UpgradeHost host, IReadOnlySet<string> managed)
+    {
+        if (host.FindUpgrade(goal, managed) is { Plan: not null } begun)
+            return begun;
+        host = host with { Application = NewName() };
+        if (goal.Suite is { } suite && suite != host.Facts.Suite)
+            host = await PlanBuildAsync(host, suite).ConfigureAwait(false);
+        host = host with { Plan = await new RecipeSurvey(host, goal, work).RunAsync().ConfigureAwait(false) };
+        if (host is not { Plan.Release: not null, State.Daemon: DaemonState.Absent })
+            return host;
+        IReadOnlyList<string> packages = await new TemporaryDaemon(host.Node, work).CheckAsync(host.Facts).ConfigureAwait(false);
+        return host with { Packages = [.. packages, .. host.Packages] };
+    }
+
+    private async Task<UpgradeHost> PlanBuildAsync(UpgradeHost host, string suite)
+    {
+        DatabaseUpgradePlan present = await new RecipeSurvey(host, goal, work).RunAsync().ConfigureAwait(false);
+        DebianServer server =
+            (
+                present.FromPrograms.StartsWith("/usr/", StringComparison.Ordinal)
+                    ? DebianServer.Of(present.Recipe, present.FromPrograms)
+                    : null
+            )
+            ?? throw host.Refuse(
+                $"its server runs from {present.FromPrograms}, and not from a package. Give -To a version or a folder."
+            );
+        work.Output.Progress(host.Node.Name, $"Reading the package lists of {suite}");
+        // The host may have no daemon yet.
+        string state = host.Node.Connection.Layout.StateFolder;
+        var scripts = new NodeScripts(host.Node.Connection, host.Facts.Sudo, suite, state[..state.LastIndexOf('/')]);
+        string[] wanted = present.Product == "Valkey" ? ["valkey-server"] : [];
+        DistributionBuild build = await DistributionBuild
+            .PlanAsync(scripts, server, wanted, [], work.Cancellation)
+            .ConfigureAwait(false);
+        if (!(build.Facts.VersionOf(build.Plan.Packages[0]) > present.From))
+            throw host.Refuse($"{build.Plan.Packages[0]} of '{suite}' is not newer than its {present.Product} {present.From}.");
+        return host with { Build = build, Packages = build.Facts.Installed.Contains("mmdebstrap") ? [] : ["mmdebstrap"] };
+    }
+
+    private async Task<PreparedDatabaseUpgrade> PlanAsync(UpgradeHost[] hosts)
+    {
+        if (hosts[0].Server is not null)
+            return UpgradeGroups.Continue(goal, hosts);
+        hosts = UpgradeGroups.Arrange(hosts);
+        // A cluster's release differs from that of a single server.
+        if (hosts is [_, .., var lead])
+        {
+            DatabaseUpgradePlan shared = await new RecipeSurvey(lead, goal, work)
+                .RunAsync(replicas: hosts.Length - 1)
+                .ConfigureAwait(false);
+            IReadOnlyList<string> warnings =
+            [
+                .. (shared.Release!.Warnings ?? []).Union(
+                    lead.Plan!.Release!.Warnings?.Where(UpgradeGroups.HoldsForCluster) ?? []
+                ),
+            ];
+            hosts[^1] = lead with { Plan = shared with { Release = shared.Release with { Warnings = warnings } } };
+        }
+        return UpgradeGroups.Begin(goal, hosts);
+    }
+}

@@ -1,0 +1,109 @@
+using System.Text.RegularExpressions;
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Etcd.Handovers;
+
+/// <summary>Observes a member of the host, and the programs to which it is to be upgraded.</summary>
+internal sealed partial class Upgrade(Hook hook) : IUpgrade
+{
+    public static readonly Rule FlagMissing = Rule.Refusal(
+        "etcd {version} would not start with --{flag}.",
+        "Restart the member with the variable {variable} in its place."
+    );
+
+    /// <summary>Judges the options that only the old version has. etcd ignores such variables, and keys of a file.</summary>
+    public static IEnumerable<Finding> CheckOptions(
+        MemberOptions options,
+        string[] arguments,
+        string oldHelp,
+        string newHelp,
+        Version to
+    )
+    {
+        IEnumerable<string> flags = new Settings().AddFlags(arguments).Names;
+        foreach (
+            string flag in FlagsIn(oldHelp).Except(FlagsIn(newHelp)).Where(flag => options.ContainsKey(Settings.VariableOf(flag)))
+        )
+        {
+            if (Protective().IsMatch(flag))
+                yield return UpgradeDraft.ProtectiveSettingMissing.Of(to, flag);
+            else if (flags.Contains(flag))
+                yield return FlagMissing.Of(to, flag, Settings.VariableOf(flag));
+            else
+                yield return Finding.Note($"The setting {flag} is ignored by {to}.");
+        }
+    }
+
+    public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
+    {
+        var member = RunningMember.Observe(search.Process!);
+        member.DecideOptions().Require();
+        var client = new MemberClient(hook, member);
+        member.DecideProgram(client.ReadVersion()).Require();
+        ServerProgram from = new(member.Process.Program, ParseVersion(member.Version)!);
+        ServerProgram to = new ProgramSearch(["etcd"], file => ParseVersion(Programs.ReadVersion(Host.Command(file)))).Find(
+            hook,
+            from
+        );
+        Peer[] peers = client.ReadPeers();
+        var plan = new DatabaseUpgradePlan(
+            from.Version,
+            to.Version,
+            from.Folder,
+            to.Folder,
+            member.Client.Port,
+            member.Process.Unit,
+            ""
+        )
+        {
+            Recipe = "etcd",
+            Product = "etcd",
+            ClusterId = string.Join(' ', peers.Select(peer => peer.Url).Order(StringComparer.Ordinal)),
+            Hosts = peers.Length,
+        };
+        if (to == from)
+            return plan;
+
+        Programs.CheckVersion($"{to.Version}").Require();
+        HostPlan import = discover();
+        var draft = new UpgradeDraft(hook, plan, import.Variables!["ORIGIN_DATA"]);
+        if (!to.IsOfSuite)
+        {
+            draft.Findings.AddRange(RunningMember.ProgramsNotOnHost.When(!HostFiles.CanExecute($"{to.File}ctl"), to.Folder));
+            (string oldHelp, string newHelp) = (
+                Programs.ReadHelp(Host.Command(from.File)),
+                Programs.ReadHelp(Host.Command(to.File))
+            );
+            draft.Lasting.AddRange(CheckOptions(member.Options, member.Process.Arguments, oldHelp, newHelp, to.Version));
+        }
+        draft.CheckUnit(plan.Unit, ["etcd"], from.File);
+        string[] variableFiles = plan.Unit is null ? [] : Systemd.Property(plan.Unit, "EnvironmentFiles").Split(' ', '\n');
+        draft.CheckFiles([member.Config, .. variableFiles, .. member.Options.TlsFileNames.Select(member.Options.Find)]);
+        draft.Lasting.Add(Finding.Note("The cluster and its members get new ids, and simple tokens become invalid."));
+        draft.DescribeEnd(keepsUnit: plan.Unit is not null && UnitProgram.Observe(plan.Unit, "etcd").CanRun(to.File));
+        return draft.Complete(
+            import,
+            Variable.Bin.Name,
+            files: null,
+            ImportFacts.CertificateRenewal,
+            ImportFacts.MetricsUrlsDropped
+        );
+    }
+
+    private static Version? ParseVersion(string? text) =>
+        Version.TryParse(string.Concat((text ?? "").TakeWhile(c => char.IsAsciiDigit(c) || c == '.')), out Version? version)
+            ? version
+            : null;
+
+    private static IEnumerable<string> FlagsIn(string help) => Flag().Matches(help).Select(match => match.Groups[1].Value);
+
+    [GeneratedRegex(@"^[ \t]+--([a-z0-9-]+)", RegexOptions.Multiline)]
+    private static partial Regex Flag();
+
+    [GeneratedRegex("auth|cert|ca-file|cipher|tls|allowed|whitelist|bcrypt|fsync")]
+    private static partial Regex Protective();
+}

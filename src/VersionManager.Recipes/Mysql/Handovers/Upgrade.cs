@@ -1,0 +1,95 @@
+using System.Globalization;
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Mysql.Instance;
+using VersionManager.Recipes.Mysql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Mysql.Handovers;
+
+/// <summary>Observes a server of the host, and the programs to which it is to be upgraded.</summary>
+internal sealed class Upgrade(Hook hook) : IUpgrade
+{
+    public static readonly string[] Programs = ["mariadbd", "mysqld"];
+
+    public static readonly Rule OptionsNotRead = Rule.Refusal(
+        "Version {version} would not read these options from the host's files: {names}.",
+        "Put them under [mysqld] in a file that it reads, or name that file with --defaults-file in the unit."
+    );
+
+    public static readonly Rule ArgumentMissing = Rule.Refusal(
+        "Version {version} would not start with the unit's --{name}.",
+        "Move it to an option file, and restart the server."
+    );
+
+    public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
+    {
+        ImportRules.CheckSearch(search).Require();
+        ImportFacts facts = new Import(hook).Observe(search.Process!);
+        HostServer server = facts.Server;
+        ServerProgram from = new(facts.Program, facts.Version);
+        ServerProgram to = new ProgramSearch(Programs, file => StartRules.ParseVersion(ReadBanner(file))).Find(hook, from);
+        int port = int.Parse(server.Port, CultureInfo.InvariantCulture);
+        bool isReplica = facts.PrimaryUuid is not null;
+        var plan = new DatabaseUpgradePlan(
+            from.Version,
+            to.Version,
+            server.Programs,
+            HostServer.ProgramsOf(to.File),
+            port,
+            facts.Unit,
+            ""
+        )
+        {
+            Recipe = "mysql",
+            Product = server.Dialect == Dialect.MariaDb ? "MariaDB" : "MySQL",
+            Hosts = isReplica ? 0 : 1 + facts.Readers,
+        };
+        if (to == from)
+            return plan;
+
+        string banner = to.IsOfSuite ? $"{to.Version}-MariaDB" : ReadBanner(to.File);
+        StartRules.CheckVersion(banner).Concat(StartRules.CheckKinds(server.Dialect, Dialect.OfVersion(banner))).Require();
+        HostPlan import = discover();
+        var draft = new UpgradeDraft(hook, plan, [server.Data, .. facts.LogFolders]);
+        if (server.Dialect == Dialect.Mysql)
+            draft.Lasting.AddRange(GtidAdoption.Describe(facts.Globals, isReplica).Where(each => each.Severity == Severity.Note));
+        // The import has marked the options that Debian's next MariaDB lacks.
+        string options = import.Files!["my.cnf"];
+        if (!to.IsOfSuite)
+        {
+            var adapter = OptionAdapter.Between(OptionAdapter.ReadHelp(from.File), OptionAdapter.ReadHelp(to.File));
+            options = adapter.Adapt(options);
+            draft.Lasting.AddRange(adapter.Check(facts.Options, to.Version));
+            draft.Findings.AddRange(CheckStart(facts, plan, adapter));
+        }
+        draft.CheckUnit(facts.Unit, Programs, from.File);
+        draft.CheckFiles(OptionFiles.Find(facts.Arguments, command: "").Select(file => file.Path));
+        draft.DescribeEnd(keepsUnit: to.IsOfSuite || UnitProgram.Observe(facts.Unit, Programs).CanRun(to.File));
+        return draft.Complete(
+            import,
+            Options.Bin.Name,
+            new Dictionary<string, string> { ["my.cnf"] = options },
+            ImportRules.OtherPortsClose
+        );
+    }
+
+    private static string ReadBanner(string program) => Host.Command(program, "--no-defaults", "--version").TryText() ?? "";
+
+    // Another build may look for other files, and reads another version's group.
+    private static IEnumerable<Finding> CheckStart(ImportFacts facts, DatabaseUpgradePlan plan, OptionAdapter adapter)
+    {
+        HostServer next = facts.Server with { Programs = plan.ToPrograms };
+        string[] read = HostOptions.Read(next, facts.Arguments, next.Dialect.OptionGroups(plan.To));
+        string[] unread = [.. Configuration.Parse(facts.Options.Except(read)).Keys];
+        return
+        [
+            .. OptionsNotRead.When(unread.Length > 0, plan.To, unread),
+            .. from argument in facts.Arguments
+            let name = argument.TrimStart('-').Split('=')[0]
+            where adapter.IsRemoved(name)
+            select ArgumentMissing.Of(plan.To, name),
+        ];
+    }
+}

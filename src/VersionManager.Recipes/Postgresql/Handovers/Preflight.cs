@@ -1,0 +1,149 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Cutovers;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Checking;
+using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.Phases;
+using VersionManager.Recipes.Postgresql.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Postgresql.Handovers;
+
+/// <summary>Runs the switch's check of the databases on the host, with an empty temporary server as the target.</summary>
+internal sealed class Preflight(Hook hook, DatabaseUpgradePlan plan, ServerProcess process, ServerFacts server)
+{
+    public static readonly Rule TargetDoesNotStart = Rule.Refusal(
+        "PostgreSQL {version} does not start with the server's locale and preloaded libraries: {error}."
+    );
+
+    // The import or the release settles these, and the temporary server has neither.
+    private static readonly Rule[] Premature =
+    [
+        ServerDecision.WalLevelTooLow,
+        ServerDecision.ReplicationLimit,
+        ServerDecision.RollbackNeedsSetting,
+        ServerDecision.SettingNotCopied,
+        ServerDecision.TargetLacksSetting,
+        ServerDecision.PgoutputNotAllowed,
+    ];
+
+    private bool IsForward => plan.To > plan.From;
+
+    /// <summary>The refusals and warnings that hold for every method that the switch may choose.</summary>
+    public static IEnumerable<Finding> Certain(IEnumerable<IEnumerable<Finding>> byMethod) =>
+        byMethod
+            .Aggregate((common, next) => common.Intersect(next))
+            .Where(finding => finding.Severity != Severity.Note && !Premature.Any(rule => rule.Id == finding.Id));
+
+    public List<Finding> Run() =>
+        HostFiles.WithTemporaryFolder(folder =>
+        {
+            Options options = Describe(folder);
+            using RunningTool scratch = Start(folder);
+            try
+            {
+                Server source = Server.Connect(options, $"{plan.From}", process.Socket, options.Password);
+                return Examine(new(options, source, Server.Connect(options, $"{plan.To}", folder, "")), folder);
+            }
+            finally
+            {
+                scratch.Signal(Libc.Quit);
+                scratch.WaitFor(TimeSpan.FromSeconds(10));
+            }
+        });
+
+    private Options Describe(string folder) =>
+        new(
+            hook.With(
+                new Dictionary<string, string>(hook.Variables)
+                {
+                    ["VM_STATE"] = folder,
+                    ["VM_MIGRATE_FROM"] = $"{plan.From}",
+                    ["VM_MIGRATE_TO"] = $"{plan.To}",
+                    ["VM_VERSION"] = $"{(IsForward ? plan.To : plan.From)}",
+                    ["VM_DIRECTION"] = IsForward ? "forward" : "reverse",
+                    ["VM_PHASE"] = "check",
+                    ["POSTGRES_BIN"] = IsForward ? plan.ToPrograms : plan.FromPrograms,
+                    ["POSTGRES_PORT"] = process.Port,
+                    ["POSTGRES_USER"] = server.User,
+                }
+            )
+        );
+
+    // Only the service's account can enter the folder, which has the server's only socket.
+    private RunningTool Start(string folder)
+    {
+        Tool Program(string name) => Host.Command($"{plan.ToPrograms}/{name}") with { Folder = folder };
+        RunningTool? running = null;
+        try
+        {
+            string[] locale = [.. server.Initdb.Split(' ').Where(word => !word.StartsWith("--wal-", StringComparison.Ordinal))];
+            Program("initdb").With(["--no-sync", "--auth=trust", $"--username={server.User}", "--pgdata=data", .. locale]).Run();
+            string[] settings =
+            [
+                $"--port={process.Port}",
+                "--listen_addresses=",
+                $"--unix_socket_directories={folder}",
+                "--fsync=off",
+                "--shared_buffers=16MB",
+                $"--shared_preload_libraries={server["shared_preload_libraries"]}",
+            ];
+            Tool postgres = Host.Command(
+                "setpriv",
+                ["--pdeathsig=QUIT", $"{plan.ToPrograms}/postgres", "-D", "data", .. settings]
+            );
+            running = (postgres with { Folder = folder }).Start();
+            Tool ready = Program("pg_isready").With("-h", folder, "-p", process.Port, "-U", server.User, "-d", "postgres");
+            Waiting.Until(() => running.HasExited || ready.TryText() is not null, TimeSpan.FromMinutes(1), "It does not respond");
+            if (running.HasExited)
+                running.Wait();
+            return running;
+        }
+        catch (HookException error)
+        {
+            running?.Dispose();
+            throw new HookException($"{TargetDoesNotStart.Of(plan.To, error.Message.TrimEnd('.'))}");
+        }
+    }
+
+    private List<Finding> Examine(ServerPair servers, string folder)
+    {
+        CopyMethod[] methods = IsForward ? [CopyMethod.Logical, CopyMethod.Physical] : [CopyMethod.Logical];
+        var copy = CopyFacts.Observe(servers);
+        SourceFacts source = Check.Read(servers.Source, "check-server", CatalogJson.Default.SourceFacts);
+        TargetFacts target = Check.Read(servers.Target, "describe-target", CatalogJson.Default.TargetFacts);
+        PrimaryFacts With(CopyMethod method) =>
+            new(servers.Request, source, target, method)
+            {
+                FreeBytes = long.MaxValue,
+                SourceWillFollow = IsForward,
+                PauseCopyBytes = copy.PauseCopyBytes,
+                UnreachableDatabases = [.. servers.Source.UnreachableDatabases().Select(database => database.Name)],
+            };
+        List<Finding> findings =
+        [
+            .. Certain(
+                methods.Select(method =>
+                    new ServerDecision(With(method)).Findings().Concat(new CopyDecision(copy, method).Findings())
+                )
+            ),
+        ];
+        List<string> untried = [];
+        foreach (Database database in servers.Source.Databases())
+        {
+            (DatabaseFacts objects, ExpressionFacts expressions) = Check.Observe(servers, database, new(copy, methods[^1]));
+            DatabaseDecision[] decisions =
+            [
+                .. methods.Select(method => new DatabaseDecision(With(method), objects, expressions)),
+            ];
+            findings.AddRange(Certain(decisions.Select(decision => decision.Findings())));
+            if (!decisions[0].AllowsTrial)
+                untried.Add(database.Name);
+        }
+        if (findings.Texts(Severity.Refusal) is [])
+            new Trial(servers, isLogical: !IsForward, folder).Run(except: untried);
+        return findings;
+    }
+}

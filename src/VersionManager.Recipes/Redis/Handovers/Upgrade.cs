@@ -1,0 +1,88 @@
+using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hooks;
+using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Redis.Servers;
+using VersionManager.Recipes.Rules;
+
+namespace VersionManager.Recipes.Redis.Handovers;
+
+/// <summary>Observes the servers of the host, and the programs to which they are to be upgraded.</summary>
+internal sealed class Upgrade(Hook hook) : IUpgrade
+{
+    public static readonly Rule IncludedSettingMissing = Rule.Refusal(
+        "A file that {config} includes has settings that version {version} lacks.",
+        "Move them to {config}."
+    );
+
+    public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
+    {
+        ImportFacts[] servers = Discovery.ObserveAll(hook, search);
+        ImportFacts named = servers.First(each => servers.Length == 1 || each.Service.Unit == search.Process!.Unit);
+        ServerProgram from = new(named.Service.Program, Version.Parse(named.Server.Info.Release));
+        ServerProgram to = new ProgramSearch(Service.Programs, Service.ReadVersion).Find(hook, from);
+        var plan = new DatabaseUpgradePlan(
+            from.Version,
+            to.Version,
+            from.Folder,
+            to.Folder,
+            named.Server.Port,
+            named.Service.Unit,
+            ""
+        )
+        {
+            Recipe = "redis",
+            Product = named.Server.Info.IsValkey ? "Valkey" : "Redis",
+            Hosts = CountHosts(named),
+        };
+        if (to == from)
+            return plan;
+
+        ServerFacts.UnsupportedVersion.When(to.Version.Major < 7, to.Version).Require();
+        HostPlan import = discover();
+        var draft = new UpgradeDraft(hook, plan, [.. servers.Select(each => each.Service.Data)]);
+        // Debian's later releases of Redis have all settings of the earlier ones.
+        SettingAdapter adapter = to.IsOfSuite ? new(new HashSet<string>()) : Examine(servers, to, draft);
+        foreach (ImportFacts server in servers)
+        {
+            draft.CheckUnit(server.Service.Unit, Service.UnitPrograms, from.File);
+
+            draft.CheckFiles([
+                server.Service.Config,
+                server.Unsaved.Config.PathOf("aclfile", server.Service.Data),
+                server.OwnSentinel?.Config,
+            ]);
+        }
+        draft.DescribeEnd(servers.All(each => Destination.CanRun(each.Service.Unit, each.OwnSentinel?.Unit, to.File)));
+        return draft.Complete(
+            import,
+            Variables.Bin.Name,
+            import.Files!.ToDictionary(file => file.Key, file => adapter.Adapt(file.Value))
+        );
+    }
+
+    private static int CountHosts(ImportFacts facts)
+    {
+        if (facts.Server.IsCluster)
+            return facts.Nodes.DistinctBy(node => node.Host).Count();
+        return facts.Server.Info.IsPrimary ? 1 + (int)facts.Server.Info.Number("connected_slaves") : 0;
+    }
+
+    // Starts the wanted program with each configuration.
+    private static SettingAdapter Examine(ImportFacts[] servers, ServerProgram to, UpgradeDraft draft)
+    {
+        Service next = servers[0].Service with { Program = to.File };
+        var adapter = SettingAdapter.Between(servers[0].Defaults, Probe.OfDefaults(next, servers[0].Unsaved.Config));
+        foreach (ImportFacts server in servers)
+        {
+            (HostConfig config, Service service) = (server.Unsaved.Config, server.Service);
+            Finding[] inFile = [.. adapter.Check(HostConfig.Parse(server.Unsaved.Text), to.Version)];
+            draft.Findings.AddRange(
+                IncludedSettingMissing.When(adapter.Check(config, to.Version).Except(inFile).Any(), service.Config, to.Version)
+            );
+            draft.Lasting.AddRange(adapter.Check(new([.. config.Lines, .. server.PublicLines]), to.Version));
+            string? acl = config.PathOf("aclfile", service.Data) is string path ? HostFiles.Read(path) : null;
+            Probe.Run(next, UnsavedChanges.ProbeLines(adapter.Adapt(config), acl));
+        }
+        return adapter;
+    }
+}
