@@ -3,14 +3,13 @@
 BeforeDiscovery { $lacksNewer = -not (Get-Command micromamba -ErrorAction Ignore) }
 
 BeforeAll {
-    Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
-    Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
-    Import-Module (Get-RepositoryScript 'cutover/VersionManager.Cutover.psm1')
-    Import-TestedModule
+    . "$PSScriptRoot/DatabaseUpgrade/Common.ps1"
     $older, $newer = '1.0', '2.0' | ForEach-Object { Get-ProgramFolder postgresql $_ }
-    # The command installs and removes the daemon itself.
-    $env:VM_TESTBED_PROGRAMS = $null
-    $steps = "$PSScriptRoot/DatabaseUpgrade"
+    $insert = "-Xqwc `"INSERT INTO written VALUES ('`$1')`""
+    $writers = @{
+        tcp    = "PGPASSWORD=secret $older/psql 'host=127.0.0.1 sslmode=require user=shop' $insert"
+        socket = "setpriv --reuid=postgres $older/psql shop $insert"
+    }
 
     function New-StockHost([string] $Name, [hashtable] $With = @{}) {
         $new = New-VmTestbed "$Name-$PID" -Nodes 1 -Systemd -Temporary @With
@@ -22,17 +21,8 @@ BeforeAll {
         @{ Node = $Machine; Command = "timeout 120 setpriv --reuid=postgres $older/psql -XAtq -v ON_ERROR_STOP=1 shop" }
     }
 
-    function Get-HostFact([psobject] $Machine) { Invoke-HostScript $Machine "$steps/describe-host.sh" @{} }
-
-    # The facts that only one of two lists has, marked with <= or =>.
-    function Compare-HostFact([string[]] $Before, [string[]] $After) {
-        Compare-Object $Before $After -CaseSensitive | ForEach-Object { "$($_.SideIndicator) $($_.InputObject)" }
-    }
-
-    # Runs the command on the caller's $machine. The pause limit is high, because other suites share the cores.
-    function Invoke-Upgrade([string] $To, [hashtable] $With = @{}) {
-        $arguments = @{ Node = $machine.Name; To = $To; MaxPause = '1m'; Force = $true } + $With
-        Invoke-InSession { param($Arguments) Invoke-DatabaseUpgrade @Arguments } -ArgumentList $arguments
+    function Invoke-UnderClients([scriptblock] $Step) {
+        Invoke-UnderArrivals $writers "setpriv --reuid=postgres $older/psql shop -XAtc 'TABLE written'" $Step
     }
 
     function Assert-Upgrade([string] $To, [hashtable] $With = @{}) {
@@ -53,6 +43,6 @@ BeforeAll {
 AfterAll { Get-VmNode 3>$null | Disconnect-VmNode }
 
 Describe 'UpAndBack' -Tag DataSafety, CI -Skip:$lacksNewer { . "$PSScriptRoot/DatabaseUpgrade/UpAndBack.ps1" }
-foreach ($part in 'Setbacks', 'Interruptions') {
+foreach ($part in 'Setbacks', 'Standby', 'BesideDebian', 'Interruptions') {
     Describe $part -Tag DataSafety -Skip:$lacksNewer { . "$PSScriptRoot/DatabaseUpgrade/$part.ps1" }
 }

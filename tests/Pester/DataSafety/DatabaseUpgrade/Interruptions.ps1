@@ -9,10 +9,9 @@ BeforeDiscovery {
 }
 
 BeforeAll {
-    $machine = New-StockHost interrupted
+    $machine = New-StockHost interrupted @{ DiskMegabytes = 600; DiskFileSystem = 'ext4' }
     $null = $machine | Connect-VmNode
     $shop = Get-Client $machine
-    . "$PSScriptRoot/../PostgresqlHost/Clients.ps1"
     $machine | Export-Clixml "$TestDrive/machine.xml"
 
     function Get-OtherVersion { (Invoke-Sql $shop 'SHOW server_version') -like '15.*' ? '18' : '15' }
@@ -37,7 +36,6 @@ BeforeAll {
         Get-Cluster | Should -Be ("$To/main 5432 online", "$stale/main 5433 down" | Sort-Object)
         Remove-Cluster $stale main
         (Get-HostFact $machine) -match 'vmproxy|vmgateway|versionmanager|\.sockets|\.placeholder' | Should -BeNullOrEmpty
-        Assert-Acknowledged
     }
 }
 
@@ -56,8 +54,10 @@ It 'finishes after the shell is killed in the step <_>' -ForEach $steps {
 
 It 'serves and finishes after a power cut <Delay> ms into the step <Step>, with seed <Seed>' -ForEach $cuts {
     $to = Get-OtherVersion
-    Start-Client
-    Wait-Client
+    $folder = (New-Item "$($machine.Folder)/tmp/arrivals" -ItemType Directory -Force).FullName
+    $writers.Keys | ForEach-Object { Set-Content "$folder/$_.writer" $writers[$_] }
+    Copy-Item "$PSScriptRoot/arrivals.sh" $folder
+    Invoke-Host $machine 'cd /tmp/arrivals; touch writing; setsid --fork bash arrivals.sh >&- 2>&-'
     $shell = Start-Operator $to $Step $Delay
 
     Stop-TestbedNode -Testbed "interrupted-$PID" -Node n1

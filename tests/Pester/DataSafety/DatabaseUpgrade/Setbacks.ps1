@@ -4,19 +4,15 @@ BeforeAll {
     $machine = New-StockHost setback
     $null = $machine | Connect-VmNode
     $shop = Get-Client $machine
-    . "$PSScriptRoot/../PostgresqlHost/Clients.ps1"
     $original = Get-HostFact $machine
 }
 
 AfterAll { Remove-VmTestbed "setback-$PID" }
 
-It 'hands the server back as it was when the switch is refused' {
-    Invoke-Sql $shop 'CREATE TRIGGER logged BEFORE UPDATE ON pooled FOR EACH ROW
-        EXECUTE FUNCTION suppress_redundant_updates_trigger()', 'ALTER TABLE pooled ENABLE ALWAYS TRIGGER logged'
-    try { $run = Invoke-UnderClients { Invoke-Upgrade 18 } }
-    finally { Invoke-Sql $shop 'DROP TRIGGER logged ON pooled' }
+It 'hands the server back as it was when the switch fails' {
+    $run = Invoke-UnderClients { Invoke-Upgrade 18 @{ MaxPause = '1ms' } }
 
-    "$($run.Errors)" | Should -BeLike '*logged*ReplicaTrigger*'
+    "$($run.Errors)" | Should -BeLike '*pause*'
     "$($run.Lines)" | Should -BeLike '*the upgrade is undone*'
     Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
 }

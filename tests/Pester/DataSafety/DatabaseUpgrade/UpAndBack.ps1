@@ -4,7 +4,6 @@ BeforeAll {
     $machine = New-StockHost up
     $null = $machine | Connect-VmNode
     $shop = Get-Client $machine
-    . "$PSScriptRoot/../PostgresqlHost/Clients.ps1"
     $original = Get-HostFact $machine
 }
 
@@ -25,6 +24,11 @@ It 'refuses <Id> before any restart' -ForEach @(
     @{
         Id = 'ProtectiveSettingMissing'; To = '18'
         Change = 'echo db_user_namespace = off >15/main/conf.d/users.conf'; Undo = 'rm 15/main/conf.d/users.conf'
+    }
+    @{
+        Id = 'ReplicaTrigger'; To = '18'; Undo = 'runuser -u postgres -- psql -qc "DROP TRIGGER t ON pooled" shop'
+        Change = 'runuser -u postgres -- psql shop -qc "CREATE TRIGGER t BEFORE UPDATE ON pooled FOR EACH ROW
+            EXECUTE FUNCTION suppress_redundant_updates_trigger(); ALTER TABLE pooled ENABLE ALWAYS TRIGGER t"'
     }
     @{ Id = 'ClusterExists'; To = '18'; Change = 'mkdir -p 18/main; touch 18/main/postgresql.conf'; Undo = 'rm -r 18' }
 ) {
@@ -79,5 +83,4 @@ It 'is the original host again once the stale clusters are dropped' {
     Invoke-Host $machine 'rmdir /etc/postgresql/18'
 
     Compare-HostFact $original (Get-HostFact $machine) | Should -Be '<= setting: vacuum_defer_cleanup_age|0|0'
-    Assert-Acknowledged
 }

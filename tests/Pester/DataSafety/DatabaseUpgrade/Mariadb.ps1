@@ -1,0 +1,51 @@
+# Debian 12's MariaDB is served by Debian 13's, and goes back. A testbed shares /usr with the machine, so it cannot be upgraded.
+
+BeforeAll {
+    $null = curl --silent --fail --head --max-time 20 http://deb.debian.org/debian/dists/trixie/InRelease
+    $isOffline = $LASTEXITCODE -ne 0
+    $machine = New-VmTestbed "trixie-$PID" -Nodes 1 -Systemd -Temporary
+    $null = $machine | Connect-VmNode
+    # A testbed reaches no other host, so apt goes through SSH.
+    $tunnel = Start-Process ssh -PassThru '-qN', '-R', 1080, '-i', $machine.KeyFile,
+        '-o', "UserKnownHostsFile=$($machine.KnownHostsPath)", "root@$($machine.Address)"
+    $null = Invoke-Host $machine @'
+rm -f /etc/apt/sources.list.d/*
+echo 'deb http://deb.debian.org/debian bookworm main' >/etc/apt/sources.list
+echo 'Acquire::http::Proxy::deb.debian.org "socks5h://127.0.0.1:1080";' >/etc/apt/apt.conf.d/proxy
+systemctl enable --quiet --now mariadb
+mariadb -e "CREATE SCHEMA shop; CREATE TABLE shop.written (name char(60) KEY); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'secret';
+    GRANT ALL ON shop.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
+'@
+    $insert = "-e `"INSERT shop.written VALUE ('`$1')`""
+    $writers = @{ tcp = "mariadb -h 127.0.0.1 -ushop -psecret $insert"; socket = "setpriv --reuid www-data mariadb -uwww-data $insert" }
+    $reader = 'mariadb -Ne "SELECT * FROM shop.written"'
+    $original = Get-HostFact $machine
+
+    function Skip-Offline { if ($isOffline) { Set-ItResult -Skipped -Because "Debian 13's packages cannot be reached" } }
+
+    function Get-Series { Invoke-Host $machine "mariadb -Ne `"SELECT SUBSTRING_INDEX(@@version, '.', 2)`"" }
+}
+
+AfterAll {
+    if ($tunnel) { $tunnel.Kill() }
+    Remove-VmTestbed "trixie-$PID"
+}
+
+It "serves from Debian 13's server, and stays managed until the host is upgraded" {
+    Skip-Offline
+    $result = (Assert-Upgrade trixie @{ Unit = 'mariadb' }).Output[0]
+
+    Get-Series | Should -Be 11.8
+    Invoke-Host $machine 'pgrep -cx mariadbd' | Should -Be 1
+    "$($result.NextSteps)" | Should -BeLike '*Upgrade the host to trixie*'
+    $again = (Invoke-Upgrade trixie).Output[0]
+    "$($again.IsManaged) $($again.SwitchPause)" | Should -Be 'True '
+}
+
+It 'goes back to the package, with the writes made on 11.8' {
+    Skip-Offline
+    $null = Assert-Upgrade 10.11
+
+    Get-Series | Should -Be 10.11
+    Compare-HostFact $original (Get-HostFact $machine) | Should -BeNullOrEmpty
+}
