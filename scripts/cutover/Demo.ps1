@@ -14,6 +14,11 @@ function Invoke-CutoverDemo {
     if ($Demo.Isolation -ne 'namespace') { throw "The $($Demo.Title) demo needs -Isolation namespace." }
     $Demo.WithoutCutover = [bool]$WithoutCutover
     $Demo.Driver.Topology = $Topology
+    # Without micromamba there is no second version, and the command would have nothing to do.
+    if ($Demo.Application -eq 'postgresql' -and -not $Topology -and (Test-Micromamba)) {
+        try { return Invoke-OneCommandDemo -Demo $Demo -Megabytes $Megabytes -Pause $Pause }
+        finally { Write-Done -Demo $Demo "The history and the logs are in $(Save-DemoEvidence $Demo 'demo/postgresql')" }
+    }
     $imports = $Demo.Driver.Imports = [bool](Find-DriverFunction -Demo $Demo -Step StartHost)
     Start-CutoverFleet -Demo $Demo -With @{ Systemd = $imports }
     try {

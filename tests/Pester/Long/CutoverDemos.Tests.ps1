@@ -25,12 +25,11 @@ BeforeAll {
 }
 
 Describe 'The PostgreSQL demo' -Tag Long {
-    It 'imports the server, takes it forward, back and forward again, reboots and exports it without a violation' {
+    It 'takes the server forward, back and forward again with one command each, and reboots without a violation' {
         $summary = Assert-CutoverDemo postgresql
         $summary.Handovers.Handover | Should -Be 'import', 'export'
         $upgraded = ($summary.Stages | Where-Object Stage -EQ 'after forward again').Servers
-        $last = $summary.Stages | Where-Object Stage -Match '^(after .*(reboot|export)|uninstall)'
-        $last.Servers | Should -Be (@($upgraded) * 4)
+        ($summary.Stages | Where-Object Stage -EQ 'after reboot').Servers | Should -Be $upgraded
     }
 }
 
@@ -70,6 +69,14 @@ Describe 'The pause benchmark' -Tag Long {
         $samples = Get-Content (Join-Path $TestDrive 'pauses.json') | ConvertFrom-Json
         $samples.Case | Should -Be 'no-op hooks, 3 nodes, forward', 'no-op hooks, 3 nodes, back', '10000'
         $samples[0].Figures.pause | Should -BeGreaterThan 0
+    }
+}
+
+Describe 'The upgrade benchmark' -Tag Long {
+    It 'reports the command and both peers' {
+        $null = Invoke-Script 'bench/Start-UpgradeBenchmark.ps1' '-Scale', 1, '-Results', $TestDrive
+        $samples = Get-Content (Join-Path $TestDrive 'upgrade.json') | ConvertFrom-Json
+        $samples.Figures.'clients wait (ms)' -gt 0 | Should -HaveCount 3
     }
 }
 
