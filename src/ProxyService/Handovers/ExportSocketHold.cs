@@ -9,7 +9,12 @@ using VersionManager.ProxyService.Listeners;
 namespace VersionManager.ProxyService.Handovers;
 
 /// <summary>Makes the clients of a version's Unix sockets wait during one export, if its recipe asks for that.</summary>
-internal sealed class ExportSocketHold(HostListeners listeners, ListenerSurvey survey, SocketLinks links)
+internal sealed class ExportSocketHold(
+    HostListeners listeners,
+    ListenerSurvey survey,
+    SocketLinks links,
+    ILogger<ExportSocketHold> log
+)
 {
     private readonly List<(GrantedPath Grant, HeldSocket Socket)> _held = [];
 
@@ -47,7 +52,7 @@ internal sealed class ExportSocketHold(HostListeners listeners, ListenerSurvey s
                 continue;
             if (HostListener.Open(access with { Name = new UnixDomainSocketEndPoint(NameOf(grant)) }) is not { } listener)
                 continue;
-            _held.Add((grant, new(listener, new HeldPath(grant, access, NameOf(grant), links))));
+            _held.Add((grant, new(listener, new HeldPath(grant, access, NameOf(grant), links), Report)));
             links.Hold(grant, NameOf(grant));
         }
     }
@@ -70,6 +75,8 @@ internal sealed class ExportSocketHold(HostListeners listeners, ListenerSurvey s
     // In /run, because the listeners do not survive a reboot either.
     private static string? DropInOf(HandoverRecord record) =>
         record.Plan.Unit is { } unit ? $"/run/systemd/system/{unit}.d/sockets-vmproxy.conf" : null;
+
+    private void Report(Exception error) => log.LogWarning(error, "A held client of a Unix socket was not relayed");
 
     private string NameOf(GrantedPath grant) => $"{survey.NameOf(grant)}.held";
 

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net.Sockets;
+using VersionManager.Hosting;
 using VersionManager.Kernel.Sockets;
 
 namespace VersionManager.ProxyService.Listeners;
@@ -23,10 +24,10 @@ internal sealed class HeldSocket
     private int _waiting;
 
     /// <summary>Takes ownership of the listener, and starts to accept.</summary>
-    public HeldSocket(HostListener listener, IHeldPath path)
+    public HeldSocket(HostListener listener, IHeldPath path, Action<Exception> report)
     {
         (_listener, _path) = (listener, path);
-        new Thread(Run) { IsBackground = true, Name = nameof(HeldSocket) }.Start();
+        new Thread(() => Run(report)) { IsBackground = true, Name = nameof(HeldSocket) }.Start();
     }
 
     /// <summary>Call this once the path leads to a server again.</summary>
@@ -56,8 +57,9 @@ internal sealed class HeldSocket
         }
     }
 
-    private void Run()
+    private void Run(Action<Exception> report)
     {
+        var relays = new BackgroundTasks();
         var held = Stopwatch.StartNew();
         Stopwatch? released = null;
         while (released is null || released.Elapsed < Linger || _listener.Socket.IsReadable())
@@ -74,11 +76,12 @@ internal sealed class HeldSocket
             if (released is null && _waiting >= MostWaiting)
                 Thread.Sleep(1);
             else if (_listener.Socket.IsReadable(milliseconds: 1) && _listener.Socket.Accept() is { } client)
-                _ = RelayAsync(client.Socket);
+                relays.Run(_ => RelayAsync(client.Socket), report);
             else if (released?.Elapsed > ConnectTimeout)
                 break;
         }
         _listener.Close();
+        relays.DisposeAsync().AsTask().Wait();
     }
 
     private async Task RelayAsync(SharedSocket accepted)
@@ -90,7 +93,7 @@ internal sealed class HeldSocket
             string target = _path.OfServer;
             if (_released.Task.IsCompleted || !_path.IsOfServer(peer.Process))
             {
-                _waiting++;
+                Interlocked.Increment(ref _waiting);
                 await _released.Task;
                 target = _path.OfClients;
             }

@@ -50,23 +50,23 @@ public sealed class HeldSocketTests : IDisposable
     }
 
     private HeldSocket Hold(IHeldPath path) =>
-        new(HostListener.Open(new(new UnixDomainSocketEndPoint($"{_folder}/held")))!, path);
+        new(HostListener.Open(new(new UnixDomainSocketEndPoint($"{_folder}/held")))!, path, _ => _timeout.Cancel());
 
     private async Task<Socket> SendAsync(byte[] request)
     {
         var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await client.ConnectAsync(new UnixDomainSocketEndPoint($"{_folder}/held"), _timeout.Token);
         await client.SendAsync(request, _timeout.Token);
-        client.Shutdown(SocketShutdown.Send);
         return client;
     }
 
     // Returns what the client reads until the server closes the connection.
     private async Task<string> EchoAsync(Socket server, Socket client)
     {
+        using var reader = new StreamReader(new NetworkStream(client));
+        client.Shutdown(SocketShutdown.Send);
         await using (var accepted = new NetworkStream(await server.AcceptAsync(_timeout.Token), ownsSocket: true))
             await accepted.CopyToAsync(accepted, _timeout.Token);
-        using var reader = new StreamReader(new NetworkStream(client));
         return await reader.ReadToEndAsync(_timeout.Token);
     }
 
