@@ -67,10 +67,13 @@ internal sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params s
             .Max();
 
     /// <summary>Refuses a unit whose link or command leads to the new version already.</summary>
+    public static IEnumerable<Finding> CheckProgram(string unit, string next, string running) =>
+        HostFiles.IsSame(next, running) ? [] : [UnitStartsOtherProgram.Of(unit, HostFiles.RealPath(next), running)];
+
     public void CheckUnit(string? unit, string[] names, string running)
     {
-        if (unit is not null && UnitProgram.FindNext(unit, names) is string next && !HostFiles.IsSame(next, running))
-            Findings.Add(UnitStartsOtherProgram.Of(unit, HostFiles.RealPath(next), running));
+        if (unit is not null && UnitProgram.FindNext(unit, names) is string next)
+            Findings.AddRange(CheckProgram(unit, next, running));
     }
 
     /// <summary>Refuses those of the service's files that are in a data folder.</summary>

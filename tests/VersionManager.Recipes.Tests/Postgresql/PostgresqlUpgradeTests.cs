@@ -1,4 +1,5 @@
 using VersionManager.Contracts.Control;
+using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Checking;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Rules;
@@ -222,5 +223,26 @@ public sealed class PostgresqlUpgradeTests
         UpgradeFacts facts = Stock with { Server = Debian.Server with { Parameters = parameters } };
 
         Assert.Equal("FileInDataDirectory", facts.CheckFiles(Data, hasSuccessor: false).Ids());
+    }
+
+    [Fact]
+    public void Preflight_InitdbFails_RefusesWithItsMessage()
+    {
+        DirectoryInfo programs = Directory.CreateTempSubdirectory("programs-");
+        try
+        {
+            foreach (string name in (string[])["initdb", "psql", "postgres", "pg_dump"])
+                File.CreateSymbolicLink($"{programs}/{name}", "/bin/cat");
+            var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
+            var preflight = new Preflight(hook, Plan with { ToPrograms = programs.FullName }, Debian.Process, Debian.Server);
+
+            HookException error = Assert.Throws<HookException>(preflight.Run);
+
+            Assert.Matches(@"unrecognized option.*\[TargetDoesNotStart\]$", error.Message);
+        }
+        finally
+        {
+            programs.Delete(recursive: true);
+        }
     }
 }

@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Redis.Handovers;
 
 namespace VersionManager.Recipes.Tests;
 
@@ -118,4 +119,34 @@ public sealed class UpgradeSearchTests
     [Fact]
     public void Check_UnprotectedFolder_IsRefused() =>
         Assert.Equal("DiskNotRoots", (new CopyDisk("/db", "/db", "/db", 1L << 30) { Unprotected = "/db" }).Check(0).Ids());
+
+    [Theory]
+    [InlineData("/bin/sh", "")]
+    [InlineData("/bin/cat", "UnitStartsOtherProgram")]
+    public void CheckProgram_NextStart_MustRunTheSameFile(string next, string ids) =>
+        Assert.Equal(ids, UpgradeDraft.CheckProgram("db.service", next, HostFiles.RealPath("/bin/sh")).Ids());
+
+    [Theory]
+    [InlineData("/data/tls/key.pem", "FileBesideData")]
+    [InlineData("/data2/key.pem", "")]
+    public void CheckFiles_File_MustBeOutsideTheData(string file, string ids)
+    {
+        var hook = new Hook(new Dictionary<string, string>(), TextWriter.Null);
+        var draft = new UpgradeDraft(hook, new(new(7, 0), new(8, 0), "/old", "/new", 1, null, ""), "/data");
+
+        draft.CheckFiles([null, file]);
+
+        Assert.Equal(ids, draft.Findings.Ids());
+    }
+
+    [Theory]
+    [InlineData("tls-new yes", "ProtectiveSettingMissing")]
+    [InlineData("primaryauth a\nextended yes", "")]
+    public void Check_RemovedSetting_IsRefusedIfItAffectsAccess(string config, string ids) =>
+        Assert.Equal(
+            ids,
+            new SettingAdapter(new HashSet<string> { "extended", "primaryauth", "tls-new" })
+                .Check(HostConfig.Parse(config), new(9, 0))
+                .Ids()
+        );
 }

@@ -23,6 +23,21 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         "Move it to an option file, and restart the server."
     );
 
+    /// <summary>Refuses options that the new server would not find, and arguments that it would not accept.</summary>
+    public static IEnumerable<Finding> CheckStart(
+        string[] unread,
+        IEnumerable<string> arguments,
+        OptionAdapter adapter,
+        Version to
+    ) =>
+        [
+            .. OptionsNotRead.When(unread.Length > 0, to, unread),
+            .. from argument in arguments
+            let name = argument.TrimStart('-').Split('=')[0]
+            where adapter.IsRemoved(name)
+            select ArgumentMissing.Of(to, name),
+        ];
+
     public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
     {
         ImportRules.CheckSearch(search).Require();
@@ -62,7 +77,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
             var adapter = OptionAdapter.Between(OptionAdapter.ReadHelp(from.File), OptionAdapter.ReadHelp(to.File));
             options = adapter.Adapt(options);
             draft.Lasting.AddRange(adapter.Check(facts.Options, to.Version));
-            draft.Findings.AddRange(CheckStart(facts, plan, adapter));
+            draft.Findings.AddRange(CheckStart(FindUnread(facts, plan), facts.Arguments, adapter, plan.To));
         }
         draft.CheckUnit(facts.Unit, Programs, from.File);
         draft.CheckFiles(OptionFiles.Find(facts.Arguments, command: "").Select(file => file.Path));
@@ -78,18 +93,10 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
     private static string ReadBanner(string program) => Host.Command(program, "--no-defaults", "--version").TryText() ?? "";
 
     // Another build may look for other files, and reads another version's group.
-    private static IEnumerable<Finding> CheckStart(ImportFacts facts, DatabaseUpgradePlan plan, OptionAdapter adapter)
+    private static string[] FindUnread(ImportFacts facts, DatabaseUpgradePlan plan)
     {
         HostServer next = facts.Server with { Programs = plan.ToPrograms };
         string[] read = HostOptions.Read(next, facts.Arguments, next.Dialect.OptionGroups(plan.To));
-        string[] unread = [.. Configuration.Parse(facts.Options.Except(read)).Keys];
-        return
-        [
-            .. OptionsNotRead.When(unread.Length > 0, plan.To, unread),
-            .. from argument in facts.Arguments
-            let name = argument.TrimStart('-').Split('=')[0]
-            where adapter.IsRemoved(name)
-            select ArgumentMissing.Of(plan.To, name),
-        ];
+        return [.. Configuration.Parse(facts.Options.Except(read)).Keys];
     }
 }

@@ -14,6 +14,15 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         "Move them to {config}."
     );
 
+    /// <summary>Refuses a setting outside the main file that would need a change. Only that file's text is adapted.</summary>
+    public static IEnumerable<Finding> CheckIncludes(
+        SettingAdapter adapter,
+        HostConfig config,
+        string text,
+        string? file,
+        Version to
+    ) => IncludedSettingMissing.When(adapter.Check(config, to).Except(adapter.Check(HostConfig.Parse(text), to)).Any(), file, to);
+
     public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
     {
         ImportFacts[] servers = Discovery.ObserveAll(hook, search);
@@ -75,10 +84,7 @@ internal sealed class Upgrade(Hook hook) : IUpgrade
         foreach (ImportFacts server in servers)
         {
             (HostConfig config, Service service) = (server.Unsaved.Config, server.Service);
-            Finding[] inFile = [.. adapter.Check(HostConfig.Parse(server.Unsaved.Text), to.Version)];
-            draft.Findings.AddRange(
-                IncludedSettingMissing.When(adapter.Check(config, to.Version).Except(inFile).Any(), service.Config, to.Version)
-            );
+            draft.Findings.AddRange(CheckIncludes(adapter, config, server.Unsaved.Text, service.Config, to.Version));
             draft.Lasting.AddRange(adapter.Check(new([.. config.Lines, .. server.PublicLines]), to.Version));
             string? acl = config.PathOf("aclfile", service.Data) is string path ? HostFiles.Read(path) : null;
             Probe.Run(next, UnsavedChanges.ProbeLines(adapter.Adapt(config), acl));
