@@ -1,0 +1,52 @@
+#!/bin/bash
+# The host's part of Upgrades.ps1. STEP chooses it. Runs on a testbed host that stock-host.sh has set up.
+set -euo pipefail
+[[ -f /run/sshd.log ]] || { echo 'This is not a testbed host.' >&2 && exit 1; }
+cd /tmp
+export LC_ALL=C
+old=/usr/lib/postgresql/15/bin
+run() { setpriv --reuid=postgres --regid=postgres --clear-groups "$@"; }
+
+case ${STEP:?} in
+load)
+    # Debian 12's pg_upgradecluster knows neither these settings nor that 18 has checksums by default.
+    systemctl stop postgresql@15-main
+    rm /etc/postgresql/15/main/conf.d/site.conf
+    run $old/pg_checksums --enable /var/lib/postgresql/15/main >/dev/null
+    cp -a /etc/postgresql/15 saved
+    systemctl start postgresql@15-main
+    ((VALUE == 0)) || run $old/pgbench --initialize --quiet --scale "$VALUE" --init-steps dtGvp shop 2>/dev/null
+    run $old/psql -XAtc "SELECT pg_size_pretty(pg_database_size('shop'))"
+    ;;
+reset)
+    [[ ! -d /etc/postgresql/18/main ]] || pg_dropcluster --stop 18 main
+    systemctl stop postgresql@15-main
+    rm -rf /etc/postgresql/1[58]
+    cp -a saved /etc/postgresql/15
+    systemctl daemon-reload
+    systemctl start postgresql@15-main
+    sync
+    ;;
+watch)
+    # One write at a time, each on a new connection.
+    touch watching
+    # shellcheck disable=SC2016
+    setsid --fork flock lock bash -c 'while [ -e watching ]; do
+        PGPASSWORD=secret $0/psql -h 127.0.0.1 -p 5432 -U shop -Xqc "INSERT INTO pooled DEFAULT VALUES" && date +%s%3N; sleep 0.1
+    done' $old >times 2>/dev/null
+    until [[ -s times ]]; do sleep 0.1; done
+    ;;
+peer)
+    # pg_dump 18.6 takes this internal option of later 15 servers for the user's, and its own server rejects it.
+    for database in postgres template1 shop; do
+        run $old/psql -Xqd $database -c "UPDATE pg_attribute SET attoptions = NULL WHERE attoptions::text ~ 'pg_attver'"
+    done
+    pg_upgradecluster -v 18 -m "$VALUE" 15 main >&2
+    ;;
+report)
+    count=$(wc -l <times)
+    until (($(wc -l <times) > count)); do sleep 0.1; done
+    rm watching
+    flock lock awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }' times
+    ;;
+esac
