@@ -63,7 +63,7 @@ BeforeAll {
     $machine = Start-Process ($env:VM_STOCK_HOST ?? "$PSScriptRoot/debian/stock-vm.sh") (@($folder, $at.SshPort) + $packages) `
         -PassThru
     # Emulation is slow. The tables are too small for a physical copy to be chosen.
-    $guide = Start-TestGuide -Path $page -Hosts $at -Folder $TestDrive -Order 0, 1, 2, 3, 2, 4, 5 -Setup ($env:VM_STOCK_SETUP + '
+    $guide = Start-TestGuide -Path $page -Hosts $at -Folder $TestDrive -Order 1, 2, 3, 4, 3, 5, 6 -Setup ($env:VM_STOCK_SETUP + '
         $ConfirmPreference = "None"; $ProgressPreference = "SilentlyContinue"
         $PSDefaultParameterValues = @{
             "*:MaxPause" = "0:02:00"; "*port-AppVersion:TimeoutSec" = 300
