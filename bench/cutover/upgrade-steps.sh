@@ -33,8 +33,8 @@ watch)
     # shellcheck disable=SC2016
     setsid --fork flock lock bash -c 'while [ -e watching ]; do
         PGPASSWORD=secret $0/psql -h 127.0.0.1 -p 5432 -U shop -Xqc "INSERT INTO pooled DEFAULT VALUES" && date +%s%3N; sleep 0.1
-    done' $old >times 2>/dev/null
-    until [[ -s times ]]; do sleep 0.1; done
+    done' $old >writes 2>/dev/null
+    until [[ -s writes ]]; do sleep 0.1; done
     ;;
 peer)
     # pg_dump 18.6 takes this internal option of later 15 servers for the user's, and its own server rejects it.
@@ -44,9 +44,10 @@ peer)
     pg_upgradecluster -v 18 -m "$VALUE" 15 main >&2
     ;;
 report)
-    count=$(wc -l <times)
-    until (($(wc -l <times) > count)); do sleep 0.1; done
+    count=$(wc -l <writes)
+    until (($(wc -l <writes) > count)); do sleep 0.1; done
     rm watching
-    flock lock awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }' times
+    flock lock true
+    awk 'NR > 1 && $1 - last > most { most = $1 - last } { last = $1 } END { print most }' writes
     ;;
 esac
