@@ -34,4 +34,10 @@ internal sealed record FileStatus(uint Owner, uint Group, int Mode, long Device,
             ? new(words[5], words[6], (ushort)words[7], status[17], status[4])
             : null;
     }
+
+    /// <summary>Whether only root can write to it, or optionally root's group too.</summary>
+    public bool IsRoots(bool trustsRootGroup) =>
+        Owner == 0
+        && !Permissions.HasFlag(UnixFileMode.OtherWrite)
+        && (!Permissions.HasFlag(UnixFileMode.GroupWrite) || (trustsRootGroup && Group == 0));
 }

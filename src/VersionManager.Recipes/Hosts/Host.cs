@@ -63,16 +63,17 @@ internal static class Host
             : [];
 
     /// <summary>Whoever can write to its folder could also replace a link, or create a missing file.</summary>
-    public static bool CanOthersReplace(string path) =>
-        new[] { Path.GetDirectoryName(path), path }.Any(part => Path.Exists(part) && !IsRoots(Libc.Resolve(part)));
+    public static bool CanOthersReplace(string path, bool trustsRootGroup = false) =>
+        new[] { Path.GetDirectoryName(path), path }.Any(part =>
+            Path.Exists(part) && !IsRoots(Libc.Resolve(part), trustsRootGroup)
+        );
 
     /// <summary>Whether nobody but root can change a file, or what its path leads to.</summary>
-    public static bool IsRoots(string path)
+    public static bool IsRoots(string path, bool trustsRootGroup = false)
     {
-        const UnixFileMode Shared = UnixFileMode.GroupWrite | UnixFileMode.OtherWrite;
         for (string? part = Libc.Resolve(path); part is not null; part = Path.GetDirectoryName(part))
         {
-            if (FileStatus.Of(part) is not { Owner: 0 } status || (status.Permissions & Shared) != 0)
+            if (FileStatus.Of(part)?.IsRoots(trustsRootGroup) != true)
                 return false;
         }
         return Libc.Resolve(path) == path;

@@ -35,7 +35,7 @@ internal sealed class ProgramSearch(string[] names, Func<string, Version?> readV
             .SelectMany(FoldersOf)
             .Where(HostFiles.IsFolder)
             .Select(HostFiles.RealPath)
-            .Where(Host.IsRoots)
+            .Where(folder => Host.IsRoots(folder, trustsRootGroup: true))
             .Distinct();
 
     /// <summary>Whether a text such as 8 or 8.4 is the start of a version.</summary>
@@ -76,13 +76,13 @@ internal sealed class ProgramSearch(string[] names, Func<string, Version?> readV
         return found[0];
     }
 
-    // A program that the operator has not named runs only if it is root's.
+    // A program that the operator has not named runs only if it is root's. Conda's packages have mode 775.
     private ServerProgram? Read(string folder, bool isNamed)
     {
         string? file = names
             .Select(name => $"{folder}/{name}")
             .FirstOrDefault(each => HostFiles.IsFile(each) && HostFiles.CanExecute(each));
-        if (file is null || (!isNamed && Host.CanOthersReplace(file)))
+        if (file is null || (!isNamed && Host.CanOthersReplace(file, trustsRootGroup: true)))
             return null;
         Host.CheckProgram(file).Require();
         return readVersion(file) is { } version ? new(file, version) : null;

@@ -41,6 +41,15 @@ public sealed class HostStepTests : IDisposable
         Assert.Equal("", Host.CheckProgram($"{_folder}/etcd").Ids());
     }
 
+    [Theory]
+    [InlineData(Root, Root, "775", true, true)]
+    [InlineData(Root, Root, "775", false, false)]
+    [InlineData(Root, Service, "775", true, false)]
+    [InlineData(Root, Root, "757", true, false)]
+    [InlineData(Service, Root, "755", true, false)]
+    public void IsRoots_OwnerAndMode_Decide(uint owner, uint group, string mode, bool trustsRootGroup, bool expected) =>
+        Assert.Equal(expected, new FileStatus(owner, group, Convert.ToInt32(mode, 8), 0, 0).IsRoots(trustsRootGroup));
+
     [Fact]
     public void Program_InAFolderOfEverybody_IsReplaceableEvenAsALinkOrMissing()
     {
