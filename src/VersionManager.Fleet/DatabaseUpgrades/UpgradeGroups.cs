@@ -9,6 +9,8 @@ internal static class UpgradeGroups
     public static string KeyOf(UpgradeHost host)
     {
         DatabaseUpgradePlan plan = host.Plan!;
+        if (host.Server is { IsManaged: true } && plan.Hosts == 1)
+            return $"{host.Application} on {host.Node.Name}";
         bool isMember = host.Server is null && plan is { Release: not null, Hosts: not 1 };
         return isMember ? $"{plan.Recipe} {plan.ClusterId}" : host.Application;
     }
