@@ -1,4 +1,4 @@
-# The demo of Invoke-DatabaseUpgrade, on hosts without a daemon: forward, back, forward again to an ordinary service, and a reboot.
+# The demo of Invoke-DatabaseUpgrade, on hosts without a daemon: forward, back, forward to an ordinary service, and a reboot.
 
 function Invoke-OneCommandDemo {
     param([pscustomobject] $Demo, [int] $Megabytes, [int] $Pause)

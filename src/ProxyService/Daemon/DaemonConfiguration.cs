@@ -101,7 +101,7 @@ internal sealed record DaemonConfiguration
     /// port unless it is <c>clustered</c>.</summary>
     public bool Temporary { get; set; }
 
-    /// <summary>Whether a <c>temporary</c> daemon accepts other nodes. The command sets this once they have a fleet key.</summary>
+    /// <summary>Whether a <c>temporary</c> daemon accepts other nodes. It is set once they have a fleet key.</summary>
     public bool Clustered { get; set; }
 
     /// <summary>For crash tests: the daemon exits at this point between durable writes, counted from its start; 0 for

@@ -90,7 +90,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
     /// <summary>Where the socket of a host's service is while a link has its place.</summary>
     public static string DisplacedOf(GrantedPath grant) => grant.HostPath + Displaced;
 
-    /// <summary>Leads a socket's new clients to a listener until <see cref="EndHold"/>, and displaces a service's socket.</summary>
+    /// <summary>Leads new clients to a listener until <see cref="EndHold"/>, and displaces a service's socket.</summary>
     /// <param name="grant">The socket.</param>
     /// <param name="listener">The listener's path.</param>
     /// <param name="isRepeated">Whether to do nothing if the hold has ended.</param>

@@ -9,7 +9,8 @@ using VersionManager.Fleet.DatabaseUpgrades;
 
 namespace VersionManager.Cmdlets;
 
-/// <summary>Moves a PostgreSQL, MySQL, MariaDB, Redis, Valkey or etcd server to another version under load, and leaves an ordinary service.</summary>
+/// <summary>Moves a PostgreSQL, MySQL, MariaDB, Redis, Valkey or etcd server to another version under load, and leaves
+/// an ordinary service.</summary>
 /// <remarks>
 /// It checks the host, installs a temporary daemon if there is none, copies and verifies the data, moves the clients, hands the
 /// new version to the host and removes what it has installed. If the copy is refused or fails, the old server is handed back.

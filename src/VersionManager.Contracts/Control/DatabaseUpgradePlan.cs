@@ -33,7 +33,7 @@ public sealed record DatabaseUpgradePlan(
     /// <summary>How many hosts those servers have; 0 on a replica, which does not know.</summary>
     public int Hosts { get; init; } = 1;
 
-    /// <summary>Keeps the name of the old data's folder apart from those that earlier upgrades have left; 0 without any.</summary>
+    /// <summary>Keeps the name of the old data's folder apart from those of earlier upgrades; 0 without any.</summary>
     public int Revision { get; init; }
 
     /// <summary>The lasting changes that the result lists, a sentence each.</summary>

@@ -17,7 +17,7 @@ internal sealed class RecipeSurvey(UpgradeHost host, UpgradeGoal goal, FleetWork
     /// <summary>Recipes name the cmdlet that sets an application's options, but an upgrade takes them as a parameter.</summary>
     public static string Reword(string reason) => reason.Replace("Set-AppSetting", "-Setting", StringComparison.Ordinal);
 
-    /// <summary>For another Debian release that has no <see cref="UpgradeHost.Build"/> yet, it only describes the server.</summary>
+    /// <summary>For another Debian release without a <see cref="UpgradeHost.Build"/>, it only describes the server.</summary>
     /// <param name="replicas">The number of a cluster's other hosts, once that is known.</param>
     /// <exception cref="NodeException">The recipe refuses.</exception>
     public async Task<DatabaseUpgradePlan> RunAsync(int? replicas = null)

@@ -7,7 +7,8 @@ using VersionManager.Fleet.Recipes;
 
 namespace VersionManager.Fleet.DatabaseUpgrades;
 
-/// <summary>Takes the servers over. All hosts get the plan and the wanted release first, so a later run needs no local file.</summary>
+/// <summary>Takes the servers over. All hosts get the plan and the wanted release first, so a later run needs no
+/// local file.</summary>
 internal sealed class UpgradeImport(PreparedDatabaseUpgrade prepared, FleetWork work)
 {
     private readonly Recipe _recipe = RecipeCatalog.BuiltIn.Load(prepared.Plan!.Recipe);

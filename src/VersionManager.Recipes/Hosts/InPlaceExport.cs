@@ -14,7 +14,7 @@ internal static class InPlaceExport
 
     private const string Request = "EXPORT_IN_PLACE";
 
-    /// <summary>Only Invoke-DatabaseUpgrade asks. Its release has the host's configuration, which therefore still applies.</summary>
+    /// <summary>Only Invoke-DatabaseUpgrade asks. Its release has the host's configuration, which still applies.</summary>
     public static bool IsAsked(Hook hook) => hook[Request] is not null;
 
     /// <summary>Adds the variables that every export passes to its later phases.</summary>

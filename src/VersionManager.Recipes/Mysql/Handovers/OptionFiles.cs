@@ -5,7 +5,7 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 
 /// <summary>An option file of a server.</summary>
 /// <param name="Path">As its command line or another file names it.</param>
-/// <param name="IsNamedByRoot">Whether only root's unit and files have led to it. The server could name any of root's files.</param>
+/// <param name="IsNamedByRoot">Whether only root's unit and files have led to it. The server could name any file.</param>
 internal sealed record OptionFile(string Path, bool IsNamedByRoot);
 
 /// <summary>Finds a server's option files, which none of MySQL's programs prints.</summary>

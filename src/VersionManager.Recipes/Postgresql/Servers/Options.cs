@@ -135,7 +135,8 @@ internal sealed class Options
     public Tool Program(string name, params string[] arguments) =>
         new(Path.Combine(Bin, name), [.. arguments], Hook.Variables.ToImmutableDictionary(), ToolMessages.Explain);
 
-    /// <summary>The path of pg_dump or a relative. They cannot read a newer server, so they are the predecessor's if it is newer.</summary>
+    /// <summary>The path of pg_dump or a relative. They cannot read a newer server, so they are the predecessor's
+    /// if it is newer.</summary>
     public string DumpProgram(string name)
     {
         string older = Hook["VM_PREDECESSOR_STATE"] ?? "/nonexistent";

@@ -47,6 +47,7 @@ function Invoke-UnderArrivals([hashtable] $Writers, [string] $Reader, [scriptblo
     $stored = [Collections.Generic.HashSet[string]]::new([string[]](Invoke-Host $at $Reader))
     (Get-Content "$folder/acknowledged").Where({ -not $stored.Contains($_) }) | Should -BeNullOrEmpty
     # A pause may reset a connection that is open. A slow client of MySQL gets that error, 104, from its connect.
-    @(Get-Content "$folder/errors") -notmatch '\(104\)' -match "refused|No such file|starting up|LOADING|Can't connect|denied|^\S+ 124 " |
+    @(Get-Content "$folder/errors") -notmatch '\(104\)' -match
+        "refused|No such file|starting up|LOADING|Can't connect|denied|^\S+ 124 " |
         Should -BeNullOrEmpty
 }

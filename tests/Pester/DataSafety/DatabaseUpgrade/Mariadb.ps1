@@ -17,7 +17,10 @@ mariadb -e "CREATE SCHEMA shop; CREATE TABLE shop.written (name char(60) KEY); G
     GRANT ALL ON shop.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
 '@
     $insert = "-e `"INSERT shop.written VALUE ('`$1')`""
-    $writers = @{ tcp = "mariadb -h 127.0.0.1 -ushop -psecret $insert"; socket = "setpriv --reuid www-data mariadb -uwww-data $insert" }
+    $writers = @{
+        tcp    = "mariadb -h 127.0.0.1 -ushop -psecret $insert"
+        socket = "setpriv --reuid www-data mariadb -uwww-data $insert"
+    }
     $reader = 'mariadb -Ne "SELECT * FROM shop.written"'
     $original = Get-HostFact $machine
 

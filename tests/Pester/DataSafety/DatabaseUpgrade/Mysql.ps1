@@ -9,7 +9,8 @@ BeforeAll {
         printf '%s\n' [mysqld] 'datadir = /var/lib/mysql' 'socket = /run/mysqld/mysqld.sock' 'bind-address = 127.0.0.1' \
             'expire_logs_days = 3' 'master-info-repository = TABLE' 'innodb_buffer_pool_size = 32M' 'mysqlx = OFF' \
             'innodb_log_writer_threads = OFF' 'max_connections = 222' >/etc/mysql/my.cnf
-        printf '%s\n' [Service] User=mysql RuntimeDirectory=mysqld 'ExecStart=$older/mysqld' [Install] WantedBy=multi-user.target \
+        printf '%s\n' [Service] User=mysql RuntimeDirectory=mysqld 'ExecStart=$older/mysqld' \
+            [Install] WantedBy=multi-user.target \
             >/etc/systemd/system/mysql.service
         $older/mysqld --initialize-insecure --user=mysql 2>&1; systemctl enable --quiet --now mysql
         until $older/mysqladmin -S /run/mysqld/mysqld.sock ping 2>&1; do sleep 0.5; done
@@ -45,7 +46,8 @@ It 'serves 8.4 from the same unit, files and folder, also after a reboot' {
     Restart-Host "mysql-$PID"
 
     Get-Server | Should -Be 8.4, /var/lib/mysql/, 222, 259200, 5
-    "$($result.NextSteps)" | Should -BeLike '*gtid_mode*expire_logs_days becomes*master_info_repository is ignored*zz-program.conf*'
+    "$($result.NextSteps)" |
+        Should -BeLike '*gtid_mode*expire_logs_days becomes*master_info_repository is ignored*zz-program.conf*'
     Compare-HostFact $original (Get-HostFact $machine) | Where-Object { $_ -notmatch 'mysql.service.d|/var/lib/mysql\.8' } |
         Should -BeNullOrEmpty
 }

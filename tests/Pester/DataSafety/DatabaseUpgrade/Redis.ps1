@@ -28,10 +28,12 @@ It 'serves Valkey from the same unit, configuration and folder, also after a reb
     $result = (Assert-Upgrade $valkey).Output[0]
     Restart-Host "redis-$PID"
 
-    $result.Unit, $result.Data, $result.OldData | Should -Be redis-server.service, /var/lib/redis, "/var/lib/redis.$($result.From)"
+    $result.Unit, $result.Data, $result.OldData |
+        Should -Be redis-server.service, /var/lib/redis, "/var/lib/redis.$($result.From)"
     "$(Invoke-Host $machine "$socket INFO")" | Should -BeLike '*valkey_version:9.*maxmemory_human:99.00M*aof_enabled:1*'
     Compare-HostFact $original (Get-HostFact $machine) |
-        Where-Object { $_ -notmatch 'redis-server.service.d|/var/lib/redis\.7|process: (redis|valkey)-server' } | Should -BeNullOrEmpty
+        Where-Object { $_ -notmatch 'redis-server.service.d|/var/lib/redis\.7|process: (redis|valkey)-server' } |
+        Should -BeNullOrEmpty
     "$($result.NextSteps)" | Should -BeLike '*zz-program.conf*delete /var/lib/redis.7*'
 }
 
@@ -43,7 +45,8 @@ It 'goes back to the package, without a setting that only Valkey has' {
     "$($result.NextSteps)" | Should -BeLike '*hide-user-data-from-log is dropped*'
     Invoke-Host $machine 'systemctl restart redis-server; ls -A /etc/systemd/system/redis-server.service.d 2>/dev/null || :' |
         Should -BeNullOrEmpty
-    Compare-HostFact $original (Get-HostFact $machine) | Where-Object { $_ -notmatch '/var/lib/redis\.[79]' } | Should -BeNullOrEmpty
+    Compare-HostFact $original (Get-HostFact $machine) | Where-Object { $_ -notmatch '/var/lib/redis\.[79]' } |
+        Should -BeNullOrEmpty
 }
 
 It 'upgrades a server with only a socket, beside earlier old data, and never opens a port' {

@@ -12,7 +12,8 @@ BeforeAll {
         printf '%s\n' [Service] User=redis 'ExecStart=/usr/bin/redis-server /etc/redis/sentinel.conf --sentinel' \
             >/etc/systemd/system/sentinel.service
         systemctl start redis-server sentinel"
-    Wait-Until { (Invoke-Host $machine[1] 'redis-cli INFO replication; redis-cli PUBSUB CHANNELS') -match 'link_status:up|__sentinel__' |
+    Wait-Until { (Invoke-Host $machine[1] 'redis-cli INFO replication; redis-cli PUBSUB CHANNELS') -match
+        'link_status:up|__sentinel__' |
             Select-Object -Skip 1 } -TimeoutSeconds 60 -Because 'the replica is in sync, and monitored'
     $writers = @{ tcp = 'redis-cli -e SADD written $1' }
     $reader = 'redis-cli SMEMBERS written'

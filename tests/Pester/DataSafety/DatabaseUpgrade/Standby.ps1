@@ -22,7 +22,9 @@ BeforeAll {
 
 AfterAll { Remove-VmTestbed "standby-$PID" }
 
-It 'refuses the host <Index> alone' -ForEach @{ Index = 0; Reason = '*cluster of 2*' }, @{ Index = 1; Reason = '*is a replica*' } {
+It 'refuses the host <Index> alone' -ForEach @(
+    @{ Index = 0; Reason = '*cluster of 2*' }, @{ Index = 1; Reason = '*is a replica*' }
+) {
     "$((Invoke-Upgrade 18 @{ Node = $machine[$Index].Name }).Errors)" | Should -BeLike $Reason
 }
 
