@@ -91,6 +91,8 @@ public sealed class WithdrawalTests
         await a.RunAsync(Two);
         Assert.True(a.Version(Two.Key) is { State: AppVersionState.Running, IsDefault: true });
         Two.WriteTo(b.Peer);
+        // Only news that is later than the failed attempt starts another, and the fake clock may have stood still since.
+        b.Clock.Advance(TimeSpan.FromSeconds(1));
         await b.HearAsync(a);
 
         await b.UntilAsync(() => b.Version(Two.Key) is { State: AppVersionState.Running });
