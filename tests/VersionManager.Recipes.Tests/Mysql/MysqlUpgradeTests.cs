@@ -25,6 +25,13 @@ public sealed class MysqlUpgradeTests
     public void Check_OptionForAccess_IsRefused(string option, string ids) => Assert.Equal(ids, Mysql.Check([option], To).Ids());
 
     [Fact]
+    public void Check_BothRetentionOptions_IsRefused() =>
+        Assert.Equal(
+            "ProtectiveSettingMissing",
+            Mysql.Check(["--binlog-expire-logs-seconds=9000000", "--expire_logs_days=1"], To).Ids()
+        );
+
+    [Fact]
     public void Between_NewServerPrintsNoHelp_RemovesNothing() =>
         Assert.False(OptionAdapter.Between("  --port=#", "").IsRemoved("port"));
 

@@ -27,12 +27,17 @@ internal sealed partial class OptionAdapter(IReadOnlySet<string> removed)
     /// <summary>Lists what <see cref="Adapt"/> would do to options such as --name=value, or refuses it.</summary>
     public IEnumerable<Finding> Check(IEnumerable<string> options, Version to)
     {
-        foreach (Match line in options.Select(option => Line().Match(option.TrimStart('-'))))
+        Match[] lines = [.. options.Select(option => Line().Match(option.TrimStart('-')))];
+        // The old server prefers this one to expire_logs_days. With one name for both, the later line would win.
+        bool hasSeconds = lines.Any(line => Normalize(line.Groups["name"].Value) == "binlog_expire_logs_seconds");
+        foreach (Match line in lines)
         {
             string name = Normalize(line.Groups["name"].Value);
             if (!IsRemoved(name))
                 continue;
-            if (Rename(line) is string renamed)
+            if (name == "expire_logs_days" && hasSeconds)
+                yield return UpgradeDraft.ProtectiveSettingMissing.Of(to, name);
+            else if (Rename(line) is string renamed)
                 yield return Finding.Note($"The setting {name} becomes {renamed.Split(' ')[0]}.");
             else if (Protective().IsMatch(name))
                 yield return UpgradeDraft.ProtectiveSettingMissing.Of(to, name);
