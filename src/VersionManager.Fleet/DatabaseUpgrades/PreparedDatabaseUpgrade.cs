@@ -42,10 +42,9 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
             Serving == Wanted ? $"Finish with {server}, at {to}." : $"Move {server}, from {from} to {to}.",
             .. Steps.Select(step => Describe(step, plan)).OfType<string>().Select((text, index) => $"{index + 1}. {text}"),
         ];
+        string first = plan.Suite is null ? "" : "upgrade the host, and ";
         if (StaysManaged)
-            lines.Add(
-                $"The server stays managed until you {(plan.Suite is null ? "" : "upgrade the host, and ")}run this command again."
-            );
+            lines.Add($"The server stays managed until you {first}run this command again.");
         lines.AddRange(plan.Release?.Changes ?? []);
         if (Steps.Any(step => step is UpgradeStep.Import or UpgradeStep.Switch or UpgradeStep.Export))
             lines.Add("Each pause closes open connections, and new ones wait.");

@@ -84,7 +84,8 @@ internal static class UpgradeGroups
         Version wanted =
             goal.FindRelease(plan)
             ?? throw lead.Refuse(
-                $"the upgrade from {plan.From} to {plan.To} is not finished. Finish it with -To {forward}, or go back with -To {back}."
+                $"the upgrade from {plan.From} to {plan.To} is not finished. "
+                    + $"Finish it with -To {forward}, or go back with -To {back}."
             );
         if (wanted != active && hosts.FirstOrDefault(host => host.Server!.IsExported) is { } exported)
             throw exported.Refuse($"it has its server back already. First finish with -To {plan.ArgumentFor(active!)}.");

@@ -45,7 +45,8 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
             [] => this,
             [var only] => this with { Application = only.Name, Plan = only.Plan },
             var all => throw Refuse(
-                $"it is upgrading {string.Join(" and ", all.Select(each => each.Plan.Unit ?? $"port {each.Plan.Port}"))}. Give -Unit or -Port."
+                $"it is upgrading {string.Join(" and ", all.Select(each => each.Plan.Unit ?? $"port {each.Plan.Port}"))}. "
+                    + "Give -Unit or -Port."
             ),
         };
 

@@ -24,7 +24,8 @@ internal sealed class DistributionRelease
             ?? throw new ReleaseException(
                 ReleaseErrorKind.InvalidRelease,
                 from,
-                $"'{from}' is not a release of Debian's PostgreSQL, MariaDB, Redis or etcd. Give the one that Import-AppVersion wrote."
+                $"'{from}' is not a release of Debian's PostgreSQL, MariaDB, Redis or etcd. "
+                    + "Give the one that Import-AppVersion wrote."
             );
     }
 

@@ -14,9 +14,9 @@ internal sealed class MysqlRecipe : Recipe
 {
     public override string Name => "mysql";
 
-    // The supervising process has the connections.
     public override string[] ProcessNames => Upgrade.Programs;
 
+    // The supervising process has the connections.
     public override HookServer PauseHooks => new(Run, connect: null, ("verify", ["verify"]));
 
     protected override IUpgrade NewUpgrade(Hook hook) => new Upgrade(hook);

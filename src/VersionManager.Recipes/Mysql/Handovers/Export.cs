@@ -69,7 +69,6 @@ internal sealed class Export : IExport
             Variables: new Dictionary<string, string>
             {
                 ["EXPORT_ROLE"] = restart.Role,
-
                 [InPlaceExport.Notes] = string.Join(
                     '\n',
                     [.. origin?.Check().Texts(Severity.Note) ?? [], .. _change?.Notes ?? []]

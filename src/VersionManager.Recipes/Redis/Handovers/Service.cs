@@ -19,7 +19,8 @@ internal sealed partial record Service(Account Account, string Program, string C
     // Commands of a plan. $1 is the port, or the socket of a server without one. A server sleeps in epoll only when
     // it has loaded its data.
     private const string Find =
-        """pid=$(case $1 in (/*) ss -Hlxp src "unix:*$1";; (*) ss -Hltnp "sport = :$1";; esac | sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)""";
+        """pid=$(case $1 in (/*) ss -Hlxp src "unix:*$1";; (*) ss -Hltnp "sport = :$1";; esac | """
+        + """sed -nE "s/.*\"(redis|valkey)-server\",pid=([0-9]+).*/\2/p" | head -n 1)""";
     private const string Start = "; [ -z \"$pid\" ] || exit 0; shift; umask 007; exec env -i \"$@\"";
     private const string Ready = "; grep -qsE \"epoll|ep_poll\" \"/proc/$pid/wchan\" || exit; shift; [ $# = 0 ] || exec \"$@\"";
     private const string Discard =
