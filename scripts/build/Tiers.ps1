@@ -5,12 +5,14 @@ $script:FullTierClasses = @(
     # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
     'EtcdEarlierRecipe', 'PostgresqlCompatibility', 'RedisCompatibility', 'ReleasedFollower'
     # CI has their counterparts for MariaDB.
-    'MysqlCatalog', 'MysqlDifferential'
+    'MysqlCase', 'MysqlCatalog', 'MysqlDifferential'
     # Programs beside PostgreSQL.
     'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
     'PostgresqlPostgis'
     # Many switches or long waits for few cases.
-    'EtcdClusterRecovery', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlStall', 'PostgresqlWeek'
+    'EtcdClusterRecovery', 'EtcdDifferential', 'MariadbReplicas', 'PostgresqlConsumers', 'PostgresqlDefinition'
+    'PostgresqlDifferential', 'PostgresqlFullRollback', 'PostgresqlRebuild', 'PostgresqlRehearsal', 'PostgresqlSortOrder'
+    'PostgresqlStaleVersion', 'PostgresqlStall', 'PostgresqlWeek'
 )
 
 function Test-FullTierClass {
