@@ -22,6 +22,7 @@ fi
 if [ "$task" = bench ] && [ $# -gt 1 ]; then
     case ${2,,} in
         handovers | pauses | rollouts | scale | spread | status | paper) task=${2,,} ;;
+        upgrade) task=handovers ;;
         datapath | web | mirror | -*) ;;
         *) task=unknown ;;
     esac

@@ -26,6 +26,13 @@ Describe 'A built checkout' {
         $key | Should -FileContentMatch 'PRIVATE KEY'
     }
 
+    It 'knows the packages of each benchmark' -Tag Unit {
+        $benchmarks = Select-String '^    (\w+) += @\{ (Command|Script) = ' "$root/build.ps1" |
+            ForEach-Object { $_.Matches.Groups[1].Value }
+        $cases = (Get-Content "$root/build.sh" -Raw) -replace '(?s)^.*case \$\{2,,\} in(.*?)esac.*', '$1'
+        $cases -replace '\).*' -split '\W+' -ne '' | Sort-Object | Should -Be ($benchmarks | Sort-Object)
+    }
+
     It 'writes no colour codes to a pipe from <Script>' -Tag Long -ForEach @(
         @{ Script = 'build.sh'; Arguments = @('nonsense'); Expected = 'nonsense' }
         @{ Script = 'build.sh'; Arguments = 'bench', 'nonsense'; Expected = "(?s)no benchmark 'nonsense'.*pauses" }
