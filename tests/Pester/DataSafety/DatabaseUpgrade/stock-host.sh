@@ -7,7 +7,8 @@ cd /
 rm -rf /etc/postgresql/* /var/lib/postgresql/*
 major=$(find /usr/lib/postgresql/*/bin/postgres | head -n 1 | cut -d / -f 5)
 
-# /usr/lib is shared with the machine, so the host mounts a copy at each boot.
+# /usr/lib is shared with the machine, so the host mounts a copy at each boot. Debian's generator then runs again, because it
+# skips a cluster whose programs are missing.
 cp -a /usr/lib/postgresql /var/lib/test-programs
 ln -s "${NEWER%/bin}" /var/lib/test-programs/18
 cat >/etc/systemd/system/test-programs.service <<UNIT
@@ -19,6 +20,8 @@ Before=basic.target
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=mount --bind /var/lib/test-programs /usr/lib/postgresql
+ExecStart=systemctl daemon-reload
+ExecStart=systemctl start --no-block postgresql
 
 [Install]
 WantedBy=basic.target
