@@ -11,7 +11,8 @@ internal sealed class TemporaryDaemon(VmNode node, FleetWork work)
 {
     private NodeLayout Layout => node.Connection.Layout;
 
-    private DaemonSource Programs => new ModulePrograms(null, null, work.Output.WriteVerbose).Load(isRequired: true);
+    private DaemonSource Programs =>
+        new ModulePrograms(null, null, work.Output.WriteVerbose) { OmitsGateway = true }.Load(isRequired: true);
 
     /// <summary>Returns the packages that an installation would add.</summary>
     /// <exception cref="NodeException">The host cannot have the daemon.</exception>

@@ -9,6 +9,8 @@ internal sealed class ModulePrograms(string? daemonPath, string? gatewayPath, Ac
         Path.GetDirectoryName(typeof(ModulePrograms).Assembly.Location)!
     );
 
+    public bool OmitsGateway { get; init; }
+
     /// <summary>Reads the files. One that cannot be read causes an <see cref="InstallArgumentException"/>.</summary>
     /// <param name="isRequired">Whether a module without any daemon is such an error too.</param>
     public DaemonSource Load(bool isRequired)
@@ -34,6 +36,8 @@ internal sealed class ModulePrograms(string? daemonPath, string? gatewayPath, Ac
             $"The daemon's file '{daemon}' cannot be read. Build the module with build.ps1, or give the file with -DaemonPath.",
             InstallArgument.Daemon
         );
+        if (OmitsGateway)
+            return new DaemonFiles(file, null);
         string gateway = gatewayPath ?? Path.Combine(Path.GetDirectoryName(daemon) ?? "", "vmgateway");
         if (gatewayPath is null && !File.Exists(gateway))
         {

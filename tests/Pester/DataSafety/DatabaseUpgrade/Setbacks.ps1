@@ -19,6 +19,7 @@ It 'hands the server back as it was when the switch fails' {
 
 It 'goes back from -KeepRollback to the original cluster, with the writes made on 18' {
     $null = Invoke-UnderClients { Assert-Upgrade 18 @{ KeepRollback = $true } }
+    (Invoke-Host $machine 'ls /usr/local/bin') -like 'vm*' | Should -Be vmproxy
     "$((Invoke-Upgrade 17).Errors)" | Should -BeLike '*Finish it with -To 18, or go back with -To 15*'
 
     $null = Invoke-UnderClients { Assert-Upgrade 15 }
