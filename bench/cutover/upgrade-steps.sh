@@ -12,7 +12,7 @@ load)
     # Debian 12's pg_upgradecluster knows neither these settings nor that 18 has checksums by default.
     systemctl stop postgresql@15-main
     rm /etc/postgresql/15/main/conf.d/site.conf
-    run $old/pg_checksums --enable /var/lib/postgresql/15/main >/dev/null
+    run $old/pg_checksums --enable /var/lib/postgresql/15/main &>/dev/null
     cp -a /etc/postgresql/15 saved
     systemctl start postgresql@15-main
     ((VALUE == 0)) || run $old/pgbench --initialize --quiet --scale "$VALUE" --init-steps dtGvp shop 2>/dev/null

@@ -77,6 +77,7 @@ Describe 'The upgrade benchmark' -Tag Long {
         $null = Invoke-Script 'bench/Start-UpgradeBenchmark.ps1' '-Scale', 1, '-Results', $TestDrive
         $samples = Get-Content (Join-Path $TestDrive 'upgrade.json') | ConvertFrom-Json
         $samples.Figures.'clients wait (ms)' -gt 0 | Should -HaveCount 3
+        $samples.Table | Should -Match '^\d+ MB$'
     }
 }
 
