@@ -80,8 +80,13 @@ internal sealed record DataDisk(string Mount, string NodeMount, string? Granted 
             + "Otherwise its export may be refused."
     );
 
-    public static DataDisk Observe(string data) =>
-        new(Host.MountOf(data), Host.MountOf(Host.NodeData), Environment.GetEnvironmentVariable("VM_DISK"));
+    /// <summary>A host that has never had a daemon lacks the node's folder.</summary>
+    public static DataDisk Observe(string data, string nodeData = Host.NodeData) =>
+        new(
+            Host.MountOf(data),
+            Host.MountOf(Path.Exists(nodeData) ? nodeData : Path.GetDirectoryName(nodeData)!),
+            Environment.GetEnvironmentVariable("VM_DISK")
+        );
 
     public IEnumerable<Finding> Check(string application) =>
         Mount == NodeMount || Granted is not null ? [] : [OtherDisk.Of(Mount, application)];

@@ -20,9 +20,9 @@ internal static class UpgradeSearch
     {
         if (unit is null && port is null)
         {
-            (string? Unit, string? Port)[] all = [.. FindAll(names)];
-            CheckOnly([.. all.Select(each => each.Port is null ? $"-Unit {each.Unit}" : $"-Port {each.Port}")]).Require();
-            (unit, port) = all[0];
+            (string? Unit, string? Port, string Choice)[] all = [.. FindAll(names)];
+            CheckOnly([.. all.Select(each => each.Choice)]).Require();
+            (unit, port, _) = all[0];
         }
         var search = ServerSearch.Observe(unit, port);
         search.Check().Require();
@@ -39,7 +39,7 @@ internal static class UpgradeSearch
             _ => [SeveralServers.Of(servers.Order(StringComparer.Ordinal).ToArray())],
         };
 
-    private static IEnumerable<(string? Unit, string? Port)> FindAll(string[] names)
+    private static IEnumerable<(string? Unit, string? Port, string Choice)> FindAll(string[] names)
     {
         int[] named = [.. names.SelectMany(HostProcess.Named)];
         bool hasClusterNode = false;
@@ -54,9 +54,9 @@ internal static class UpgradeSearch
                 continue;
             hasClusterNode |= isClusterNode;
             if (own.FirstOrDefault(each => each.Port > 0) is { } tcp)
-                yield return (null, $"{tcp.Port}");
+                yield return (null, $"{tcp.Port}", $"-Port {tcp.Port} ({HostProcess.Text(own.Key, "comm").Trim()})");
             else if (HostProcess.Find(own.Key)?.Unit is string unit)
-                yield return (unit, null);
+                yield return (unit, null, $"-Unit {unit}");
         }
     }
 }
