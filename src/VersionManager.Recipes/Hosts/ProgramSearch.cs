@@ -58,6 +58,9 @@ internal sealed class ProgramSearch(string[] names, Func<string, Version?> readV
         if (hook["VM_TO"] is not string to || Matches(to, running.Version))
             return running;
         bool isPath = to is ['/', ..];
+        // A folder can have both Redis and Valkey.
+        if (isPath && FoldersOf(to).Any(folder => names.Any(name => HostFiles.IsSame($"{folder}/{name}", running.File))))
+            return running;
         ServerProgram[] found =
         [
             .. (isPath ? FoldersOf(to) : Usual(to))

@@ -15,4 +15,10 @@ public sealed class EtcdUpgradeTests
             ids,
             Upgrade.CheckOptions(MemberOptions.Parse([option]), [argument], "  --logger ''\n  --tls-min-version ''", "", To).Ids()
         );
+
+    [Theory]
+    [InlineData("ETCD_LOG_OUTPUT=stderr", "--log-output=stderr", "FlagMissing")]
+    [InlineData("ETCD_LOG_OUTPUTS=stderr", "--log-outputs=stderr", "")]
+    public void CheckForSuite_FlagThatDebian13sServerLacks_IsRefused(string option, string argument, string ids) =>
+        Assert.Equal(ids, Upgrade.CheckForSuite(MemberOptions.Parse([option]), [argument], To).Ids());
 }

@@ -25,6 +25,10 @@ public sealed class MysqlUpgradeTests
     public void Check_OptionForAccess_IsRefused(string option, string ids) => Assert.Equal(ids, Mysql.Check([option], To).Ids());
 
     [Fact]
+    public void Adapt_OptionThatStopsDebian13sServer_IsMadeOptional() =>
+        Assert.Equal("loose_old-alter-table\nport=1", OptionAdapter.OfSuite.Adapt("old-alter-table\nport=1"));
+
+    [Fact]
     public void Check_BothRetentionOptions_IsRefused() =>
         Assert.Equal(
             "ProtectiveSettingMissing",

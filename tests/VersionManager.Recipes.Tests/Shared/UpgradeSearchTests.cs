@@ -74,6 +74,15 @@ public sealed class UpgradeSearchTests
     }
 
     [Fact]
+    public void Find_FolderWithTheRunningAndAnotherProgram_KeepsTheRunningOne()
+    {
+        var running = new ServerProgram("/usr/bin/false", new(1, 0));
+        var hook = new Hook(new Dictionary<string, string> { ["VM_TO"] = "/usr" }, TextWriter.Null);
+
+        Assert.Equal(running, new ProgramSearch(["true", "false"], _ => new(2, 0)).Find(hook, running));
+    }
+
+    [Fact]
     public void Find_VersionInAFolderOfOthers_IsNotRun()
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("programs-");
@@ -115,6 +124,10 @@ public sealed class UpgradeSearchTests
 
         Assert.Equal("SameVersion", draft.Findings.Ids());
     }
+
+    [Fact]
+    public void Observe_HostWithoutTheNodesFolder_TakesItsParentsDisk() =>
+        Assert.Equal("/proc", DataDisk.Observe("/", "/proc/vmproxy").NodeMount);
 
     [Fact]
     public void Check_UnprotectedFolder_IsRefused() =>

@@ -38,6 +38,16 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         }
     }
 
+    /// <summary>Likewise for Debian 13's etcd 3.5, which cannot be asked for its flags on the host.</summary>
+    public static IEnumerable<Finding> CheckForSuite(MemberOptions options, string[] arguments, Version to) =>
+        CheckOptions(
+            options,
+            arguments,
+            " --debug\n --experimental-backend-bbolt-freelist-type\n --log-output\n --log-package-levels",
+            "",
+            to
+        );
+
     public DatabaseUpgradePlan Plan(ServerSearch search, Func<HostPlan> discover)
     {
         var member = RunningMember.Observe(search.Process!);
@@ -71,7 +81,9 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         Programs.CheckVersion($"{to.Version}").Require();
         HostPlan import = discover();
         var draft = new UpgradeDraft(hook, plan, import.Variables!["ORIGIN_DATA"]);
-        if (!to.IsOfSuite)
+        if (to.IsOfSuite)
+            draft.Lasting.AddRange(CheckForSuite(member.Options, member.Process.Arguments, to.Version));
+        else
         {
             draft.Findings.AddRange(RunningMember.ProgramsNotOnHost.When(!HostFiles.CanExecute($"{to.File}ctl"), to.Folder));
             (string oldHelp, string newHelp) = (

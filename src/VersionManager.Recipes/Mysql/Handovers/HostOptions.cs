@@ -65,7 +65,8 @@ internal static partial class HostOptions
         from option in options
         where !OfRecipe().IsMatch(NameOf(option)) && !WithoutGtids().IsMatch(option)
         // A later version starts without installed plugins and components, until it has the copy.
-        let name = (OfPlugin().IsMatch(NameOf(option)) || Removed().IsMatch(NameOf(option)) ? "loose_" : "") + NameOf(option)
+        let name = (OfPlugin().IsMatch(NameOf(option)) || OptionAdapter.OfSuite.IsRemoved(NameOf(option)) ? "loose_" : "")
+            + NameOf(option)
         select option.Split('=', 2) is [_, var value] ? Configuration.ToLine(name, value) : name;
 
     /// <summary>Each version has its own data directory, so paths in it become relative.</summary>
@@ -159,10 +160,6 @@ internal static partial class HostOptions
         "^(plugin_load_add|ignore_db_dirs|optimizer_switch|performance_schema_instrument|.*_(do|ignore|rewrite)_(db|table))$"
     )]
     private static partial Regex Lists();
-
-    // MariaDB 11.8 does not start with these. It ignores the other options that it has dropped since 10.11.
-    [GeneratedRegex("^(debug_no_thread_alarm|innodb_change_buffer_max_size|max_tmp_tables|old_alter_table)$")]
-    private static partial Regex Removed();
 
     [GeneratedRegex("^(rpl_semi_sync|validate_password|connection_control|clone|audit_log)([_.]|$)")]
     private static partial Regex OfPlugin();

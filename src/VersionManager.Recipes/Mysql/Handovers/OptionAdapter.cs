@@ -9,6 +9,12 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 /// <param name="removed">The names that only the old server has, with underscores.</param>
 internal sealed partial class OptionAdapter(IReadOnlySet<string> removed)
 {
+    /// <summary>Debian 13's MariaDB does not start with these. It ignores the others that it has dropped since 10.11.</summary>
+    public static OptionAdapter OfSuite { get; } =
+        new(
+            new HashSet<string> { "debug_no_thread_alarm", "innodb_change_buffer_max_size", "max_tmp_tables", "old_alter_table" }
+        );
+
     /// <summary>Compares what two servers print for --verbose --help.</summary>
     public static OptionAdapter Between(string oldHelp, string newHelp) =>
         new(newHelp == "" ? [] : NamesIn(oldHelp).Except(NamesIn(newHelp)).ToHashSet());

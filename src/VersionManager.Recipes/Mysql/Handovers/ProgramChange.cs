@@ -45,8 +45,11 @@ internal sealed class ProgramChange(Hook hook, string program)
     /// <summary>The edits need no undo, because the files mean the same to the imported server.</summary>
     public IEnumerable<Step> Prepare()
     {
+        // The host's upgrade to another Debian release has replaced the imported program.
         var adapter = new Lazy<OptionAdapter>(() =>
-            OptionAdapter.Between(OptionAdapter.ReadHelp(_imported), OptionAdapter.ReadHelp(program))
+            hook["VM_ROOT"] is null
+                ? OptionAdapter.Between(OptionAdapter.ReadHelp(_imported), OptionAdapter.ReadHelp(program))
+                : OptionAdapter.OfSuite
         );
         yield return new ServiceStep(
             null,
