@@ -8,6 +8,10 @@ namespace VersionManager.Fleet.DatabaseUpgrades;
 /// <param name="Steps">What remains to be done.</param>
 internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] Hosts, IReadOnlyList<UpgradeStep> Steps)
 {
+    private const string EditsIgnored =
+        "Until the upgrade is finished, edits of the server's configuration files have no effect, and can be overwritten. "
+        + "That includes access rules and passwords.";
+
     /// <summary>The release that has the clients now.</summary>
     public Version? Serving { get; init; }
 
@@ -26,7 +30,13 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
     /// <summary>Each warning once, with the hosts that have it.</summary>
     public IEnumerable<string> Warnings() =>
         from host in Hosts
-        from warning in (host.Plan?.Release?.Warnings ?? []).Concat(host.Build?.Plan.Warnings ?? [])
+        from warning in (IEnumerable<string>)
+            [
+                .. host.Plan?.Release?.Warnings ?? [],
+                .. host.Build?.Plan.Warnings ?? [],
+                .. host.ExportWarnings,
+                .. StaysManaged ? [EditsIgnored] : Array.Empty<string>(),
+            ]
         group host.Node.Name by warning into names
         select $"{NodeNames.Of(names.ToArray())}: {names.Key}";
 

@@ -31,6 +31,12 @@ internal sealed record UpgradeGoal(string To, string? Unit = null, int? Port = n
         name.Split('_') is ["POSTGRES" or "MYSQL" or "REDIS" or "ETCD", _, ..]
         && name.All(c => char.IsAsciiLetterUpper(c) || char.IsAsciiDigit(c) || c == '_');
 
+    /// <summary>Whether two units are those of PostgreSQL clusters with one name, and so may differ by an upgrade.</summary>
+    public static bool ShareClusterName(string first, string second) =>
+        first.Split('@', '-') is ["postgresql", _, .. var name]
+        && second.Split('@', '-') is ["postgresql", _, .. var other]
+        && name.SequenceEqual(other);
+
     /// <summary>Whether the unit and the port, if they are given, are those of an upgrade in progress.</summary>
     public bool Selects(DatabaseUpgradePlan plan) =>
         (Port is null || Port == plan.Port) && (Unit is null || plan.Unit == Unit || plan.Unit == $"{Unit}.service");

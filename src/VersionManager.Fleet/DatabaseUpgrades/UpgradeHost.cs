@@ -1,6 +1,8 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Distributions;
+using VersionManager.Fleet.Handovers;
 using VersionManager.Fleet.Install;
+using VersionManager.Fleet.Ssh;
 
 namespace VersionManager.Fleet.DatabaseUpgrades;
 
@@ -17,6 +19,9 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
 
     /// <summary>The packages that the upgrade installs and leaves.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];
+
+    /// <summary>The warnings of an export that is the next step.</summary>
+    public IReadOnlyList<string> ExportWarnings { get; init; } = [];
 
     /// <summary>The application, if an earlier run has created it.</summary>
     public UpgradeApplication? Server => State.Upgrades.FirstOrDefault(each => each.Name == Application);
@@ -49,6 +54,28 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
                     + "Give -Unit or -Port."
             ),
         };
+
+    /// <summary>Returns systemd's own name of a unit. If it is stopped and disabled, PostgreSQL's running units follow.</summary>
+    public async Task<string[]> ReadUnitsAsync(string unit, CancellationToken cancellation)
+    {
+        string commands = $"""
+            unit={ShellText.Quote(unit)}
+            systemctl show --property Id -- "$unit" 2>/dev/null || exit 0
+            systemctl is-active --quiet -- "$unit" || systemctl is-enabled --quiet -- "$unit" 2>/dev/null ||
+                systemctl list-units --state active --plain --no-legend 'postgresql@*' | sed 's/ .*//; s/^/Id=/'
+            """;
+        string output = await new RemoteScript(Node.Connection, Facts, NodeErrorKind.DatabaseUpgradeRefused)
+            .RunAsRootAsync("reading the unit", commands, cancellation)
+            .ConfigureAwait(false);
+        return [.. from line in output.Split('\n') where line.StartsWith("Id=", StringComparison.Ordinal) select line[3..]];
+    }
+
+    /// <summary>Changes nothing.</summary>
+    public Task<PlannedHandover> PlanExportAsync(CancellationToken cancellation)
+    {
+        var plan = new HostPlan(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" });
+        return new HandoverSurvey(Node, new(HandoverKind.Export, Plan: plan), cancellation).ExportAsync(Application);
+    }
 
     public NodeException Refuse(string reason) => NodeErrorKind.DatabaseUpgradeRefused.At(Node.Name, reason);
 }

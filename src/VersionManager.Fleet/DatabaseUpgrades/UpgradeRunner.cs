@@ -182,10 +182,18 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
             .ConfigureAwait(false);
         await OnManagedAsync(async host =>
             {
-                if (host.Server!.StateOf(version) != AppVersionState.Running)
-                    await host
-                        .Node.Client.NewGuestAsync(new(_application, version, Isolation: null), cancellation)
-                        .ConfigureAwait(false);
+                try
+                {
+                    if (host.Server!.StateOf(version) != AppVersionState.Running)
+                        await host
+                            .Node.Client.NewGuestAsync(new(_application, version, Isolation: null), cancellation)
+                            .ConfigureAwait(false);
+                }
+                catch (ProblemException error)
+                    when (error.Code is ProblemCode.UpgradeInProgress or ProblemCode.VersionAlreadyRunning)
+                {
+                    // The daemon resumes an interrupted start by itself.
+                }
                 await new UpgradeFollower(host.Node, work.Output)
                     .StartedAsync(_application, version, StartTimeout, cancellation)
                     .ConfigureAwait(false);
@@ -212,15 +220,11 @@ internal sealed class UpgradeRunner(PreparedDatabaseUpgrade prepared, FleetWork 
 
     private async Task ExportAsync()
     {
-        var request = new HandoverRequest(
-            HandoverKind.Export,
-            Plan: new(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" })
-        );
         UpgradeHost[] hosts = await Task.WhenAll(_hosts.Select(ReadAsync)).ConfigureAwait(false);
         PlannedHandover[] plans = await Task.WhenAll(
                 from host in hosts
                 where host.Server is { IsManaged: true }
-                select new HandoverSurvey(host.Node, request, work.Cancellation).ExportAsync(_application)
+                select host.PlanExportAsync(work.Cancellation)
             )
             .ConfigureAwait(false);
         if (plans.FirstOrDefault(plan => plan.Request.Version != prepared.Wanted) is { } other)

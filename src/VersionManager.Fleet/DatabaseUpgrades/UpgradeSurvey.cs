@@ -50,9 +50,18 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
 
     private async Task<UpgradeHost> FindServerAsync(UpgradeHost host, IReadOnlySet<string> managed)
     {
-        if (host.FindUpgrade(goal, managed) is { Plan: not null } begun)
+        string[] units = goal.Unit is null ? [] : await host.ReadUnitsAsync(goal.Unit, work.Cancellation).ConfigureAwait(false);
+        if (host.FindUpgrade(units is [string id, ..] ? goal with { Unit = id } : goal, managed) is { Plan: not null } begun)
             return begun;
         host = host with { Application = NewName() };
+        // The export has renamed PostgreSQL's unit, but a repeated command names the old one.
+        if (
+            units.Skip(1).Where(other => UpgradeGoal.ShareClusterName(units[0], other)).ToArray() is [string successor]
+            && (goal.Suite is null || goal.Suite == host.Facts.Suite)
+            && await new RecipeSurvey(host, goal with { Unit = successor }, work).RunAsync().ConfigureAwait(false)
+                is { Release: null } finished
+        )
+            return host with { Plan = finished };
         if (goal.Suite is { } suite && suite != host.Facts.Suite)
             host = await PlanBuildAsync(host, suite).ConfigureAwait(false);
         host = host with { Plan = await new RecipeSurvey(host, goal, work).RunAsync().ConfigureAwait(false) };
@@ -87,10 +96,26 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
         return host with { Build = build, Packages = build.Facts.Installed.Contains("mmdebstrap") ? [] : ["mmdebstrap"] };
     }
 
+    // The host may have changed since the switch, so the operator sees the export's findings before confirming it.
+    private async Task<PreparedDatabaseUpgrade> CheckExportAsync(PreparedDatabaseUpgrade plan)
+    {
+        if (plan.Steps is not [UpgradeStep.Export, ..])
+            return plan;
+        return plan with { Hosts = await Task.WhenAll(plan.Hosts.Select(CheckAsync)).ConfigureAwait(false) };
+
+        async Task<UpgradeHost> CheckAsync(UpgradeHost host) =>
+            host.Server is { IsManaged: true }
+                ? host with
+                {
+                    ExportWarnings = (await host.PlanExportAsync(work.Cancellation).ConfigureAwait(false)).Plan.Warnings ?? [],
+                }
+                : host;
+    }
+
     private async Task<PreparedDatabaseUpgrade> PlanAsync(UpgradeHost[] hosts)
     {
         if (hosts[0].Server is not null)
-            return UpgradeGroups.Continue(goal, hosts);
+            return await CheckExportAsync(UpgradeGroups.Continue(goal, hosts)).ConfigureAwait(false);
         hosts = UpgradeGroups.Arrange(hosts);
         // A cluster's release differs from that of a single server.
         if (hosts is [_, .., var lead])

@@ -165,6 +165,13 @@ public sealed class UpgradePlannerTests
         Assert.Equal(expected, new UpgradeGoal("18", unit, port).Selects(Plan));
 
     [Theory]
+    [InlineData("postgresql@15-my-db.service", "postgresql@18-my-db.service", true)]
+    [InlineData("postgresql@15-db.service", "postgresql@18-my-db.service", false)]
+    [InlineData("redis@15-db.service", "postgresql@18-db.service", false)]
+    public void ShareClusterName_Units_IgnoresOnlyTheVersion(string first, string second, bool expected) =>
+        Assert.Equal(expected, UpgradeGoal.ShareClusterName(first, second));
+
+    [Theory]
     [InlineData(HandoverKind.Import, HandoverStatus.Succeeded, true)]
     [InlineData(HandoverKind.Import, HandoverStatus.Failed, false)]
     [InlineData(HandoverKind.Restart, HandoverStatus.Failed, true)]

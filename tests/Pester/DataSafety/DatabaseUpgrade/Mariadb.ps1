@@ -41,7 +41,7 @@ It "serves from Debian 13's server, and stays managed until the host is upgraded
     Get-Series | Should -Be 11.8
     Invoke-Host $machine 'pgrep -cx mariadbd' | Should -Be 1
     "$($result.NextSteps)" | Should -BeLike '*Upgrade the host to trixie*'
-    $again = (Invoke-Upgrade trixie).Output[0]
+    $again = (Invoke-Upgrade trixie @{ Unit = 'mysql' }).Output[0]
     "$($again.IsManaged) $($again.SwitchPause)" | Should -Be 'True '
 }
 

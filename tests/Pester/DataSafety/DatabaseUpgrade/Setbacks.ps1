@@ -18,8 +18,12 @@ It 'hands the server back as it was when the switch fails' {
 }
 
 It 'goes back from -KeepRollback to the original cluster, with the writes made on 18' {
-    $null = Invoke-UnderClients { Assert-Upgrade 18 @{ KeepRollback = $true } }
-    (Invoke-Host $machine 'ls /usr/local/bin') -like 'vm*' | Should -Be vmproxy
+    $run = Invoke-UnderClients { Assert-Upgrade 18 @{ KeepRollback = $true } }
+    "$($run.Warnings)" | Should -BeLike '*have no effect*access rules*'
+    @(Invoke-Host $machine 'ls /usr/local/bin') -like 'vm*' | Should -Be vmproxy
+    Invoke-Host $machine 'mkdir -p /etc/postgresql/18/main; touch /etc/postgresql/18/main/postgresql.conf'
+    "$((Invoke-Upgrade 18 @{ WhatIf = $true }).Errors)" | Should -BeLike '*pg_dropcluster*18 main*'
+    Invoke-Host $machine 'rm -r /etc/postgresql/18'
     "$((Invoke-Upgrade 17).Errors)" | Should -BeLike '*Finish it with -To 18, or go back with -To 15*'
 
     $null = Invoke-UnderClients { Assert-Upgrade 15 }
@@ -41,6 +45,7 @@ It "leaves the operator's daemon and its application, and copies to the data's o
     $null = Invoke-UnderClients { Assert-Upgrade 18 }
 
     Get-Cluster | Should -Be '15/main 5433 down', '18/main 5432 online'
+    (Assert-Upgrade 18 @{ Unit = 'postgresql@15-main' }).Output[0].Unit | Should -Be postgresql@18-main.service
     Invoke-Host $machine 'systemctl is-enabled postgresql@18-main' | Should -Be enabled
     Invoke-Host $machine 'ls /var/lib/postgresql' | Should -Be 15, 18
     (Get-AppVersion @on | Where-Object State -NE Obsolete).Application | Should -Be idle
