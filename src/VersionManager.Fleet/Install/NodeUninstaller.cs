@@ -62,6 +62,7 @@ internal sealed class NodeUninstaller(VmNode node)
             for d in {ShellText.Join(folders)}; do
                 [ -d "$d" ] || continue
                 find "$d" -xdev -mindepth 1 -delete
+                sync -f "$d"
                 rmdir "$d" 2>/dev/null || mountpoint -q "$d"
             done
             """;

@@ -31,6 +31,13 @@ BeforeAll {
         $shell
     }
 
+    function Invoke-PowerCut([scriptblock] $Meanwhile = {}) {
+        Stop-TestbedNode -Testbed "interrupted-$PID" -Node n1
+        & $Meanwhile
+        Start-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Address $machine.Address
+        Wait-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Deadline (Get-Date).AddSeconds(120)
+    }
+
     function Assert-Finished([string] $To) {
         $stale = $To -eq '18' ? 15 : 18
         Get-Cluster | Should -Be ("$To/main 5432 online", "$stale/main 5433 down" | Sort-Object)
@@ -60,13 +67,16 @@ It 'serves and finishes after a power cut <Delay> ms into the step <Step>, with 
     Invoke-Host $machine 'cd /tmp/arrivals; touch writing; setsid --fork bash arrivals.sh >&- 2>&-'
     $shell = Start-Operator $to $Step $Delay
 
-    Stop-TestbedNode -Testbed "interrupted-$PID" -Node n1
-    $shell.Kill()
-    Start-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Address $machine.Address
-    Wait-TestbedNode -Testbed "interrupted-$PID" -Node n1 -Deadline (Get-Date).AddSeconds(120)
+    Invoke-PowerCut { $shell.Kill() }
 
     Wait-Until { try { Invoke-Sql $shop 'SELECT 1' } catch { $null } } -TimeoutSeconds 180 -Because 'the server is back by itself'
     $null = $machine | Connect-VmNode -Force 3>$null
     $null = Invoke-UnderClients { Assert-Upgrade $to }
     Assert-Finished $to
+}
+
+It 'gets no file of the daemon back when the power is cut after the end' {
+    Invoke-PowerCut
+
+    Invoke-Host $machine 'ls -A /var/lib/vmproxy' | Should -BeNullOrEmpty
 }
