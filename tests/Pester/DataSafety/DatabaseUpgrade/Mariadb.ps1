@@ -12,6 +12,8 @@ BeforeAll {
 rm -f /etc/apt/sources.list.d/*
 echo 'deb http://deb.debian.org/debian bookworm main' >/etc/apt/sources.list
 echo 'Acquire::http::Proxy::deb.debian.org "socks5h://127.0.0.1:1080";' >/etc/apt/apt.conf.d/proxy
+# The package has this alias, which a testbed leaves out.
+ln -s /lib/systemd/system/mariadb.service /etc/systemd/system/mysql.service
 systemctl enable --quiet --now mariadb
 mariadb -e "CREATE SCHEMA shop; CREATE TABLE shop.written (name char(60) KEY); GRANT ALL ON shop.* TO shop IDENTIFIED BY 'secret';
     GRANT ALL ON shop.* TO 'www-data'@localhost IDENTIFIED VIA unix_socket"
