@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using VersionManager.Contracts.Control;
 using VersionManager.Fleet.Distributions;
 using VersionManager.Fleet.Handovers;
@@ -70,11 +71,26 @@ internal sealed record UpgradeHost(VmNode Node, NodeFacts Facts, HostState State
         return [.. from line in output.Split('\n') where line.StartsWith("Id=", StringComparison.Ordinal) select line[3..]];
     }
 
-    /// <summary>Changes nothing.</summary>
-    public Task<PlannedHandover> PlanExportAsync(CancellationToken cancellation)
+    /// <summary>Changes nothing. After a reboot a version can serve before its start has ended, which this waits for.</summary>
+    public Task<PlannedHandover> PlanExportAsync(FleetWork work)
     {
         var plan = new HostPlan(Variables: new Dictionary<string, string> { ["EXPORT_IN_PLACE"] = "1" });
-        return new HandoverSurvey(Node, new(HandoverKind.Export, Plan: plan), cancellation).ExportAsync(Application);
+        var survey = new HandoverSurvey(Node, new(HandoverKind.Export, Plan: plan), work.Cancellation);
+        var waited = Stopwatch.StartNew();
+        return NodeWait.UntilAsync(TryPlanAsync, work.Cancellation);
+
+        async Task<PlannedHandover?> TryPlanAsync()
+        {
+            try
+            {
+                return await survey.ExportAsync(Application).ConfigureAwait(false);
+            }
+            catch (ProblemException error) when (error.Code == ProblemCode.UpgradeInProgress && waited.Elapsed.TotalMinutes < 2)
+            {
+                work.Output.Progress(Node.Name, "Waiting for the server's start");
+                return null;
+            }
+        }
     }
 
     public NodeException Refuse(string reason) => NodeErrorKind.DatabaseUpgradeRefused.At(Node.Name, reason);

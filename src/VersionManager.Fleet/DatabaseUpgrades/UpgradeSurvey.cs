@@ -107,7 +107,7 @@ internal sealed class UpgradeSurvey(UpgradeGoal goal, FleetWork work)
             host.Server is { IsManaged: true }
                 ? host with
                 {
-                    ExportWarnings = (await host.PlanExportAsync(work.Cancellation).ConfigureAwait(false)).Plan.Warnings ?? [],
+                    ExportWarnings = (await host.PlanExportAsync(work).ConfigureAwait(false)).Plan.Warnings ?? [],
                 }
                 : host;
     }

@@ -45,7 +45,7 @@ BeforeDiscovery {
         @{ Name = 'Uninstall-VmNode'; With = @{ Force = $true }; Held = 'GET /v1/guests'; Advice = 'Uninstall-VmNode' }
         @{ Name = 'Install-VmNode'; With = @{ DaemonPath = 'installed' }; Held = 'GET /v1/health'; Advice = 'Install-VmNode' }
         @{
-            Name = 'Invoke-DatabaseUpgrade'; With = @{ To = '18'; Force = $true }; Held = 'GET /v1/releases/postgresql/18.2'
+            Name = 'Invoke-DatabaseUpgrade'; With = @{ To = '18'; Force = $true }; Held = 'POST /v1/handovers/postgresql'
             Advice = 'same command again'
         }
     )
@@ -77,7 +77,7 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         foreach ($key in 'Path', 'DaemonPath' | Where-Object { $with.ContainsKey($_) }) { $with[$key] = $paths[$with[$key]] }
 
         $running = Start-InSession { param($name, $with) & $name @with } -ArgumentList $Name, $with
-        Wait-Until { @(Get-FakeRequest $node -Like "$Held*") } -Because "$Name is to ask $Held"
+        Wait-Until { @(Get-FakeRequest $node -Like "$Held*" | Where-Object line -NE "$Held/plan") } -Because "$Name is to ask $Held"
         $asked = @(Get-FakeRequest $node).Count
         $clock = [Diagnostics.Stopwatch]::StartNew()
         $running.Stop()

@@ -59,6 +59,7 @@ Describe '<Name> -WhatIf' -Tag Unit -ForEach $changing {
         foreach ($target in $targets) {
             $result.Lines | Where-Object { $_ -like "What if: *$target*" } | Should -Not -BeNullOrEmpty -Because $target
         }
+        if ($Name -eq 'Invoke-DatabaseUpgrade') { "$($result.Warnings)" | Should -BeLike '*The host lacks a package.' }
         $result.Questions | Should -BeNullOrEmpty
         $result.Output | Should -BeNullOrEmpty
         Get-FakeRequest $nodes -Changing | Select-Object -Skip $asked | Should -BeNullOrEmpty

@@ -31,4 +31,7 @@ function Set-FakeDatabaseUpgrade {
     Set-FakeAnswer $Node 'GET /v1/traffic' (New-FakeList traffic ($application + @{ active = '18.2' }))
     $import = $application + @{ id = 'a'; version = '15.1'; kind = 'Import'; state = 'Succeeded' }
     Set-FakeAnswer $Node 'GET /v1/handovers' (ConvertTo-Json @($import))
+    $release = $application + @{ version = '18.2'; start = @('/bin/true'); files = @() }
+    Set-FakeAnswer $Node 'GET /v1/releases/postgresql/18.2' (ConvertTo-Json $release)
+    Set-FakeAnswer $Node 'POST /v1/handovers/postgresql/plan' '{"version":"18.2","warnings":["The host lacks a package."]}'
 }
