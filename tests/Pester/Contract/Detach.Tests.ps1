@@ -77,7 +77,9 @@ Describe 'Ctrl-C in <Name>' -Tag Unit -ForEach $cases {
         foreach ($key in 'Path', 'DaemonPath' | Where-Object { $with.ContainsKey($_) }) { $with[$key] = $paths[$with[$key]] }
 
         $running = Start-InSession { param($name, $with) & $name @with } -ArgumentList $Name, $with
-        Wait-Until { @(Get-FakeRequest $node -Like "$Held*" | Where-Object line -NE "$Held/plan") } -Because "$Name is to ask $Held"
+        Wait-Until -Because "$Name is to ask $Held" {
+            @(Get-FakeRequest $node -Like "$Held*" | Where-Object line -NE "$Held/plan")
+        }
         $asked = @(Get-FakeRequest $node).Count
         $clock = [Diagnostics.Stopwatch]::StartNew()
         $running.Stop()
