@@ -130,6 +130,11 @@ public sealed class OffloadLoadTests : IAsyncLifetime
     public async Task Peer_ThatIsSilent_EndsTheOffloadAndItsFlowsGoOn()
     {
         using IDisposable server = _network.B["1.0"].ServeTagged(Port, "1.0");
+        // A path is reported before the kernel has its rules, and a flow through the daemon would stop with it.
+        await Wait.UntilAsync(
+            () => Task.FromResult(_network.A.IsCarried("1.0", _network.B.Address)),
+            () => "The kernel does not carry 1.0."
+        );
         using Socket old = await _network.A["1.0"].ConnectAsync(_network.B.Address, Port);
         Assert.EndsWith("a", await old.AskAsync("a"), StringComparison.Ordinal);
         string daemon = _network.B.Router.Id.ToString(System.Globalization.CultureInfo.InvariantCulture);
