@@ -10,6 +10,7 @@ function Start-DemoTestbed {
     Import-Module (Get-DemoArtifact -Demo $Demo -Path 'module/VersionManager/VersionManager.psd1')
     $links = $Demo.Links
     $Demo.Hosts = @(& (Join-Path $PSScriptRoot '../New-Testbed.ps1') -Name $Demo.Testbed -Nodes $Demo.Nodes @links @With)
+    $null = New-Item -ItemType Directory -Path $Demo.Folder -Force
     $addresses = "$($Demo.Hosts[0].Address) to $($Demo.Hosts[-1].Address)"
     Write-Done -Demo $Demo "Testbed $($Demo.Testbed) is up: $($Demo.Nodes) nodes, $addresses"
     $Demo.VmNodes = @($Demo.Hosts | Connect-VmNode)
@@ -19,7 +20,6 @@ function Start-DemoTestbed {
 # own key signed.
 function Install-DemoDaemon {
     param($Demo)
-    $null = New-Item -ItemType Directory -Path $Demo.Folder -Force
     Invoke-Tool ssh-keygen -q -t ed25519 -N '' -C "$($Demo.Testbed)" -f $Demo.SigningKey
     $daemon = Get-DemoArtifact -Demo $Demo -Path 'vmproxy/vmproxy'
     $fleet = (New-VmFleetKey (Join-Path $Demo.Folder 'fleet.pem')).Path
