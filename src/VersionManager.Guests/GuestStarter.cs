@@ -150,11 +150,10 @@ internal sealed class GuestStarter(
         }
     }
 
-    private void RequireUnusedState(Guest guest)
+    private static void RequireUnusedState(Guest guest)
     {
         // A server's own lock file does not protect its data from a process in other namespaces.
-        string views = Path.Combine(GuestFolders.ViewsIn(options.RunFolder), guest.Application);
-        if (HostFolders.FindHostUser(guest.Folders.Storage, views) is { } other)
+        if (HostFolders.FindHostUser(guest.Folders.Storage) is { } other)
             throw new GuestException(
                 ProblemCode.GuestFailed,
                 $"{guest.Application} {guest.Version} was not started, because its state is in use: {other}. Stop that first."

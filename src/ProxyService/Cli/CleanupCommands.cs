@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net.Sockets;
 using VersionManager.ProxyService.Daemon;
 using VersionManager.ProxyService.Logs;
 
@@ -25,14 +24,37 @@ internal static class CleanupCommands
             (options, cancellation) => RunAsync(options, removesNetwork: true, cancellation)
         );
 
+    /// <summary>Stops one application's guests while no daemon runs.</summary>
+    public static async Task StopAsync(ServeOptions options, string application, CancellationToken cancellation)
+    {
+        using ILoggerFactory logs = LogSetup.Create(options.LogFile, options.Verbose);
+        await NodeCleaner.CleanAsync(
+            options.DataFolder,
+            options.RunFolder,
+            Load(options),
+            removesNetwork: false,
+            logs,
+            application,
+            cancellation
+        );
+    }
+
     private static async Task<int> RunAsync(ServeOptions options, bool removesNetwork, CancellationToken cancellation)
     {
-        if (await IsServedAsync(Path.Combine(options.RunFolder, "vmproxy.sock"), cancellation))
+        if (await ControlClient.IsServedAsync(Path.Combine(options.RunFolder, "vmproxy.sock"), cancellation))
             throw new CommandLineException("The daemon runs. Stop it first.");
         using ILoggerFactory logs = removesNetwork
             ? LoggerFactory.Create(_ => { })
             : LogSetup.Create(options.LogFile, options.Verbose);
-        await NodeCleaner.CleanAsync(options.DataFolder, options.RunFolder, Load(options), removesNetwork, logs, cancellation);
+        await NodeCleaner.CleanAsync(
+            options.DataFolder,
+            options.RunFolder,
+            Load(options),
+            removesNetwork,
+            logs,
+            application: null,
+            cancellation
+        );
         return 0;
     }
 
@@ -46,19 +68,6 @@ internal static class CleanupCommands
         {
             // A daemon that cannot start for it can be removed all the same.
             return new DaemonConfiguration();
-        }
-    }
-
-    private static async Task<bool> IsServedAsync(string socket, CancellationToken cancellation)
-    {
-        try
-        {
-            using Socket connection = await ControlClient.ConnectAsync(socket, cancellation);
-            return true;
-        }
-        catch (CommandLineException)
-        {
-            return false;
         }
     }
 }

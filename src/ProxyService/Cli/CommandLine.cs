@@ -69,6 +69,7 @@ internal static class CommandLine
             Status(socket),
             Forget(socket),
             Version(),
+            UnitCommand.Build(),
             CleanupCommands.StopGuests(),
             CleanupCommands.UninstallNetwork(),
         };

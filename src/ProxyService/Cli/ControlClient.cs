@@ -48,6 +48,20 @@ internal sealed class ControlClient : IDisposable
         }
     }
 
+    /// <summary>Whether a daemon serves at the socket.</summary>
+    public static async Task<bool> IsServedAsync(string socket, CancellationToken cancellation)
+    {
+        try
+        {
+            using Socket connection = await ConnectAsync(socket, cancellation);
+            return true;
+        }
+        catch (CommandLineException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>Sends a request and returns the answer's status and body.</summary>
     public async Task<(int Status, byte[] Body)> SendAsync(
         string method,
@@ -76,12 +90,24 @@ internal sealed class ControlClient : IDisposable
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation)
     {
         (int status, byte[] body) = await SendAsync("GET", path, body: null, cancellation);
-        if (status == StatusCodes.Status200OK)
-            return JsonSerializer.Deserialize(body, type)!;
-        Problem? problem = JsonSerializer.Deserialize(body, ContractsJson.Default.Problem);
-        throw new CommandLineException($"{problem?.Title} {problem?.Detail}".Trim());
+        return status == StatusCodes.Status200OK ? JsonSerializer.Deserialize(body, type)! : throw Refusal(body);
+    }
+
+    /// <summary>Runs an action that has no result.</summary>
+    /// <exception cref="CommandLineException">The daemon refuses the request.</exception>
+    public async Task PostAsync(string path, CancellationToken cancellation)
+    {
+        (int status, byte[] body) = await SendAsync("POST", path, body: null, cancellation);
+        if (status != StatusCodes.Status204NoContent)
+            throw Refusal(body);
     }
 
     /// <inheritdoc/>
     public void Dispose() => _client.Dispose();
+
+    private static CommandLineException Refusal(byte[] body)
+    {
+        Problem? problem = JsonSerializer.Deserialize(body, ContractsJson.Default.Problem);
+        return new($"{problem?.Title} {problem?.Detail}".Trim());
+    }
 }

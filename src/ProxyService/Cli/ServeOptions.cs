@@ -43,8 +43,16 @@ internal sealed record ServeOptions(
 
     /// <summary>A command that takes these options.</summary>
     public static Command NewCommand(string name, string description, Func<ServeOptions, CancellationToken, Task<int>> run) =>
+        NewCommand(name, description, (options, _, cancellation) => run(options, cancellation));
+
+    /// <summary>A command that takes these options, and further arguments.</summary>
+    public static Command NewCommand(
+        string name,
+        string description,
+        Func<ServeOptions, ParseResult, CancellationToken, Task<int>> run
+    ) =>
         new Command(name, description) { Data, Run, Configuration, GatewayProgram, Log, Talkative }.Running(
-            (parsed, cancellation) => run(Of(parsed), cancellation)
+            (parsed, cancellation) => run(Of(parsed), parsed, cancellation)
         );
 
     private static ServeOptions Of(ParseResult parsed) =>

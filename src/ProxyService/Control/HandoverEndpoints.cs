@@ -4,7 +4,12 @@ using VersionManager.ProxyService.Handovers;
 namespace VersionManager.ProxyService.Control;
 
 /// <summary><c>/v1/handovers</c>: imports, restarts and exports.</summary>
-internal sealed class HandoverEndpoints(HandoverTable table, HandoverPlanner planner, HandoverRunner runner) : Endpoints
+internal sealed class HandoverEndpoints(
+    HandoverTable table,
+    HandoverPlanner planner,
+    HandoverRunner runner,
+    ServiceCommands service
+) : Endpoints
 {
     public override void Map(IEndpointRouteBuilder routes)
     {
@@ -14,6 +19,12 @@ internal sealed class HandoverEndpoints(HandoverTable table, HandoverPlanner pla
         routes.MapPost("/v1/handovers/{application}/plan", Ok(Json.HostPlan, PlanAsync));
         // Starts a planned handover for a release on the node. Its script and commands run as root on the host.
         routes.MapPost("/v1/handovers/{application}", StartAsync);
+        // Lets an application that its unit has stopped run again, and responds once it accepts clients.
+        routes.MapPost("/v1/units/{application}/start", NoContent(StartUnitAsync));
+        // Stops an application's guests until its unit starts or the host reboots.
+        routes.MapPost("/v1/units/{application}/stop", NoContent(StopUnitAsync));
+        // Runs the recipe's reload in the active version.
+        routes.MapPost("/v1/units/{application}/reload", NoContent(ReloadUnitAsync));
     }
 
     private IReadOnlyList<HandoverInfo> List(HttpContext http) => [.. table.All.Select(record => record.Info)];
@@ -24,6 +35,12 @@ internal sealed class HandoverEndpoints(HandoverTable table, HandoverPlanner pla
             await Requests.ReadAsync(http, Json.HandoverRequest),
             http.RequestAborted
         );
+
+    private Task StartUnitAsync(HttpContext http) => service.StartAsync(Requests.Application(http), http.RequestAborted);
+
+    private Task StopUnitAsync(HttpContext http) => service.StopAsync(Requests.Application(http), http.RequestAborted);
+
+    private Task ReloadUnitAsync(HttpContext http) => service.ReloadAsync(Requests.Application(http), http.RequestAborted);
 
     private async Task StartAsync(HttpContext http)
     {

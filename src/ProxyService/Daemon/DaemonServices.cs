@@ -94,7 +94,9 @@ internal static class DaemonServices
             .. provider.GetRequiredService<HandoverTable>().Warnings,
             .. provider.GetRequiredService<FirewallWarnings>().All,
             .. provider.GetRequiredService<HostListeners>().Warnings,
-            .. provider.GetRequiredService<DataLinks>().Warnings,
+            .. provider.GetRequiredService<DataPaths>().Warnings,
+            .. provider.GetRequiredService<StoppedServices>().Warnings,
+            .. provider.GetRequiredService<StandInUnits>().Warnings,
         ];
         return warnings.Length > 0 ? warnings : null;
     }
@@ -173,7 +175,7 @@ internal static class DaemonServices
         services.AddHostedService<Resumption>();
         services.AddSingleton<Poolers.PoolerKeeper>();
         services.AddHostedService(provider => provider.GetRequiredService<Poolers.PoolerKeeper>());
-        services.AddHostedService<DataLinkKeeper>();
+        services.AddHostedService<ImportKeeper>();
         services.AddHostedService<RolloutService>();
         // Begins migrations, so it stops before they are paused.
         services.AddHostedService(provider => ActivatorUtilities.CreateInstance<ReadAgreement>(provider, parts.Network.KnownAs));

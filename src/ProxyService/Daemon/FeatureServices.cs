@@ -130,8 +130,9 @@ internal static class FeatureServices
         services
             .AddWith<HostPaths>(parts.RunFolder)
             .AddWith<SocketLinks>(parts.RunFolder)
-            .AddWith<DataViews>(parts.RunFolder)
-            .AddSingleton<DataLinks>()
+            .AddWith<DataLinks>(parts.RunFolder)
+            .AddSingleton<DataPathMover>()
+            .AddSingleton<DataPaths>()
             .AddSingleton<FolderGrants>()
             .AddSingleton<FolderReport>();
 
@@ -254,6 +255,9 @@ internal static class FeatureServices
             .AddWith<HostShell>(parts.RunFolder)
             .AddWith<HostScript>(parts.Network.Address)
             .AddSingleton<SystemdUnits>()
+            .AddWith<StoppedServices>(parts.RunFolder)
+            .AddWith<StandInUnits>(parts.RunFolder)
+            .AddSingleton<ServiceCommands>()
             .AddSingleton<ServiceWatch>()
             .AddWith<HostService>(parts.Network.Address)
             .AddWith<ExportedUnit>(parts.Network.Address)

@@ -14,8 +14,14 @@ internal static class GuestShutdown
     /// <summary>Stops the guests together, each with its release's stop hook, signal and timeout.</summary>
     /// <param name="guests">The recovered guests.</param>
     /// <param name="defaultTimeout">The timeout of releases that have none.</param>
+    /// <param name="application">The only application whose guests stop; null for all.</param>
     /// <param name="cancellation">Cancels the operation.</param>
-    public static async Task RunAsync(GuestManager guests, TimeSpan defaultTimeout, CancellationToken cancellation)
+    public static async Task RunAsync(
+        GuestManager guests,
+        TimeSpan defaultTimeout,
+        string? application,
+        CancellationToken cancellation
+    )
     {
         // A signal would not do: older agents skip the hook, and User-mode Linux exits at once.
         await using WebApplication api = BuildApi(guests);
@@ -28,13 +34,15 @@ internal static class GuestShutdown
             await Console.Error.WriteLineAsync($"vmproxy: the guests are stopped by signal. {error.Message}");
         }
         await Task.WhenAll(
-            guests.Guests.Select(guest =>
-                guests.StopAsync(
-                    guest,
-                    guest.Spec.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : defaultTimeout,
-                    cancellation
+            guests
+                .Guests.Where(guest => application is null || guest.Application == application)
+                .Select(guest =>
+                    guests.StopAsync(
+                        guest,
+                        guest.Spec.Manifest.StopTimeoutSeconds is { } seconds ? TimeSpan.FromSeconds(seconds) : defaultTimeout,
+                        cancellation
+                    )
                 )
-            )
         );
     }
 

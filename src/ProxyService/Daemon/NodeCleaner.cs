@@ -7,6 +7,7 @@ using VersionManager.DataPath.Routing;
 using VersionManager.Guests;
 using VersionManager.Guests.Drivers.Namespace;
 using VersionManager.Guests.Model;
+using VersionManager.Guests.Registry;
 using VersionManager.Kernel.Networking;
 using VersionManager.Kernel.Processes;
 using VersionManager.Kernel.Tools;
@@ -33,6 +34,7 @@ internal static class NodeCleaner
     /// <param name="configuration">The node's configuration.</param>
     /// <param name="removesNetwork">False leaves the node's rules, so that no flow misses its version meanwhile.</param>
     /// <param name="logs">Is told of each guest.</param>
+    /// <param name="application">The only application whose guests stop; null for all, and for the gateways.</param>
     /// <param name="cancellation">Cancels the operation.</param>
     public static async Task CleanAsync(
         string dataFolder,
@@ -40,6 +42,7 @@ internal static class NodeCleaner
         DaemonConfiguration configuration,
         bool removesNetwork,
         ILoggerFactory logs,
+        string? application,
         CancellationToken cancellation
     )
     {
@@ -64,13 +67,15 @@ internal static class NodeCleaner
         );
         await guests.RecoverAsync(cancellation);
         // Gateways first: their requests finish, and no write reaches only the version that stops last.
-        await EndGatewaysAsync(new GatewayStore(folder, TimeProvider.System), cancellation);
-        await GuestShutdown.RunAsync(guests, TimeSpan.FromSeconds(configuration.StopGraceSeconds), cancellation);
+        if (application is null)
+            await EndGatewaysAsync(new GatewayStore(folder, TimeProvider.System), cancellation);
+        await GuestShutdown.RunAsync(guests, TimeSpan.FromSeconds(configuration.StopGraceSeconds), application, cancellation);
+        if (application is not null)
+            return;
         new SocketLinks(new GrantStore(folder, TimeProvider.System), runFolder).Publish(_ => null, (_, _) => { });
         if (!removesNetwork)
             return;
-        foreach (ImportedData imported in new HandoverTable(folder, TimeProvider.System).Imported)
-            new DataViews(runFolder).Withdraw(imported);
+        await ReleaseImportsAsync(folder, runFolder, tools, cancellation);
         await using var router = new Router(
             new RouterOptions
             {
@@ -86,6 +91,29 @@ internal static class NodeCleaner
         await router.RemoveRulesAsync(cancellation);
         // The daemon's own address goes last: it may be absent.
         await tools.RunAsync("ip", ["addr", "del", WellKnown.DaemonAddress + "/32", "dev", "lo"], cancellation: cancellation);
+    }
+
+    // A folder that was renamed to a data path stays there.
+    private static async Task ReleaseImportsAsync(
+        DataFolder folder,
+        string runFolder,
+        ToolRunner tools,
+        CancellationToken cancellation
+    )
+    {
+        var table = new HandoverTable(folder, TimeProvider.System);
+        foreach (ImportedData imported in table.Imported)
+        {
+            new DataLinks(runFolder).RemoveEarlier(imported);
+            DataLinks.SetDefault(imported, isWanted: false);
+        }
+        foreach ((_, VersionStorage storage) in VersionStorage.FindAll(folder.Guests))
+        {
+            storage.FinishMoves();
+            storage.RemoveMounts();
+        }
+        foreach (ImportOrigin origin in HostShell.HasSystemd ? table.Origins : [])
+            await StandInUnits.RemoveAsync(origin.Plan, words => tools.RunAsync("systemctl", words, cancellation: cancellation));
     }
 
     private static async Task<NodeNetwork> FindNetworkAsync(ToolRunner tools, IPNetwork? among, CancellationToken cancellation)

@@ -21,7 +21,6 @@ internal sealed class FolderGrants(
     GrantStore store,
     HostPaths paths,
     SocketLinks sockets,
-    DataViews views,
     ReleaseStore releases,
     IGuestHost guests
 )
@@ -121,22 +120,31 @@ internal sealed class FolderGrants(
         }
     }
 
-    /// <summary>Like <see cref="MoveState"/>, but not while a guest of the application starts: that one has read the old
-    /// path, and would mount whatever replaces it.</summary>
-    /// <exception cref="RefusalException">The folder cannot be renamed to that path.</exception>
-    public void MoveStateUnlessStarting(ReleaseKey key, int index, string hostPath)
+    /// <summary>Renames an application's folders, but not while one of its guests starts: that one has read the old paths, and
+    /// would mount whatever replaces them.</summary>
+    /// <exception cref="RefusalException">A guest is starting.</exception>
+    public void RenameUnlessStarting(string application, Action rename)
     {
         lock (_lock)
             lock (VersionStorage.Moving)
             {
-                if (guests.All.Any(guest => guest.Application == key.Application && guest.State == GuestState.Starting))
-                    throw Refuse($"It is renamed when no guest of '{key.Application}' is starting.");
-                MoveState(key, index, hostPath);
+                if (guests.All.Any(guest => guest.Application == application && guest.State == GuestState.Starting))
+                    throw Refuse($"It is renamed when no guest of '{application}' is starting.");
+                rename();
             }
     }
 
+    /// <summary>Refuses a path that has files, or that another version or a grant uses.</summary>
+    /// <exception cref="RefusalException">The version's state folder cannot get that path.</exception>
+    public void RequireFree(ReleaseKey key, string path)
+    {
+        RequireUnused(key, path);
+        if (Path.Exists(path) && (!Directory.Exists(path) || HasEntries(path)))
+            throw Refuse($"{path} is not empty.", "Move its files away, or choose another folder.");
+    }
+
     /// <summary>Describes a process outside guests that uses a version's state on the host; null for none.</summary>
-    public string? FindHostUser(ReleaseKey key) => HostFolders.FindHostUser(data.StorageOf(key), views.FolderOf(key.Application));
+    public string? FindHostUser(ReleaseKey key) => HostFolders.FindHostUser(data.StorageOf(key));
 
     private (StateFolder State, string Target)? PlanMove(ReleaseKey key, int index, string hostPath)
     {
@@ -149,13 +157,11 @@ internal sealed class FolderGrants(
         if (state.IsOperators && state.Path == target)
             return null;
         RequireTrustedLinks(hostPath);
-        RequireUnused(key, target);
         if (storage.Folders.Any(other => other.Index != index && ReleaseRules.Covers(state.Path, other.Path)))
             throw Refuse($"{state.Path} cannot be moved: another state folder of {key} is inside it.");
         if (ReleaseRules.Covers(state.Path, target))
             throw Refuse($"{state.Path} cannot be moved into itself.");
-        if (Path.Exists(target) && (!Directory.Exists(target) || HasEntries(target)))
-            throw Refuse($"{target} is not empty.", "Move its files away, or choose another folder.");
+        RequireFree(key, target);
         if (IsMount(target) || HostMount.Containing(target) != HostMount.Containing(RootedPath.Resolve("/", state.Path)))
             throw Refuse(
                 $"{state.Path} cannot be renamed to {target}, which is on another file system.",

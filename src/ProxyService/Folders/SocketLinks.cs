@@ -12,8 +12,8 @@ using VersionManager.Kernel.Processes;
 
 namespace VersionManager.ProxyService.Folders;
 
-/// <summary>Keeps a symbolic link at each granted socket's host path. It leads to the guest's own socket, or to a listener
-/// whose connections the guest gets, so the server sees who its clients are.</summary>
+/// <summary>Publishes granted sockets at their host paths: as a second name of the host's listener, whose connections the guest
+/// gets, or as a symbolic link to the guest's own socket. Either way the server sees who its clients are.</summary>
 internal sealed class SocketLinks(GrantStore store, string runFolder)
 {
     private const string Displaced = ".vmproxy";
@@ -38,9 +38,9 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
                 try
                 {
                     if (listenerOf?.Invoke(grant) is { } listener)
-                        Link(grant.HostPath, listener);
+                        Link(grant.HostPath, listener, isListener: true);
                     else if (slotOf(grant.Application) is { } slot)
-                        Link(grant.HostPath, HostFolders.SocketOf(runFolder, slot, grant));
+                        Link(grant.HostPath, HostFolders.SocketOf(runFolder, slot, grant), isListener: false);
                     else
                         Unlink(grant.HostPath);
                     _problems.TryRemove(grant, out _);
@@ -146,6 +146,26 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         FileSystemCalls.Rename(staged, folder.PathOf(name));
     }
 
+    // A chroot or a container that has only the socket's folder cannot follow a symbolic link.
+    private static bool TryHardLink(FolderHandle folder, string name, string listener)
+    {
+        string staged = folder.PathOf(".vmproxy-socket");
+        File.Delete(staged);
+        try
+        {
+            if (!FileSystemCalls.TryLink(listener, staged))
+                return false;
+            FileSystemCalls.Rename(staged, folder.PathOf(name));
+            return true;
+        }
+        catch (IOException)
+        {
+            // An import has made the path a mount point.
+            File.Delete(staged);
+            return false;
+        }
+    }
+
     // Clients then get errors, but the export must go on.
     private void TryChange(GrantedPath grant, Action<FolderHandle, string> change)
     {
@@ -164,7 +184,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         }
     }
 
-    private void Link(string path, string target)
+    private void Link(string path, string target, bool isListener)
     {
         if (
             (FileStatus.Read(target, followsLink: false) ?? FileStatus.Read(Path.GetDirectoryName(target)!, followsLink: false))
@@ -179,7 +199,7 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
         if (folder.IsNew)
             FileOwner.TryGive(folder.PathOf("."), guests.User, guests.Group);
         string entry = folder.PathOf(Path.GetFileName(path));
-        if (new FileInfo(entry).LinkTarget == target)
+        if (FileStatus.Read(entry, followsLink: false) == guests)
             return;
         if (!IsOurs(entry) && FileStatus.Read(entry, followsLink: false) is { } present)
         {
@@ -188,7 +208,8 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
             if (HasListener(entry))
                 throw new IOException("A program of the host listens there. Stop it.");
         }
-        Replace(folder, Path.GetFileName(path), target);
+        if (!(isListener && TryHardLink(folder, Path.GetFileName(path), target)) && new FileInfo(entry).LinkTarget != target)
+            Replace(folder, Path.GetFileName(path), target);
     }
 
     private void Unlink(string path)
@@ -203,8 +224,15 @@ internal sealed class SocketLinks(GrantStore store, string runFolder)
             File.Delete(entry);
     }
 
-    private bool IsOurs(string entry) =>
-        new FileInfo(entry).LinkTarget is { } target && ReleaseRules.Covers(GuestFolders.SocketsIn(runFolder), target);
+    private bool IsOurs(string entry)
+    {
+        if (new FileInfo(entry).LinkTarget is { } target)
+            return ReleaseRules.Covers(GuestFolders.SocketsIn(runFolder), target);
+        string listeners = Path.Combine(GuestFolders.SocketsIn(runFolder), "host");
+        return FileStatus.Read(entry, followsLink: false) is { IsSocket: true } socket
+            && Directory.Exists(listeners)
+            && Directory.GetFiles(listeners).Any(listener => FileStatus.Read(listener, followsLink: false) == socket);
+    }
 
     private static bool HasListener(string path)
     {

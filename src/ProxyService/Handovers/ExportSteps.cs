@@ -17,6 +17,7 @@ internal sealed class ExportSteps(
     HandoverGateway gateway,
     HostService service,
     ExportedUnit unit,
+    StandInUnits standIns,
     HostScript script,
     ExportSocketHold sockets,
     FolderGrants folders,
@@ -35,6 +36,7 @@ internal sealed class ExportSteps(
     public async Task PrepareAsync(HandoverRecord record, CancellationToken cancellation)
     {
         await follow.UnfollowAsync(record.Key, cancellation);
+        await standIns.RemoveAsync(record.Key.Application, cancellation);
         foreach (CarriedDirectives carried in await service.FindCarriedAsync(record.Key, record.Request, cancellation))
             SystemdUnits.WriteDropIn(carried.Unit, CarriedDirectives.FileName, carried.DropIn);
         sockets.Hide(record);
@@ -114,6 +116,7 @@ internal sealed class ExportSteps(
     public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)
     {
         ExportSocketHold.Unhide(record);
+        await standIns.RemoveAsync(record.Key.Application, cancellation);
         // The unit stays blocked, because it is configured for the guest's data.
         await service.BlockAsync(record, cancellation);
         if (record.HasPaused)

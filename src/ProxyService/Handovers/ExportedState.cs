@@ -11,7 +11,13 @@ namespace VersionManager.ProxyService.Handovers;
 /// <summary>Renames the state folders of an export to the paths in its plan. Every step can be repeated.</summary>
 /// <remarks>With <see cref="HostPlan.SetAside"/>, a later version takes the path of the imported one, whose data is kept beside
 /// it. A revert gives the path back, or the imported version's unit could start on another version's data.</remarks>
-internal sealed class ExportedState(FolderGrants folders, HandoverTable table, DataLinks links, DataViews views)
+internal sealed class ExportedState(
+    FolderGrants folders,
+    HandoverTable table,
+    DataPaths paths,
+    DataPathMover mover,
+    DataLinks links
+)
 {
     /// <summary>Completes a plan with the renames.</summary>
     /// <exception cref="RefusalException">One is not possible.</exception>
@@ -26,17 +32,12 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table, D
             State = plan.State ?? [.. present],
         };
         List<string> changes = [.. plan.Changes ?? []];
-        foreach ((string path, string stale) in links.Imported(key.Application))
-        {
-            bool isImported = key.Version == table.OriginOf(key.Application)?.Version;
-            if (isImported && stale != path)
-                throw HostPaths.Refuse($"The data of {key} is in {stale}, because {path} is in use.", "Move that one away.");
-            if (!isImported && (stale != path || plan.SetAside != true))
-                changes.Add($"The imported server's stale data stays in {stale}.");
-        }
+        ImportedData? data = table.DataOf(key.Application);
+        foreach (int index in Enumerable.Range(0, data?.Paths.Count ?? 0))
+            changes.AddRange(PlanImported(data!, index, key, plan));
         foreach ((int index, string path) in Targets(plan))
         {
-            if (views.IsLink(key.Application, path))
+            if (data is not null && (links.IsLink(data, path) || (path != present[index] && mover.IsAt(key, index, path))))
                 folders.CheckMove(key, index, Beside(path, key));
             else if (
                 OriginOf(key, plan) is { } origin
@@ -61,7 +62,8 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table, D
 
     public void Move(ReleaseKey key, HostPlan plan)
     {
-        links.Withdraw(key.Application);
+        if (table.DataOf(key.Application) is { } data)
+            paths.Withdraw(data, key, plan.State ?? []);
         foreach ((int index, string path) in Targets(plan))
         {
             if (OriginOf(key, plan) is { } origin && folders.IndexOfState(key, path) is null && Path.Exists(Real(path)))
@@ -76,17 +78,39 @@ internal sealed class ExportedState(FolderGrants folders, HandoverTable table, D
 
     public void Revert(ReleaseKey key, HostPlan plan)
     {
-        bool isLinked = links.Keeps(key.Application);
-        if (OriginOf(key, isLinked ? plan with { SetAside = true } : plan) is not { } origin)
+        // The folders of a recipe's server get their paths from DataPaths once the export has ended.
+        if (table.DataOf(key.Application) is not null || OriginOf(key, plan) is not { } origin)
             return;
         foreach (string path in Targets(plan).Select(target => Real(target.Path)).Where(p => Path.Exists(Beside(p, origin))))
         {
             if (folders.IndexOfState(key, path) is int index)
                 folders.MoveState(key, index, Beside(path, key));
-            // Otherwise the path gets its link again.
-            if (!isLinked)
-                Rename(origin, Beside(path, origin), path);
+            Rename(origin, Beside(path, origin), path);
         }
+    }
+
+    private IEnumerable<string> PlanImported(ImportedData data, int index, ReleaseKey key, HostPlan plan)
+    {
+        string path = data.Paths[index];
+        string? stale = mover.Locate(data.Key, index);
+        if (key == data.Key)
+            return stale is null || stale == path
+                ? []
+                : throw HostPaths.Refuse($"The data of {key} is in {stale}, because {path} is in use.", "Move that one away.");
+        bool isTaken = plan.State!.Contains(path);
+        if (isTaken && data.Kind == ServerKind.Postgresql)
+            throw HostPaths.Refuse(
+                $"The data of {key} cannot stay in {path}, which the removal of the old cluster deletes.",
+                "Upgrade the module, or choose another folder with -StatePath."
+            );
+        bool returns = !isTaken && paths.ReturnsToPath(data, index);
+        if (paths.IsFreedByExport(data, index, key, isTaken))
+            mover.CheckVacate(data, index, returns ? data.Key : null);
+        if (stale is null || (stale == path && plan.SetAside == true))
+            return [];
+        return returns && stale != path
+            ? [$"The imported server's stale data returns to {path}."]
+            : [$"The imported server's stale data stays in {stale}."];
     }
 
     private static IEnumerable<(int Index, string Path)> Targets(HostPlan plan) =>

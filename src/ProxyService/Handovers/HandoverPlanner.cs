@@ -1,5 +1,7 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Releases;
+using VersionManager.Guests.Launch;
 using VersionManager.ProxyService.Cutovers;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Ports;
@@ -136,6 +138,9 @@ internal sealed class HandoverPlanner(
     private static RefusalException Invalid(string title, string? detail = null) =>
         new(ProblemCode.InvalidRequest, title, detail);
 
+    private static string? FindMountIn(IReadOnlyList<string> folders) =>
+        HostMount.Paths().Except(folders).FirstOrDefault(mount => folders.Any(folder => ReleaseRules.Covers(folder, mount)));
+
     private HandoverRequest WithVersion(string application, HandoverRequest request)
     {
         if (
@@ -235,6 +240,9 @@ internal sealed class HandoverPlanner(
                 plan = carried.AddTo(plan);
             return state.Plan(key, WarnOfGateway(application, firewall.WarnOfAddresses(key, plan)));
         }
+        // A switch renames the folder, and the next boot would mount that file system into another version's.
+        if (ImportedData.Of(default, plan) is { Kind: not ServerKind.Postgresql } data && FindMountIn(data.Paths) is { } mount)
+            throw Blocked($"A file system is mounted at {mount}, inside the server's data folder.", "Mount it elsewhere first.");
         IReadOnlyList<string> wanted = plan.Ports ?? [];
         if (wanted.FirstOrDefault(port => !ManagedPort.TryParse(port, out _)) is { } wrong)
             throw Invalid($"'{TerminalText.EscapeLine(wrong)}' is not a port such as tcp/5432.");
@@ -264,7 +272,13 @@ internal sealed class HandoverPlanner(
             throw Blocked(
                 unit["LoadState"] == "loaded" ? $"{unit.Id} is {unit.State}. Start it first." : $"The host has no unit {unit.Id}."
             );
-        if (request.Kind == HandoverKind.Export && unit.State is not ("inactive" or "failed"))
+        bool standsIn = StandInUnits.Stands(unit.Id);
+        if (
+            standsIn
+            && (request.Kind == HandoverKind.Import || table.OriginOf(application)?.Plan.Units().Contains(unit.Id) != true)
+        )
+            throw Blocked($"{unit.Id} is imported already.", "Get-AppVersion shows its application.");
+        if (request.Kind == HandoverKind.Export && !standsIn && unit.State is not ("inactive" or "failed"))
             throw Blocked($"{unit.Id} is {unit.State}, so it serves other data. Stop it first.");
         if (unit["TriggeredBy"].Contains(".socket", StringComparison.Ordinal))
             throw Blocked($"{unit.Id} gets its sockets from {unit["TriggeredBy"]}, and a guest cannot.");

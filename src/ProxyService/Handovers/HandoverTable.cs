@@ -19,10 +19,12 @@ internal sealed class HandoverTable : IImports, IImportedServers
         _state = _file.Load(file => file.Load()) ?? new HandoversState(HandoversState.Latest, [], []);
     }
 
-    /// <inheritdoc/>
+    /// <summary>Raised when a handover has succeeded, or has been reverted.</summary>
     public event Action<HandoverInfo>? Ended;
 
     public IReadOnlyList<HandoverRecord> All => _state.Handovers;
+
+    public IReadOnlyList<ImportOrigin> Origins => _state.Origins;
 
     /// <summary>What unfinished handovers are waiting for.</summary>
     public IEnumerable<string> Warnings =>
@@ -46,6 +48,9 @@ internal sealed class HandoverTable : IImports, IImportedServers
     }
 
     public HandoverRecord? Find(string application) => All.FirstOrDefault(record => record.Info.Application == application);
+
+    /// <inheritdoc/>
+    public ImportedData? DataOf(string application) => Imported.FirstOrDefault(data => data.Key.Application == application);
 
     public ImportOrigin? OriginOf(string application) =>
         _state.Origins.FirstOrDefault(origin => origin.Application == application);

@@ -17,6 +17,7 @@ internal sealed class ImportSteps(
     HandoverGuest guest,
     HandoverGateway gateway,
     HostService service,
+    StandInUnits units,
     HostScript script,
     SocketHold sockets,
     HostListeners listeners,
@@ -109,7 +110,8 @@ internal sealed class ImportSteps(
     }
 
     /// <inheritdoc/>
-    public Task FinishAsync(HandoverRecord record, CancellationToken cancellation) => Task.CompletedTask;
+    public Task FinishAsync(HandoverRecord record, CancellationToken cancellation) =>
+        units.ApplyAsync(record.Key.Application, record.Plan, cancellation);
 
     /// <inheritdoc/>
     public async Task RevertAsync(HandoverRecord record, CancellationToken cancellation)

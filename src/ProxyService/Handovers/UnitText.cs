@@ -87,7 +87,8 @@ internal static class UnitText
             select $"{variable.Key}=\"{value}\"\n"
         );
 
-    private static string Argument(string word) => $"\"{string.Concat(word.Select(Escape))}\"";
+    /// <summary>A word of a command line.</summary>
+    public static string Argument(string word) => $"\"{string.Concat(word.Select(Escape))}\"";
 
     private static string Escape(char c) =>
         c switch

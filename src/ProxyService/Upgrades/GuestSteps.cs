@@ -14,6 +14,7 @@ namespace VersionManager.ProxyService.Upgrades;
 internal sealed class GuestSteps(
     IGuestHost guests,
     OneOffGuests oneOffs,
+    StoppedServices stopped,
     ClientPathChoice paths,
     PortRegistry ports,
     MigrationSources sources,
@@ -68,6 +69,7 @@ internal sealed class GuestSteps(
     public async Task<string?> StartAsync(UpgradeContext context, CancellationToken cancellation)
     {
         await routes.FlushAsync(cancellation);
+        stopped.RequireStarted(context.Key.Application);
         settings.NoteStart(context.Key.Application, context.Key.Version);
         await guests.StartAsync(context.Key, cancellation);
         return null;

@@ -16,6 +16,7 @@ internal sealed class UpgradeOperation(
     UpgradeSteps steps,
     UpgradeSources sources,
     GuestSteps guest,
+    StoppedServices stopped,
     MigrationRunner migrations,
     VersionTable versions,
     ReleaseStore store,
@@ -46,6 +47,7 @@ internal sealed class UpgradeOperation(
     /// <inheritdoc/>
     public override async Task<IReadOnlyList<OperationStep>> BeginAsync(CancellationToken cancellation)
     {
+        await stopped.WaitForStartAsync(Key.Application, cancellation);
         // A handover starts and stops guests itself, and a service of the host may have their data meanwhile.
         await versions.WaitAsync(view => view.TrafficOf(Key.Application).Handover is null, cancellation);
         // An automatic retry must not kill the command with which an operator repairs the version.

@@ -16,6 +16,7 @@ internal sealed class UpgradeRunner(
     UpgradeSteps steps,
     UpgradeSources sources,
     GuestSteps guest,
+    StoppedServices stopped,
     MigrationRunner migrations,
     VersionTable versions,
     ReleaseStore store,
@@ -47,6 +48,7 @@ internal sealed class UpgradeRunner(
     public UpgradeInfo Request(ReleaseKey key, string? source, Isolation? isolation)
     {
         admission.CheckObsolete(key);
+        stopped.RequireStarted(key.Application);
         if (versions.View.IsForbidden(key))
             throw new RefusalException(
                 ProblemCode.RolloutInProgress,
@@ -139,6 +141,26 @@ internal sealed class UpgradeRunner(
                 return;
             (UpgradeRecord record, TimeSpan delay) = RestartPolicy.AfterExit(key, table.Find(key), reason, options, Now);
             Start(record, delay, table.Set);
+        }
+    }
+
+    /// <summary>Boots the application's versions that should run and do not, without any back-off.</summary>
+    public void StartMissing(string application)
+    {
+        lock (_lock)
+        {
+            // Resume has yet to start them.
+            if (_early is not null || _runner.IsPaused)
+                return;
+            foreach (UpgradeRecord restart in RestartPolicy.AtStartup(versions.View, table, Now).ToArray())
+            {
+                if (restart.Key.Application != application)
+                    continue;
+                if (_runner.Find(restart.Key) is not { } run)
+                    Start(restart, TimeSpan.Zero, table.Set);
+                else if (run.Operation.Status.State == OperationState.Waiting)
+                    run.Wake();
+            }
         }
     }
 
@@ -311,6 +333,7 @@ internal sealed class UpgradeRunner(
                 steps,
                 sources,
                 guest,
+                stopped,
                 migrations,
                 versions,
                 store,

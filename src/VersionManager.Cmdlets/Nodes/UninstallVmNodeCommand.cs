@@ -5,8 +5,9 @@ namespace VersionManager.Cmdlets;
 
 /// <summary>Stops a node's guests and removes the daemon with all its files.</summary>
 /// <remarks>
-/// Data in granted folders and on granted disks is never deleted. A warning names each state folder that is kept. On a node with
-/// the Debian package vmproxy, the package stays installed, with its service disabled.
+/// Data in granted folders and on granted disks is never deleted, nor is the active version's data if it has replaced such a
+/// folder. A warning names each state folder that is kept. On a node with the Debian package vmproxy, the package stays
+/// installed, with its service disabled.
 /// </remarks>
 /// <example>
 /// <code>Uninstall-VmNode n3</code>

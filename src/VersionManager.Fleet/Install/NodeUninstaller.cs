@@ -27,10 +27,11 @@ internal sealed class NodeUninstaller(VmNode node)
         RemoteScript script = new(connection, facts, NodeErrorKind.UninstallFailed);
         if (facts.UsesPackage)
             await new PackagedPrograms(layout, facts, script).LinkAsync(cancellation).ConfigureAwait(false);
+        Dictionary<string, Version> active = [];
         if (facts.DaemonSha256.Length > 0 || facts.UsesPackage)
         {
             report("Stopping the guests");
-            await StopGuestsAsync(cancellation).ConfigureAwait(false);
+            active = await StopGuestsAsync(cancellation).ConfigureAwait(false);
             report("Stopping the daemon");
             await new DaemonService(connection, facts, script).StopAsync(cancellation).ConfigureAwait(false);
             report("Removing rules and links");
@@ -47,9 +48,7 @@ internal sealed class NodeUninstaller(VmNode node)
         // A folder may be a mount point, which is emptied and stays. Files on mounts inside a folder are not the daemon's, so
         // find does not enter them (-xdev).
         string commands = $"""
-            for f in {ShellText.Quote(layout.StateFolder)}/guests/*/*/state/*; do
-                if [ {(keepState ? "-d" : "-L")} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; fi
-            done
+            {KeptData.Script(layout.StateFolder, keepState, active)}
             for f in /etc/systemd/system/*.d/vmproxy.blocked; do if [ -e "$f" ]; then printf '%s\n' "$f"; fi; done
             for f in {ShellText.Join(layout.DaemonPath, layout.GatewayPath)}; do rm -f "$f" "$f.new" "$f.previous"; done
             rm -f {ShellText.Quote(layout.LogPath)}
@@ -61,7 +60,7 @@ internal sealed class NodeUninstaller(VmNode node)
             # The configuration goes last, because it tells an interrupted database upgrade that the rest is its own.
             for d in {ShellText.Join(folders)}; do
                 [ -d "$d" ] || continue
-                find "$d" -xdev -mindepth 1 -delete
+                find "$d" -xdev -mindepth 1 ! -path "$d/kept" ! -path "$d/kept/*" -delete
                 sync -f "$d"
                 rmdir "$d" 2>/dev/null || mountpoint -q "$d"
             done
@@ -69,8 +68,8 @@ internal sealed class NodeUninstaller(VmNode node)
         string kept = await script.RunAsRootAsync("removing files", commands, cancellation).ConfigureAwait(false);
         foreach (string line in kept.Split('\n'))
         {
-            if (line.Split('\t') is [var link, var path] && link.Split('/') is [.., var application, var version, _, _])
-                Warn($"{node.Name}: the data of {application} {version} is kept in {path}.");
+            if (KeptData.Describe(line, active, hasUnit: kept.Contains("/vmproxy.blocked", StringComparison.Ordinal)) is { } data)
+                Warn($"{node.Name}: {data}");
             else if (line.EndsWith(".d/vmproxy.blocked", StringComparison.Ordinal))
                 Warn(
                     $"{node.Name}: an imported service is stopped, and systemd will not start it while {line} exists. "
@@ -83,8 +82,10 @@ internal sealed class NodeUninstaller(VmNode node)
     }
 
     // Applications are asked to end properly. The clean-up ends those that do not end in time, or cannot be asked.
-    private async Task StopGuestsAsync(CancellationToken cancellation)
+    // Returns each application's active version, if the daemon can tell.
+    private async Task<Dictionary<string, Version>> StopGuestsAsync(CancellationToken cancellation)
     {
+        Dictionary<string, Version> active = [];
         try
         {
             if (
@@ -98,6 +99,11 @@ internal sealed class NodeUninstaller(VmNode node)
                     node.Name,
                     $"{open.Application} is being imported, restarted or exported. Try again when that has finished."
                 );
+            foreach (AppVersionInfo version in await node.Client.GetVersionsAsync(cancellation).ConfigureAwait(false))
+            {
+                if (version.IsDefault)
+                    active[version.Application] = version.Version;
+            }
             IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
             await Task.WhenAll(guests.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);
             Stopwatch waited = Stopwatch.StartNew();
@@ -107,6 +113,7 @@ internal sealed class NodeUninstaller(VmNode node)
                 await Task.Delay(100, cancellation).ConfigureAwait(false);
         }
         catch (NodeException error) when (error.Kind == NodeErrorKind.DaemonNotRunning) { }
+        return active;
     }
 
     private async Task RemoveAsync(GuestInfo guest, CancellationToken cancellation)

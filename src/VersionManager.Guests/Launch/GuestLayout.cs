@@ -2,6 +2,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Releases;
 using VersionManager.Guests.Model;
 using VersionManager.Guests.Registry;
+using VersionManager.Kernel.Users;
 
 namespace VersionManager.Guests.Launch;
 
@@ -57,7 +58,8 @@ internal static class GuestLayout
             binds.AddRange(
                 from other in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests"))
                 where other.Key.Application == guest.Application && other.Key.Version != guest.Version
-                where other.Storage.Folders.Any(state => state.IsLinked)
+                // A switch may rename the other version's folder while this guest runs.
+                where manifest.Strategy == ReleaseStrategy.Cutover || other.Storage.Folders.Any(state => state.IsLinked)
                 from bind in HostFolders.Views(options, other.Key, $"{Placed}/{other.Key.Version}")
                 select bind
             );
@@ -78,6 +80,14 @@ internal static class GuestLayout
                 .Select(Path.GetFullPath)
                 .Distinct(),
         ];
+
+    /// <summary>Whether the guest gets the node's own <c>/etc</c>, so that a reload finds current certificates and users. Other
+    /// applications than the recipes' may write there, and no mount point can be created in it.</summary>
+    public static bool SharesEtc(Guest guest, HostUser user) =>
+        guest.Spec.Manifest.Root is null
+        && File.Exists(Path.Combine(guest.Spec.ReleaseTree, HiddenData.RecipeMarker))
+        && HostSecrets.AreClosedTo(user, "/")
+        && Binds(guest).All(bind => !ReleaseRules.Covers("/etc", bind.Target) || Path.Exists(bind.Target));
 
     /// <inheritdoc cref="LaunchPlan.Reserved"/>
     public static IReadOnlyList<string> Reserved(Guest guest) =>

@@ -45,17 +45,20 @@ internal sealed class GuestRoot
         Directory.CreateDirectory(root.Location);
         root.Overlay(plan.Root ?? "/", root.Location);
         root._volatile.Add(root.Location);
+        if (plan.SharesEtc)
+            root.BindOver("/etc", RootedPath.Resolve(root.Location, "/etc"), readOnly: true);
         string[] replaced = ["/run", "/tmp", "/proc", "/sys", "/dev", .. plan.Hidden];
         foreach (HostMount mount in hostMounts)
         {
             if (!replaced.Any(folder => IsIn(mount.Path, folder)) && !IsIn(plan.MountPoint, mount.Path))
-                root.Submount(mount.Path);
+                root.Submount(mount.Path, isShared: plan.SharesEtc && IsIn(mount.Path, "/etc"));
         }
         if (plan.Usr is not null)
             root.ReplacePrograms(plan.Usr);
         if (plan.Root is null)
         {
-            HostSecrets.RemoveFrom(root.Location);
+            if (!plan.SharesEtc)
+                HostSecrets.RemoveFrom(root.Location);
             root.Own("/run", Readable);
             root.Own("/tmp", Temporary);
         }
@@ -64,7 +67,7 @@ internal sealed class GuestRoot
             root.PrepareImage(plan.ReadOnlyRoot);
         }
         foreach (string reserved in plan.Reserved ?? [])
-            root.Reserve(reserved, plan.Views!, creates: plan.Hidden.Contains(reserved));
+            root.Reserve(reserved, plan);
         foreach (string hidden in plan.Hidden)
             root.Hide(hidden);
         foreach (LaunchBind bind in plan.Binds)
@@ -74,7 +77,7 @@ internal sealed class GuestRoot
         if (plan.Root is not null)
             root.Share("/etc/hosts");
         if (ResolverFile.Find("/") is { } servers && IsIn(servers, "/run"))
-            root.ShareResolver(servers);
+            root.ShareResolver(servers, plan.SharesEtc);
         else if (plan.Root is not null)
             root.Share(ResolverFile.Usual);
         foreach (string mount in plan.ReadOnlyRoot ? root._volatile : [])
@@ -186,7 +189,7 @@ internal sealed class GuestRoot
     private void Overlay(string lower, string target) =>
         ProcessCalls.Mount("overlay", target, "overlay", MountFlags.None, NewOverlayOptions(lower, target));
 
-    private void Submount(string path)
+    private void Submount(string path, bool isShared)
     {
         string target = RootedPath.Resolve(Location, path);
         if (File.Exists(path))
@@ -198,7 +201,7 @@ internal sealed class GuestRoot
         if (!Directory.Exists(path) || !Directory.Exists(target))
             return;
         // Some file systems cannot be the lower layer of an overlay: the guest sees those read-only.
-        if (TryOverlay(path, target))
+        if (!isShared && TryOverlay(path, target))
             _volatile.Add(target);
         else
             BindOver(path, target, readOnly: true);
@@ -233,12 +236,13 @@ internal sealed class GuestRoot
     }
 
     // The overlay would show whatever the node later has at that path. A mount point stays as it is.
-    private void Reserve(string path, string views, bool creates)
+    private void Reserve(string path, LaunchPlan plan)
     {
         string parent = RootedPath.Resolve(Location, Path.GetDirectoryName(path) ?? "/"),
             entry = Path.Combine(parent, Path.GetFileName(path));
         string? link = new FileInfo(entry).LinkTarget;
-        if (link is null ? !creates || !Directory.Exists(parent) : !IsIn(link, views))
+        bool isOurs = link is not null && (IsIn(link, plan.Views!) || plan.Reserved!.Any(data => link == data + "/."));
+        if (link is null ? !plan.Hidden.Contains(path) || !Directory.Exists(parent) : !isOurs)
             return;
         try
         {
@@ -303,7 +307,7 @@ internal sealed class GuestRoot
     }
 
     // The guest has a /run of its own. It gets the file's folder, so that it sees the file that replaces this one.
-    private void ShareResolver(string file)
+    private void ShareResolver(string file, bool sharesEtc)
     {
         string name = Path.GetFileName(file),
             folder = Path.GetDirectoryName(file)!;
@@ -316,8 +320,19 @@ internal sealed class GuestRoot
             MountTarget(Path.GetDirectoryName(ResolverFile.Usual)!),
             Path.GetFileName(ResolverFile.Usual)
         );
+        if (sharesEtc)
+        {
+            // The node's link leads into the guest's own /run. A regular file can only be covered.
+            usual = RootedPath.Resolve(Location, ResolverFile.Usual);
+            if (File.Exists(usual))
+            {
+                BindOver(file, usual, readOnly: true);
+                return;
+            }
+        }
         try
         {
+            Directory.CreateDirectory(Path.GetDirectoryName(usual)!);
             File.Delete(usual);
             File.CreateSymbolicLink(usual, $"{GuestLayout.Resolver}/{name}");
         }

@@ -47,15 +47,16 @@ internal static class HostFolders
             : null;
 
     /// <summary>Describes a process outside guests that uses a version's state on the host; null for none.</summary>
-    /// <param name="storage">The version's state.</param>
-    /// <param name="views">The folder in which the host sees the state of that application's active version.</param>
-    public static string? FindHostUser(VersionStorage storage, string views) =>
-        (
-            from state in storage.Folders
-            let path = state.IsOperators ? state.Path : Path.Combine(views, state.Index.ToString(CultureInfo.InvariantCulture))
-            where FileStatus.Read(path, followsLink: true) == FileStatus.Read(state.Path, followsLink: true)
-            select FolderUsers.Find(path, IsInGuest)
-        ).FirstOrDefault(user => user is not null);
+    public static string? FindHostUser(VersionStorage storage) =>
+        storage
+            .Folders.Where(state => state.IsOperators)
+            .Select(state => state.Path)
+            .Union(storage.HostPaths.Select(host => host.Path))
+            .Select(FindHostUser)
+            .FirstOrDefault(user => user is not null);
+
+    /// <summary>Describes a process outside guests that uses a folder; null for none.</summary>
+    public static string? FindHostUser(string folder) => FolderUsers.Find(folder, IsInGuest);
 
     /// <summary>The guest's paths of the state folders that are the operator's.</summary>
     public static IReadOnlyList<string> PlacedPaths(Guest guest) =>
@@ -167,15 +168,25 @@ internal static class HostFolders
             .Select(state => state.Path)
             .Union(Renamable(options));
 
-    /// <summary>Both paths of each of the operator's folders, which the daemon may rename while a guest runs.</summary>
-    public static IEnumerable<string> Renamable(GuestOptions options) =>
-        from version in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests"))
-        from state in version.Storage.Folders
-        where state.IsOperators
-        let suffix = VersionStorage.Aside("", version.Key.Version)
-        let own = state.Path.EndsWith(suffix, StringComparison.Ordinal) ? state.Path[..^suffix.Length] : state.Path
-        from path in new[] { own, own + suffix }
-        select path;
+    /// <summary>The paths to which the daemon may rename a state folder while a guest runs.</summary>
+    public static IEnumerable<string> Renamable(GuestOptions options)
+    {
+        foreach ((ReleaseKey key, VersionStorage storage) in VersionStorage.FindAll(Path.Combine(options.DataFolder, "guests")))
+        {
+            string[] occupied = [.. storage.HostPaths.Select(host => host.Path)];
+            foreach (string path in occupied)
+                yield return path;
+            string suffix = VersionStorage.Aside("", key.Version);
+            foreach (
+                string path in storage.Folders.Where(state => state.IsOperators).Select(state => state.Path).Except(occupied)
+            )
+            {
+                string own = path.EndsWith(suffix, StringComparison.Ordinal) ? path[..^suffix.Length] : path;
+                yield return own;
+                yield return own + suffix;
+            }
+        }
+    }
 
     private static GrantedPath[] GrantsOf(Guest guest, FolderKind kind) =>
         [

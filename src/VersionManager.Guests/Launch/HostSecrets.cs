@@ -1,3 +1,4 @@
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Users;
 
 namespace VersionManager.Guests.Launch;
@@ -6,7 +7,8 @@ namespace VersionManager.Guests.Launch;
 /// files, and root of a guest reads all of them.</summary>
 internal static class HostSecrets
 {
-    private static readonly string[] KeyFolders = [".ssh", ".gnupg"];
+    private static readonly string[] KeyFolders = [".ssh", ".gnupg"],
+        Files = ["krb5.keytab", "shadow", "shadow-", "gshadow", "gshadow-"];
 
     /// <summary>The folders of users' keys, except those of <paramref name="user"/>, as whom the release runs.</summary>
     public static IEnumerable<string> KeyFoldersBeside(string user) =>
@@ -22,21 +24,26 @@ internal static class HostSecrets
     /// <param name="root">The guest's root, seen from the node.</param>
     public static void RemoveFrom(string root)
     {
-        string keys = RootedPath.Resolve(root, "/etc/ssh");
-        if (Directory.Exists(keys))
+        foreach (string file in FilesIn(root))
         {
-            foreach (string key in Directory.EnumerateFiles(keys, "ssh_host_*_key").ToArray())
-                File.Delete(key);
-        }
-        File.Delete(RootedPath.Resolve(root, "/etc/krb5.keytab"));
-        foreach (string name in new[] { "shadow", "gshadow" })
-        {
-            string file = RootedPath.Resolve(root, "/etc/" + name);
-            if (File.Exists(file))
+            if (Path.GetFileName(file) is "shadow" or "gshadow")
                 File.WriteAllText(file, WithoutPasswords(File.ReadAllText(file)));
-            File.Delete(RootedPath.Resolve(root, $"/etc/{name}-"));
+            else
+                File.Delete(file);
         }
     }
+
+    /// <summary>Whether the files' own modes keep a user out, so that its guest needs no <see cref="RemoveFrom"/>.</summary>
+    public static bool AreClosedTo(HostUser user, string root) =>
+        user.Id != 0
+        && FilesIn(root)
+            .Select(file => FileStatus.Read(file, followsLink: false))
+            .OfType<FileStatus>()
+            .All(file =>
+                file.User != user.Id
+                && !file.Mode.HasFlag(UnixFileMode.OtherRead)
+                && !(file.Mode.HasFlag(UnixFileMode.GroupRead) && user.Groups.Contains(file.Group))
+            );
 
     /// <summary>The same accounts, to which no password leads.</summary>
     internal static string WithoutPasswords(string shadow) =>
@@ -44,4 +51,14 @@ internal static class HostSecrets
             '\n',
             shadow.Split('\n').Select(line => line.Split(':', 3) is [var name, _, var rest] ? $"{name}:*:{rest}" : line)
         );
+
+    private static string[] FilesIn(string root)
+    {
+        string keys = RootedPath.Resolve(root, "/etc/ssh");
+        return
+        [
+            .. Directory.Exists(keys) ? Directory.GetFiles(keys, "ssh_host_*_key") : [],
+            .. Files.Select(name => RootedPath.Resolve(root, "/etc/" + name)).Where(File.Exists),
+        ];
+    }
 }

@@ -33,14 +33,18 @@ internal sealed record LaunchPlan
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnlyRoot { get; init; }
 
+    /// <summary>Whether <c>/etc</c> is the node's own, read-only. An overlay may keep showing a file that was replaced.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SharesEtc { get; init; }
+
     /// <summary>Folders of the node that the guest finds empty.</summary>
     public required IReadOnlyList<string> Hidden { get; init; }
 
     /// <summary>Hidden folders that the node may create later, and state folders. Each becomes a folder of the guest's own if it
-    /// is missing, or a link into <see cref="Views"/>.</summary>
+    /// is missing, or one of the daemon's links to a data path.</summary>
     public IReadOnlyList<string>? Reserved { get; init; }
 
-    /// <summary>The folder in which the host sees active versions' state.</summary>
+    /// <summary>See <see cref="Registry.GuestFolders.ViewsIn"/>.</summary>
     public string? Views { get; init; }
 
     /// <summary>What the guest sees besides its root, in the order of mounting.</summary>

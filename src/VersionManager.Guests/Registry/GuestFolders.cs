@@ -35,8 +35,7 @@ internal sealed record GuestFolders(GuestOptions Options, string Application, Ve
     /// <summary>The folder that has the sockets of all guests.</summary>
     public static string SocketsIn(string runFolder) => Path.GetFullPath(Path.Combine(runFolder, "sockets"));
 
-    /// <summary>The folder in which the host sees active versions' state. It is outside the run folder, so that nothing that
-    /// deletes that one reaches the data.</summary>
+    /// <summary>The folder in which 0.5.0 mounted active versions' state, and to which it linked their data paths.</summary>
     public static string ViewsIn(string runFolder) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(runFolder)) + "-data";
 
     /// <inheritdoc cref="Sockets"/>

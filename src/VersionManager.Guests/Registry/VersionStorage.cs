@@ -1,6 +1,7 @@
 using System.Globalization;
 using VersionManager.Contracts;
 using VersionManager.Kernel.Files;
+using VersionManager.Kernel.Processes;
 using VersionManager.Storage;
 
 namespace VersionManager.Guests.Registry;
@@ -16,13 +17,15 @@ internal sealed record StateFolder(int Index, string Path, bool IsLinked, bool I
 /// <remarks>
 /// <c>state/N</c> is a folder, an absolute link to the operator's folder, or the link <c>../disk/N</c>. <c>disk</c> links to the
 /// version's folder on a granted disk. The links are the only record: no damaged file can lose them, deletion does not follow
-/// them, and earlier daemons find the data through them.
+/// them, and earlier daemons find the data through them. <c>host.N</c> links to an imported server's data path, to which the
+/// folder was renamed, or at which it is mounted.
 /// </remarks>
 /// <param name="Root">The version's folder, <c>guests/APPLICATION/VERSION</c>.</param>
 internal sealed record VersionStorage(string Root)
 {
     private const UnixFileMode Private = (UnixFileMode)0b111_000_000;
-    private const string MovePrefix = "move.";
+    private const string MovePrefix = "move.",
+        HostPrefix = "host.";
 
     /// <summary>Held during a move. A boot waits for it, and so does not take that move for an interrupted one.</summary>
     public static readonly Lock Moving = new();
@@ -36,6 +39,15 @@ internal sealed record VersionStorage(string Root)
 
     /// <summary>A place for a new folder, from which it can be renamed to <see cref="Location"/>.</summary>
     public string Staging => Path.Combine(Disk ?? Root, "seed");
+
+    /// <summary>The imported server's paths that the version has, by the position of their state folders.</summary>
+    public IReadOnlyList<(int Index, string Path)> HostPaths =>
+        [
+            .. from index in Numbers(Root, HostPrefix)
+            let path = new FileInfo(HostLink(index)).LinkTarget
+            where path is not null
+            select (index, path),
+        ];
 
     private string DiskLink => Path.Combine(Root, "disk");
 
@@ -108,6 +120,47 @@ internal sealed record VersionStorage(string Root)
         File.Delete(Entry(index));
         FolderSync.Flush(Path.GetDirectoryName(Entry(index))!);
         File.Delete(MountMarker(index));
+        File.Delete(HostLink(index));
+    }
+
+    /// <summary>Gives a state folder an imported server's path, until <see cref="Vacate"/>.</summary>
+    /// <param name="state">The folder, by its real path.</param>
+    /// <param name="path">A missing or empty folder.</param>
+    /// <param name="renames">Whether to rename the folder. Otherwise it is mounted there.</param>
+    public void Occupy(StateFolder state, string path, bool renames)
+    {
+        Link(HostLink(state.Index), path);
+        if (renames)
+        {
+            Move(state, path);
+            return;
+        }
+        using FolderHandle source = FolderHandle.Find(state.Path) ?? throw new IOException($"{state.Path} is missing.");
+        using FolderHandle target = FolderHandle.Create(path);
+        // After a reboot, jobs must not take the empty mount point for the data.
+        File.SetUnixFileMode(target.PathOf("."), UnixFileMode.None);
+        ProcessCalls.Mount(source.PathOf("."), target.PathOf("."), null, MountFlags.Bind, null);
+    }
+
+    /// <summary>Frees the path that <see cref="Occupy"/> has given to a state folder, which returns to where it was.</summary>
+    public void Vacate(int index, string path)
+    {
+        lock (Moving)
+        {
+            using FolderHandle? parent = FolderHandle.Find(Path.GetDirectoryName(path)!);
+            string? entry = parent?.PathOf(Path.GetFileName(path));
+            if (Find(index)?.Path == path)
+            {
+                FileSystemCalls.Rename(entry ?? throw new IOException($"{path} is missing."), Returning(index));
+                FolderSync.Flush(Disk ?? Root);
+                FolderSync.Flush(parent!.PathOf(""));
+                FinishReturn(index);
+            }
+            else if (entry is not null)
+                RemoveMount(index, entry);
+            File.Delete(HostLink(index));
+            FolderSync.Flush(Root);
+        }
     }
 
     /// <summary>Renames a state folder to <paramref name="target"/>, and makes it the operator's.</summary>
@@ -140,12 +193,22 @@ internal sealed record VersionStorage(string Root)
                 else if (Directory.Exists(MoveLink(index)) || Find(index) is null)
                     FinishMove(index);
             }
+            foreach ((int index, _) in HostPaths)
+                FinishReturn(index);
         }
+    }
+
+    /// <summary>Frees the paths at which <see cref="Occupy"/> has mounted a folder.</summary>
+    public void RemoveMounts()
+    {
+        foreach ((int index, string path) in HostPaths.Where(host => Find(host.Index)?.Path != host.Path))
+            Vacate(index, path);
     }
 
     /// <summary>Deletes all that the version has, except the operator's folders.</summary>
     public void Delete()
     {
+        RemoveMounts();
         if (Disk is { } disk)
             FolderTree.Delete(disk);
         FolderTree.Delete(Root);
@@ -164,6 +227,30 @@ internal sealed record VersionStorage(string Root)
         FolderSync.Flush(Path.GetDirectoryName(Entry(index))!);
     }
 
+    private void FinishReturn(int index)
+    {
+        // The server's account may own the path's parent, and have put a link or a file in the folder's place.
+        using FolderHandle? returned = FolderHandle.Open(Returning(index));
+        if (returned is not null)
+        {
+            File.Delete(Entry(index));
+            FileSystemCalls.Rename(Returning(index), Location(index));
+            FolderSync.Flush(Path.GetDirectoryName(Location(index))!);
+        }
+        else if (FileStatus.Read(Returning(index), followsLink: false) is not null)
+            File.Delete(Returning(index));
+        if (Directory.Exists(Location(index)))
+            Adopt(index);
+    }
+
+    private void RemoveMount(int index, string entry)
+    {
+        if (FileStatus.Read(entry, followsLink: false) == FileStatus.Read(Location(index), followsLink: false))
+            ProcessCalls.Unmount(entry);
+        if (FileStatus.Read(entry, followsLink: false) is { Mode: UnixFileMode.None } && Entries(entry) is [])
+            Directory.Delete(entry);
+    }
+
     private void Link(string path, string target)
     {
         string staged = Path.Combine(Root, "link.new"),
@@ -179,6 +266,10 @@ internal sealed record VersionStorage(string Root)
     private string Entry(int index) => Path.Combine(Root, "state", Name(index));
 
     private string MoveLink(int index) => Path.Combine(Root, MovePrefix + Name(index));
+
+    private string HostLink(int index) => Path.Combine(Root, HostPrefix + Name(index));
+
+    private string Returning(int index) => Path.Combine(Disk ?? Root, "return." + Name(index));
 
     private string MountMarker(int index) => Path.Combine(Root, "mount." + Name(index));
 

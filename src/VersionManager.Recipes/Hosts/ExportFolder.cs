@@ -23,7 +23,12 @@ internal sealed record ExportFolder(string State, string Mount, string Target, b
     public static ExportFolder Observe(string state, string name)
     {
         string mount = Host.MountOf(state);
-        string target = Choose(state, name, HostFiles.CanWrite(state), mount == Host.MountOf("/var/lib") ? "/var/lib" : mount);
+        string target = Choose(
+            state,
+            name,
+            HostFiles.CanWrite(state) && !ExportedRelease.HasImportedPath(state),
+            mount == Host.MountOf("/var/lib") ? "/var/lib" : mount
+        );
         return new(state, mount, target, HostFiles.CanExecute(Path.GetDirectoryName(target)!));
     }
 

@@ -6,10 +6,15 @@ namespace VersionManager.Recipes.Hosts;
 /// <summary>What root reads in the node's data folder before an export gives up its rights.</summary>
 internal static class ExportedRelease
 {
+    private static string[] _importedPaths = [];
+
     /// <summary>Whether the steps have begun earlier, so that the new service's files are this export's.</summary>
     public static bool IsUnfinished { get; private set; }
 
     public static JsonNode Manifest { get; private set; } = new JsonObject();
+
+    /// <summary>Whether a folder is at the imported server's data path, which the removal of that server deletes.</summary>
+    public static bool HasImportedPath(string folder) => _importedPaths.Contains(folder);
 
     /// <summary>The step that comes first, and is undone last.</summary>
     public static InstallFile Marker(Hook hook) =>
@@ -19,6 +24,7 @@ internal static class ExportedRelease
     public static void Enter(Hook hook)
     {
         string release = hook.Require("VM_PATH");
+        _importedPaths = hook["VM_IMPORTED_PATHS"]?.Split(':') ?? [];
         IsUnfinished = File.Exists(Marker(hook).File);
         Manifest = JsonNode.Parse(File.ReadAllText($"{release}/../release.json"))!;
         foreach (string folder in $"{release}:{hook["VM_HOST_STATE"]}".Split(':', StringSplitOptions.RemoveEmptyEntries))

@@ -86,6 +86,11 @@ internal static class Host
     public static bool CanReplace(string folder, string other) =>
         MountOf(other) is var mount
         && mount == MountOf(Path.GetDirectoryName(folder)!)
-        // The daemon removes its link to the active version's files.
-        && (!Path.Exists(folder) || HostFiles.LinkTarget(folder) is not null || mount == MountOf(folder));
+        // The daemon removes its link to the active version's files, or its mount of them.
+        && (
+            !Path.Exists(folder)
+            || HostFiles.LinkTarget(folder) is not null
+            || mount == MountOf(folder)
+            || HostFiles.IsSame(folder, other)
+        );
 }

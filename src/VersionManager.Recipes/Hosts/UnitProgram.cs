@@ -28,11 +28,15 @@ internal sealed partial record UnitProgram(string Text, string[] Names)
     /// <summary>What the unit's next start runs, also after an earlier upgrade; null if that is unknown.</summary>
     public static string? FindNext(string unit, string[] names) => Read(unit, names, except: null).Own;
 
+    /// <summary>A directive of the unit without the daemon's drop-ins, which make it stand for a guest; empty for none.</summary>
+    public static string ReadDirective(string unit, string name) => Read(unit, [], except: null).Last(name);
+
     private static UnitProgram Read(string unit, string[] names, string? except)
     {
         IEnumerable<string> texts =
             from file in Systemd.Property(unit, "DropInPaths").Split(' ').Prepend(Systemd.Property(unit, "FragmentPath"))
             where file is ['/', ..] && Path.GetFileName(file) != except
+            where !file.EndsWith("-vmproxy.conf", StringComparison.Ordinal)
             select Identity.AsRoot(() => HostFiles.ReadOrEmpty(file));
         return new(RawText.Decode(string.Join('\n', texts)), names);
     }

@@ -39,7 +39,7 @@ function Get-UnfinishedReason {
     }
     $isBlocked = "grep -rqs vmproxy /etc/systemd/system/$($Fleet.Unit).service.d && echo blocked"
     $unit = "$(Invoke-VmTestbedCommand $node "systemctl is-active $($Fleet.Unit); $isBlocked" -AllowFailure)"
-    if ($unit -notmatch ($Fleet.IsImported ? '^(inactive|failed) blocked$' : '^active$')) {
+    if ($unit -notmatch ($Fleet.IsImported ? '^active blocked$' : '^active$')) {
         "after '$($handover.kind) $($handover.state)', the unit is $unit"
     }
 }

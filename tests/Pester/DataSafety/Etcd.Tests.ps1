@@ -96,7 +96,7 @@ Describe 'etcd under systemd' -Tag DataSafety {
 
             Invoke-Handover 'failed import' { { Import-Member (0..2) } | Should -Throw '*n2*previous process serves*' }
 
-            Invoke-Host $machines 'systemctl is-active etcd || :' | Should -Be inactive, active, active
+            Invoke-Host $machines 'systemctl show -P SubState etcd' | Should -Be exited, running, running
             Invoke-Host $machines[1] 'ls /var/lib/etcd/default' | Should -Be member
             (Get-AppSetting etcd -Node $nodes[1]).Name | Should -Not -Contain ETCD_NAME
             Remove-AppSetting etcd ETCD_ELECTION_TIMEOUT -Node $nodes[1] -Confirm:$false
@@ -136,11 +136,10 @@ Describe 'etcd under systemd' -Tag DataSafety {
                 Should -Be "$((Get-FileHash "$($demo.Folder)/1.0/release.json").Hash)  -"
         }
 
-        It 'have the same files and members as before, and their units do not start' {
+        It 'have the same files and members as before, and their units start no second server' {
             Invoke-Host $machines $listFiles | Should -Be $files
             Send-Member 'member list' | Should -Be $members
-            Invoke-Host $machines 'systemctl start etcd || :; systemctl is-active etcd || :' |
-                Should -Be inactive, inactive, inactive
+            Invoke-Host $machines 'systemctl start etcd; pgrep -cx etcd' | Should -Be 1, 1, 1
         }
 
         It 'are neither restarted nor exported while one is down' {

@@ -75,6 +75,7 @@ systemctl start mariadb
 
         function Invoke-PackageUpgrade {
             $null = Invoke-Host $machine 'export DEBIAN_FRONTEND=noninteractive; scripts=/var/lib/dpkg/info/mariadb-server
+                export DPKG_MAINTSCRIPT_NAME=postinst DPKG_MAINTSCRIPT_PACKAGE=mariadb-server DPKG_MAINTSCRIPT_ARCH=all
                 { $scripts.preinst upgrade 1:10.11.1; $scripts.postinst configure 1:10.11.1; } 2>&1'
         }
     }
@@ -162,12 +163,13 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         finally { $null = Invoke-Host $machine 'mv /var/lib/other/login /var/lib/mysql/.vmproxy' }
     }
 
-    It "keeps running through the package's scripts, which start no second server" {
+    It "is restarted by the package's scripts, which start no second server" {
         $servers = Invoke-Host $machine 'pgrep -x mariadbd'
 
         Invoke-PackageUpgrade
 
-        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
+        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Not -Be $servers
+        Invoke-Host $machine 'pgrep -cx mariadbd' | Should -Be 1
         Invoke-Sql $web 'INSERT app.t VALUES (2); SELECT * FROM app.t' | Should -Be 1, 2
     }
 
@@ -200,6 +202,15 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         "$messages" | Should -Not -BeLike '*CopyIsLogical*'
         Get-Server | Should -Be (@('11.8') + ($before | Select-Object -Skip 1))
         Assert-Access $access
+    }
+
+    It "keeps running through the scripts of the older package" {
+        Skip-Offline
+        $servers = Invoke-Host $machine 'pgrep -x mariadbd'
+
+        Invoke-PackageUpgrade
+
+        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
     }
 
     It "is backed up by the plan's command" {
@@ -264,18 +275,15 @@ mariadb -e "INSTALL SONAME 'auth_pam'; CREATE USER staff IDENTIFIED VIA unix_soc
         $plan | Should -Match 'will be closed:[\s\S]*\b\d from 10\.77\.\d+\.254 \((\w+, )?user shop\)'
     }
 
-    It "shows a later version's files to the host's backup, and keeps serving through the package's jobs" {
+    It "shows a later version's files to the host's backup" {
         $null = Invoke-Stage 'third switch' { Switch-AppVersion db 3.0 -MaxPause 0:03:00 @on 6>$null }
         Wait-Cleanup
         $null = Invoke-Sql $root 'CREATE TABLE app.latest (n int KEY)'
-        $servers = Invoke-Host $machine 'pgrep -x mariadbd'
 
         Invoke-Host $machine 'runuser -u mysql -- mariadb-backup --backup --user=mysql --target-dir=/tmp/backup 2>/tmp/log &&
             mariadb-backup --prepare --target-dir=/tmp/backup 2>/tmp/log &&
             ls /tmp/backup/app/latest.ibd || tail /tmp/log' | Should -Be /tmp/backup/app/latest.ibd
-        Invoke-PackageUpgrade
 
-        Invoke-Host $machine 'pgrep -x mariadbd' | Should -Be $servers
         Invoke-Sql $web 'DROP TABLE app.latest; SELECT * FROM app.t' | Should -Be 1, 2
     }
 

@@ -59,7 +59,7 @@ Describe 'Redis on a host' -Tag DataSafety {
 
             Assert-Same
             Assert-Backup $server.Data
-            Invoke-Host $Machine 'ls -d /var/lib/redis-data /run/vmproxy-data 2>/dev/null || :' | Should -BeNullOrEmpty
+            Invoke-Host $Machine 'ls -d /var/lib/redis-data 2>/dev/null || :' | Should -BeNullOrEmpty
         }
 
         It 'returns to its unit and folder, with the changes made since' {
@@ -115,12 +115,12 @@ Describe 'Redis on a host' -Tag DataSafety {
             $null = Switch-Server secure 2.0
 
             Wait-Until { (Get-Content $log) -match 'closed|reset' } -Because 'the client is disconnected'
-            Assert-Same /var/lib/disk-secure
+            Assert-Same $server.Data
         }
 
-        It 'loses nothing when a purge deletes the imported path, and restarts both versions on their own data' {
+        It 'restarts both versions on their own data' {
             $null = Send-Local $server 'SET later 1'
-            $null = Invoke-Host $Machine "touch $($server.Data)/marker; rm -rf $($server.Data)"
+            $null = Invoke-Host $Machine "touch $($server.Data)/marker"
 
             foreach ($version in '1.0', '2.0') { $null = Restart-AppVersion secure $version -ObserveSec 0 @On 6>$null }
 
@@ -130,7 +130,7 @@ Describe 'Redis on a host' -Tag DataSafety {
             Invoke-Host $Machine "rm -v $($server.Data)/marker" | Should -HaveCount 1
         }
 
-        It 'is not restarted while a program of the host writes through the link' {
+        It 'is not restarted while a program of the host writes to its folder' {
             $writer = Invoke-Host $Machine "exec 3>$($server.Data)/marker; sleep 60 >/dev/null 2>&1 </dev/null & echo `$!"
 
             try { { Restart-AppVersion secure @On 6>$null } | Should -Throw '*in use on the host*sleep*' }
@@ -380,4 +380,6 @@ Describe 'Redis on a host' -Tag DataSafety {
 
         Assert-CutoverHook $Machine $folders $test -Phase check, deactivate, final, activate, cleanup
     }
+
+    . "$PSScriptRoot/RedisHost/DataPaths.ps1"
 }

@@ -14,13 +14,15 @@ BeforeDiscovery {
 
 $tests = {
     BeforeAll {
+        $Switches = $_['Switches']
         Import-Module (Join-Path $PSScriptRoot '../VersionManager.Testing')
         Import-Module (Get-RepositoryFile 'module/testbed/VersionManager.Testbed.psd1')
         Import-TestedModule
         . "$PSScriptRoot/../../StoredFiles/RecipeData.ps1"
         if (Get-Command micromamba -ErrorAction Ignore) { $null = Get-ProgramFolder mysql 1.0 }
         $program = $Guests -eq 'its own' ? (Get-ReleasedProgram $Release) : (Get-BuiltFile 'vmproxy/vmrecipe')
-        $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Systemd -Temporary
+        $disk = $Switches ? @{ DiskMegabytes = 2048; DiskFileSystem = 'ext4' } : @{}
+        $machine = New-VmTestbed "stored-$PID" -Nodes 1 -Systemd -Temporary @disk
         Copy-Item "$Folder/host.tar.xz" "$($machine.Folder)/tmp"
         $null = Invoke-VmTestbedCommand $machine "set -e; $($servers.mysql.Prepare)
             rm -rf /etc/postgresql /var/lib/postgresql /var/lib/redis /var/lib/etcd /var/lib/mysql
@@ -29,7 +31,22 @@ $tests = {
             Restore-StoredProgram $program "$each/release.json" "$each/tree"
         }
         $node = ($machine | Connect-VmNode).Name
-        $null = Install-VmNode -Node $node -DaemonPath (Get-BuiltFile 'vmproxy/vmproxy')
+        $daemon = Get-BuiltFile 'vmproxy/vmproxy'
+        if ($Switches) {
+            $earlier = Join-Path (Get-RepositoryFile out) "compat/$Release-managed"
+            $output = & "$PSScriptRoot/../../StoredFiles/build-release.sh" $Release $earlier 2>&1
+            $LASTEXITCODE | Should -Be 0 -Because ($output -join "`n")
+            $daemon = "$earlier/vmproxy/vmproxy"
+        }
+        $null = Install-VmNode -Node $node -DaemonPath $daemon
+
+        # Replaces the daemon's file, and freezes the new one once it has begun to move the first data folder.
+        function Start-LayoutChange {
+            Copy-Item (Get-BuiltFile 'vmproxy/vmproxy') "$($machine.Folder)/tmp/vmproxy"
+            $null = Invoke-Host $machine 'systemctl stop vmproxy; install /tmp/vmproxy /usr/local/bin/vmproxy; sync
+                systemctl start vmproxy; daemon=$(systemctl show -P MainPID vmproxy)
+                timeout 120 bash -c "until compgen -G \"/var/lib/vmproxy/guests/*/2.0/host.0\"; do :; done; kill -STOP $daemon"'
+        }
 
         function Skip-Unavailable([string] $Recipe) {
             if ($Recipe -ne 'mysql' -or (Get-Command micromamba -ErrorAction Ignore)) { return }
@@ -87,7 +104,14 @@ $tests = {
         Context 'after a reboot' {
             BeforeAll {
                 $node | Disconnect-VmNode
-                Restart-TestbedNode -Testbed "stored-$PID" -Node n1
+                $about = @{ Testbed = "stored-$PID"; Node = 'n1' }
+                if ($Switches) {
+                    Start-LayoutChange
+                    Stop-TestbedNode @about
+                    Start-TestbedNode @about -Address $machine.Address
+                    Wait-TestbedNode @about -Deadline (Get-Date).AddSeconds(120)
+                }
+                else { Restart-TestbedNode @about }
                 $null = $machine | Connect-VmNode -TimeoutSec 60
             }
 
@@ -99,6 +123,9 @@ $tests = {
 
                 Invoke-StoredClient $recipe $machine.Address marks | Should -BeExactly started, moved
                 (Get-AppTraffic $recipe -Node $node 3>$null).Active | Should -Be '2.0'
+                $path = @{ etcd = 'etcd/default'; postgresql = 'postgresql/15/main' }[$recipe] ?? $recipe
+                $null = Wait-Until { (Get-AppFolder $recipe -Node $node | Where-Object Version -EQ 2.0).HostPath } `
+                    -Is { $_ -eq "/var/lib/$path" } -Because 'its folder has the imported path'
             }
         }
     }
@@ -130,6 +157,10 @@ foreach ($each in $hosts) {
         }
         elseif ($version -eq '1.0' -or $each.Release -ne '2638c51') {
             Describe $title -Tag DataSafety -ForEach $current -Fixture $tests
+        }
+        if ($version -eq '2.0' -and $each.Release -ne '2638c51') {
+            Describe 'The host that <Release> has imported and switched, with a power cut while its folders move' -Tag Long `
+                -ForEach ($current + @{ Switches = 'its own' }) -Fixture $tests
         }
         Describe $title -Tag Long -ForEach ($each + @{ Guests = 'its own'; Exported = $version }) -Fixture $tests
     }

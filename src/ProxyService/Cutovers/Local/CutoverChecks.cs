@@ -26,7 +26,7 @@ internal sealed class CutoverChecks(
     IRoutePublisher routes,
     SettingStore settings,
     ClientSurvey clients,
-    DataLinks links,
+    DataPaths dataPaths,
     FirewallWarnings firewall,
     PassedPlans plans
 )
@@ -104,7 +104,7 @@ internal sealed class CutoverChecks(
         CheckReport report = await follow.LendAddressAsync(newer, cutover.Older!, RunHookAsync, cancellation);
         report = report with { Warnings = [.. report.Warnings, .. bypassed] };
         if (cutover.MovesClients)
-            report = links.AddTo(report, new(application, cutover.To));
+            report = dataPaths.AddTo(report, new(application, cutover.To));
         if (cutover.To < from || PortsOf(from).Except(PortsOf(cutover.To)).ToArray() is not [_, ..] lost)
             return report;
         string orPooler = PoolerOf(from).Intersect(lost).Any() ? $" or {PoolerName.PortVariable}" : "";

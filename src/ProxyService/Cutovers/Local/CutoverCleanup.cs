@@ -17,7 +17,7 @@ internal sealed class CutoverCleanup(
     HookServers servers,
     FollowHook follow,
     CutoverEvidence evidence,
-    DataLinks links,
+    DataPaths dataPaths,
     StatusBoard board,
     TimeProvider clock,
     ILogger<CutoverCleanup> log
@@ -96,7 +96,7 @@ internal sealed class CutoverCleanup(
                             }
                             : progress
                 );
-            links.Apply(application);
+            dataPaths.Apply(application);
             await servers.StopAsync(application, cutover, cancellation);
             if (runsHooks)
                 await hooks.RunAfterAsync(guest, result, "cleanup", cancellation);

@@ -44,6 +44,7 @@ internal sealed class NamespaceDriver(GuestOptions options, ToolRunner tools, Ti
             ReadOnlyRoot = guest.Spec.Manifest.ReadOnlyRoot,
             Root = ReleaseRoot.FolderOf(guest.Spec),
             Usr = ReleaseRoot.UsrOf(guest.Spec),
+            SharesEtc = GuestLayout.SharesEtc(guest, user),
             Hidden = guest.Spec.Manifest.Root is null ? GuestLayout.Hidden(guest) : [],
             Reserved = guest.Spec.Manifest.Root is null ? GuestLayout.Reserved(guest) : null,
             Views = GuestFolders.ViewsIn(guest.Folders.Options.RunFolder),

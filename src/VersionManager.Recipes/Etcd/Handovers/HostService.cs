@@ -10,7 +10,7 @@ internal sealed record HostService(string? Unit, string? Type)
     private const string Find = """pid=$(ss -Hltnp "sport = :$1" | sed -nE "s/.*\"etcd\",pid=([0-9]+).*/\1/p" | head -n 1)""";
     private const string Ready = Find + "; ls -l \"/proc/$pid/fd\" | grep -q \"\\.wal$\"";
 
-    public static HostService Observe(string? unit) => new(unit, unit is null ? null : Systemd.Property(unit, "Type"));
+    public static HostService Observe(string? unit) => new(unit, unit is null ? null : UnitProgram.ReadDirective(unit, "Type"));
 
     /// <summary>Starts etcd in a folder. The words are its variables, its program and its arguments.</summary>
     public static string[] StartCommand(Account account, string folder, string log, string[] words) =>
@@ -22,6 +22,6 @@ internal sealed record HostService(string? Unit, string? Type)
             Unit,
             Stop: Unit is null ? Account.Current.Stopping(Find, clientPort) : null,
             Start: Unit is null ? start : null,
-            Ready: Type is null or "simple" or "exec" or "idle" ? ["sh", "-c", Ready, "ready", $"{clientPort}"] : null
+            Ready: Type is null or "" or "simple" or "exec" or "idle" ? ["sh", "-c", Ready, "ready", $"{clientPort}"] : null
         );
 }

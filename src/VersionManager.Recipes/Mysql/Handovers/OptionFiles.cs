@@ -14,7 +14,7 @@ internal static partial class OptionFiles
     private const int MostFiles = 1000;
 
     /// <param name="arguments">The server's.</param>
-    /// <param name="command">Its unit's ExecStart, as systemctl shows it.</param>
+    /// <param name="command">Its unit's ExecStart.</param>
     public static List<OptionFile> Find(string[] arguments, string command)
     {
         List<OptionFile> files =
@@ -22,7 +22,7 @@ internal static partial class OptionFiles
             .. from argument in arguments
             let named = NamedFile().Match(argument)
             where named.Success
-            select new OptionFile(named.Groups[1].Value, command.Split(' ').Contains(argument)),
+            select new OptionFile(named.Groups[1].Value, command.Split([' ', '"', '\'']).Contains(argument)),
         ];
         if (
             !arguments.Any(argument =>

@@ -55,7 +55,7 @@ internal sealed class ProgramChange(Hook hook, string program)
             null,
             () =>
             {
-                string command = Systemd.Property(hook.Require("VM_ORIGIN_UNIT"), "ExecStart");
+                string command = UnitProgram.ReadDirective(hook.Require("VM_ORIGIN_UNIT"), "ExecStart");
                 foreach (OptionFile file in OptionFiles.Find(_arguments, command))
                     new EditFile(file.Path, null, adapter.Value.Adapt) { IsOfServer = _ => file.IsNamedByRoot }.Apply();
             }

@@ -71,7 +71,11 @@ internal sealed record DataMove(
             [
                 .. from path in places
                 let existing = Nearest(path)
-                select new Place(path, Host.MountOf(existing), HostFiles.CanExecute(existing)),
+                select new Place(
+                    path,
+                    Host.MountOf(existing),
+                    HostFiles.CanExecute(existing) && !ExportedRelease.HasImportedPath(path)
+                ),
             ]
         );
 

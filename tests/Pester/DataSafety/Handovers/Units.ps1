@@ -100,7 +100,7 @@ Describe 'A web server without a recipe' {
         Get-Place | Should -Be wiki.service
     }
 
-    It 'is imported, and its unit stays down' {
+    It 'is imported, and its unit starts no second server' {
         $null = Import-AppVersion -Path (New-Release 1.0) -Unit wiki @on -Force 3>$null
         $null = Invoke-Host $machine 'systemctl start wiki'
 

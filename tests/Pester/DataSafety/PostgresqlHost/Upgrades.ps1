@@ -188,9 +188,10 @@ Context 'with a release of the newer server' {
 
     It 'exchanges files with the host after the switch' { Assert-FileExchange }
 
-    It 'has its stale files only where the plan has warned of them' {
-        $story.Plan | Should -BeLike "*stale files of db 1.0 stay in $data*"
-        Invoke-Host $machine "test ! -e $(Invoke-Sql $shop 'SHOW data_directory')"
+    It 'has its files at the imported path, as the plan has said' {
+        $story.Plan | Should -BeLike "*$data will have the files of 2.0*"
+        Invoke-Host $machine "cat $data.1.0/PG_VERSION; find $data -maxdepth 2 -name postmaster.pid" |
+            Should -Be $major, "$data/data/postmaster.pid"
     }
 
     It 'is dumped with either remedy that the plan has named for the host''s pg_dump' {

@@ -20,8 +20,9 @@ Describe 'The fault suite with -Handovers' {
                 Needs  = '^observation'
                 Inject = {
                     param([psobject] $Fleet, [psobject] $Run)
-                    Invoke-VmTestbedCommand $Run.Node ('rm /etc/systemd/system/redis-server.service.d/vmproxy.blocked; ' +
-                        'echo port 6390 >>/etc/redis/redis.conf; systemctl start redis-server && systemctl stop redis-server')
+                    Invoke-VmTestbedCommand $Run.Node ('rm /etc/systemd/system/redis-server.service.d/*vmproxy*; ' +
+                        'echo port 6390 >>/etc/redis/redis.conf; systemctl daemon-reload; ' +
+                        'systemctl restart redis-server && systemctl stop redis-server')
                 }
             }
         }

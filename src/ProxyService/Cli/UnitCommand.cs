@@ -1,0 +1,60 @@
+using System.CommandLine;
+using System.Diagnostics;
+using VersionManager.ProxyService.Upgrades;
+
+namespace VersionManager.ProxyService.Cli;
+
+/// <summary><c>vmproxy unit</c>, which an imported unit runs in place of its server.</summary>
+internal static class UnitCommand
+{
+    private static readonly TimeSpan BootTimeout = TimeSpan.FromMinutes(2),
+        RestartTimeout = TimeSpan.FromSeconds(5),
+        Interval = TimeSpan.FromMilliseconds(100);
+
+    public static Command Build()
+    {
+        Argument<string> action = new Argument<string>("action").AcceptOnlyFromAmong("start", "stop", "reload");
+        var application = new Argument<string>("application");
+        Command command = ServeOptions.NewCommand(
+            "unit",
+            "Starts, stops or reloads an imported application for its systemd unit.",
+            (options, parsed, cancellation) =>
+                RunAsync(options, parsed.GetValue(action)!, parsed.GetValue(application)!, cancellation)
+        );
+        command.Add(action);
+        command.Add(application);
+        return command;
+    }
+
+    private static async Task<int> RunAsync(
+        ServeOptions options,
+        string action,
+        string application,
+        CancellationToken cancellation
+    )
+    {
+        string socket = Path.Combine(options.RunFolder, "vmproxy.sock");
+        var waited = Stopwatch.StartNew();
+        while (
+            waited.Elapsed < (action == "start" ? BootTimeout : RestartTimeout)
+            && !await ControlClient.IsServedAsync(socket, cancellation)
+        )
+            await Task.Delay(Interval, cancellation);
+        using var client = new ControlClient(socket);
+        try
+        {
+            await client.PostAsync($"/v1/units/{Uri.EscapeDataString(application)}/{action}", cancellation);
+        }
+        catch (CommandLineException) when (action == "stop")
+        {
+            // systemctl reports success whatever this command returns, so the guests must stop even without the daemon.
+            if (await ControlClient.IsServedAsync(socket, cancellation))
+                throw;
+            var stopped = new StoppedServices(options.RunFolder);
+            stopped.Add(Path.GetFileName(application));
+            await CleanupCommands.StopAsync(options, application, cancellation);
+            stopped.Add(Path.GetFileName(application));
+        }
+        return 0;
+    }
+}

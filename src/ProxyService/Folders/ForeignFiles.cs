@@ -1,0 +1,103 @@
+using System.IO.Enumeration;
+using VersionManager.Kernel.Files;
+using VersionManager.Storage;
+
+namespace VersionManager.ProxyService.Folders;
+
+/// <summary>Finds the files at a data path that are not the imported server's, such as a second instance's. They must keep their
+/// paths when the folder is renamed.</summary>
+/// <param name="kind">The server's recipe.</param>
+/// <param name="configuration">The lines of its releases' configuration files.</param>
+internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configuration)
+{
+    private static readonly string[] OfRedis =
+    [
+        .. "dump.rdb temp-* appendonlydir appendonly.aof* nodes.conf* users.acl* control cutover* previous* imported*".Split(' '),
+        .. "carried-settings* declared-users* import-refused* replication-role* sentinel-state.conf* cluster-isolated*".Split(
+            ' '
+        ),
+        .. "cluster-nodes-flushed* transient-snapshot* server.log *.new".Split(' '),
+    ];
+
+    private static readonly string[] OfEtcd =
+    [
+        .. "member data imported initialized active control members restored bootstrap-cluster auth-changes join".Split(' '),
+        .. "previous trash incoming* replaced-* seed* snapshot.db etcd.log *.new".Split(' '),
+    ];
+
+    private readonly ILookup<string, string> _values = (
+        from line in configuration
+        let words = line.Split([' ', '\t'], 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+        where words.Length == 2
+        select words
+    ).ToLookup(words => words[0], words => Path.GetFileName(words[1].Trim('"', '\'')), StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Their paths, relative to a data folder.</summary>
+    public string[] In(string folder) =>
+        kind switch
+        {
+            ServerKind.Redis => InRedis(folder),
+            ServerKind.Etcd => [.. Names(folder).Where(name => !Matches(OfEtcd, name))],
+            // Any other folder is a database.
+            ServerKind.Mysql => [.. Names(folder).Where(name => name[0] != '.' && File.Exists($"{folder}/{name}/ibdata1"))],
+            _ => [],
+        };
+
+    /// <summary>Moves them to another folder on the same file system. A file that is there already stays as it is.</summary>
+    public void Move(string source, string target)
+    {
+        foreach (string file in In(source))
+        {
+            (string parent, string name) = (Path.GetDirectoryName(file)!, Path.GetFileName(file));
+            using FolderHandle from = FolderHandle.Find($"{source}/{parent}") ?? throw new IOException($"{source} has changed.");
+            using FolderHandle to = FolderHandle.Create($"{target}/{parent}");
+            if (to.IsNew && FileStatus.Read(from.PathOf("."), followsLink: false) is { } model)
+            {
+                FileOwner.TryGive(to.PathOf("."), model.User, model.Group);
+                File.SetUnixFileMode(to.PathOf("."), model.Mode);
+            }
+            if (FileStatus.Read(to.PathOf(name), followsLink: false) is not null)
+                continue;
+            FileSystemCalls.Rename(from.PathOf(name), to.PathOf(name));
+            FolderSync.Flush(to.PathOf(""));
+        }
+    }
+
+    private static bool Matches(IEnumerable<string> patterns, string name) =>
+        patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
+
+    private static string[] Names(string path)
+    {
+        using FolderHandle? folder = FolderHandle.Find(path);
+        return folder is null
+            ? []
+            : [.. Directory.GetFileSystemEntries(folder.PathOf("")).Select(entry => Path.GetFileName(entry))];
+    }
+
+    private string[] InRedis(string folder)
+    {
+        string[] logs = [.. Named("appendfilename", "appendonly.aof").Select(name => name + "*"), "temp-*"];
+        string[] logFolders = Named("appenddirname", "appendonlydir");
+        string[] own =
+        [
+            .. OfRedis,
+            .. logs,
+            .. logFolders,
+            .. _values["dbfilename"],
+            .. _values["cluster-config-file"],
+            .. _values["aclfile"],
+        ];
+        // Instances can share the folder of their append-only files.
+        return
+        [
+            .. Names(folder).Where(name => !Matches(own, name)),
+            .. from parent in logFolders
+            from name in Names($"{folder}/{parent}")
+            where !Matches(logs, name)
+            select $"{parent}/{name}",
+        ];
+    }
+
+    private string[] Named(string directive, string usual) =>
+        [.. _values[directive].Where(name => name is not ("" or "." or "..")).Union([usual])];
+}

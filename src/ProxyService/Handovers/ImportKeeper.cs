@@ -1,0 +1,71 @@
+using System.Threading.Channels;
+using VersionManager.Contracts;
+using VersionManager.Hosting;
+using VersionManager.ProxyService.Folders;
+using VersionManager.ProxyService.Hosting;
+using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Versions;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Updates imported services' data paths and units: at startup, and after each change of versions, guests or
+/// handovers.</summary>
+internal sealed class ImportKeeper(
+    DataPaths paths,
+    StandInUnits units,
+    ServiceCommands commands,
+    HandoverTable table,
+    VersionTable versions,
+    IGuestHost guests,
+    TimeProvider clock,
+    ILogger<ImportKeeper> log
+) : SupervisedLoop(clock)
+{
+    // The operator may have removed an obstacle.
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30),
+        JobInterval = TimeSpan.FromMilliseconds(500);
+
+    private readonly Channel<bool> _changes = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite }
+    );
+
+    /// <summary>The label of this loop in the metrics.</summary>
+    public override string Name => "DataLinkKeeper";
+
+    /// <inheritdoc/>
+    public override Task StartAsync(CancellationToken cancellationToken)
+    {
+        versions.Changed += Wake;
+        guests.Changed += Wake;
+        commands.Ignored += Wake;
+        table.Ended += _ => Wake();
+        return base.StartAsync(cancellationToken);
+    }
+
+    /// <inheritdoc/>
+    protected override async Task TurnAsync(CancellationToken stoppingToken)
+    {
+        TimeSpan interval = Interval;
+        foreach (ImportOrigin origin in table.Origins)
+            paths.Apply(origin.Application);
+        // Asking systemd would lengthen a pause.
+        foreach (ImportOrigin origin in table.Origins.Where(origin => IsIdle(origin.Application)))
+        {
+            if (!await units.ApplyAsync(origin.Application, origin.Plan, stoppingToken))
+                interval = JobInterval;
+        }
+        if (table.Origins.Count > 0)
+            await Deadline.TryWaitAsync(token => _changes.Reader.ReadAsync(token).AsTask(), interval, Clock, stoppingToken);
+        else
+            await _changes.Reader.ReadAsync(stoppingToken);
+    }
+
+    /// <inheritdoc/>
+    protected override void ReportFailure(Exception exception, int inARow) =>
+        TrafficLog.Crashed(log, "an imported service", exception);
+
+    private bool IsIdle(string application) =>
+        versions.View.TrafficOf(application) is { Pending: null, Handover: null } and not { Last.NeedsCleanup: true };
+
+    private void Wake() => _changes.Writer.TryWrite(true);
+}

@@ -1,0 +1,40 @@
+using VersionManager.Contracts.Releases;
+using VersionManager.Kernel.Files;
+using VersionManager.Kernel.Processes;
+
+namespace VersionManager.ProxyService.Handovers;
+
+/// <summary>Tells a package's stop of an imported unit from the operator's. The package of the imported programs must not stop a
+/// version that runs others, which would be down for the length of an <c>apt full-upgrade</c>.</summary>
+internal static class PackageScripts
+{
+    /// <summary>Whether a release runs the same programs of the host as the imported one.</summary>
+    public static bool HaveSamePrograms(ReleaseManifest imported, ReleaseManifest other) =>
+        other.ProgramArchive is null
+        && other
+            .Environment.Keys.Union(imported.Environment.Keys)
+            .Where(name => name.EndsWith("_BIN", StringComparison.Ordinal))
+            .All(name => FolderOf(imported, name) == FolderOf(other, name));
+
+    /// <summary>Whether a maintainer script of dpkg is waiting for systemctl.</summary>
+    public static bool IsCalling() => ProcessStatus.Ids().Any(IsCalling);
+
+    private static string FolderOf(ReleaseManifest release, string name) =>
+        release.Environment.GetValueOrDefault(name, "/usr/bin");
+
+    private static bool IsCalling(int id)
+    {
+        string process = FormattableString.Invariant($"/proc/{id}");
+        try
+        {
+            // Any user could give a process that name and variable. The folder belongs to its effective user.
+            return File.ReadAllText(process + "/comm") == "systemctl\n"
+                && FileStatus.Read(process, followsLink: false)?.User == 0
+                && File.ReadAllText(process + "/environ").Contains("DPKG_MAINTSCRIPT_NAME=", StringComparison.Ordinal);
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using VersionManager.Fleet.Ssh;
+
+namespace VersionManager.Fleet.Install;
+
+/// <summary>The data that outlasts a node's removal: the operator's folders, and the data that has taken their place.</summary>
+internal static class KeptData
+{
+    /// <summary>Shell commands that move such data out of the daemon's folder, and print a line for each kept folder.</summary>
+    /// <param name="stateFolder">The daemon's folder.</param>
+    /// <param name="keepsAll">Whether that folder stays.</param>
+    /// <param name="active">The active versions. If an application's is unknown, any version may have the current data.</param>
+    public static string Script(string stateFolder, bool keepsAll, IReadOnlyDictionary<string, Version> active) =>
+        $$"""
+            s={{ShellText.Quote(stateFolder)}} active={{ShellText.Quote(
+                string.Concat(active.Select(app => $" {app.Key}/{app.Value} "))
+            )}}
+            for f in "$s"/guests/*/*/state/*; do
+                if [ {{(keepsAll ? "-d" : "-L")}} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; continue; fi
+                v=${f#"$s"/guests/}; v=${v%/state/*}
+                [ -d "$f" ] && [ -n "$(find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*')" ] || continue
+                case $active in *" $v "*) ;; *" ${v%/*}/"*) continue ;; esac
+                if mountpoint -q "$s"; then k=$s/kept; else k=$s-kept; fi
+                install -d -m 700 "$k"
+                k=$(mktemp -d "$k/${v%/*}-${v#*/}.XXXX")
+                mv -T "$f" "$k"
+                printf '%s\t%s\n' "$f" "$k"
+            done
+            """;
+
+    /// <summary>The warning for a line of that script; null for any other line.</summary>
+    /// <param name="line">The line.</param>
+    /// <param name="active">The active versions.</param>
+    /// <param name="hasUnit">Whether an imported unit stays blocked.</param>
+    public static string? Describe(string line, IReadOnlyDictionary<string, Version> active, bool hasUnit)
+    {
+        if (line.Split('\t') is not [var link, var path] || link.Split('/') is not [.., var application, var version, _, _])
+            return null;
+        string kept = $"the data of {application} {version} is kept in {path}.";
+        if (!active.TryGetValue(application, out Version? current))
+            return kept;
+        if ($"{current}" != version)
+            return $"{kept} It may be stale, because {current} was active.";
+        return hasUnit
+            ? $"{kept} It is the current data. To serve it, run that version's server on this folder, or on its subfolder "
+                + "'data' if it has one. If the imported unit does just that, delete its file vmproxy.blocked and start it."
+            : kept;
+    }
+}
