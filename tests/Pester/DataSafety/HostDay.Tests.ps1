@@ -40,7 +40,7 @@ BeforeAll {
     }
 }
 
-Describe '<Server>' -Tag DataSafety -ForEach $servers {
+$day = {
     BeforeAll {
         $testbed = "day-$PID"
         $managed, $control = $hosts = New-VmTestbed $testbed -Nodes 2 -Systemd -Temporary
@@ -117,3 +117,5 @@ Describe '<Server>' -Tag DataSafety -ForEach $servers {
         }
     }
 }
+
+foreach ($each in $servers) { Describe $each.Server -Tag DataSafety -ForEach $each -Fixture $day }
