@@ -187,6 +187,21 @@ public sealed class FolderGrantsTests : IAsyncLifetime
     }
 
     [Fact]
+    public void Publish_ListenerOfTheHost_IsASocketAtThePathUntilItCloses()
+    {
+        (SocketLinks links, _) = GrantSocket(At("s/db.sock"));
+        string path = Directory.CreateDirectory(At("run/sockets/host")).FullName + "/listener";
+        using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        listener.Bind(new UnixDomainSocketEndPoint(path));
+
+        links.Publish(_ => 1, (_, problem) => Assert.Fail(problem), _ => path);
+        Assert.Equal(FileStatus.Read(path, followsLink: false), FileStatus.Read(At("s/db.sock"), followsLink: false));
+
+        links.Publish(_ => null, (_, problem) => Assert.Fail(problem));
+        Assert.Empty(Directory.GetFileSystemEntries(At("s")));
+    }
+
+    [Fact]
     public void Publish_FolderReplacedByALink_DoesNotFollowIt()
     {
         (SocketLinks links, _) = GrantSocket(At("s/db.sock"));

@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using VersionManager.Fleet.Install;
+
+namespace VersionManager.Fleet.Tests.Install;
+
+public sealed class KeptDataTests : IDisposable
+{
+    private readonly DirectoryInfo _host = Directory.CreateTempSubdirectory("vm-kept a'b$c-");
+
+    public void Dispose() => _host.Delete(recursive: true);
+
+    [Theory]
+    [InlineData("1.0", "")]
+    [InlineData("2.0", "2.0")]
+    [InlineData(null, "2.0 3.0")]
+    public void Script_KeepsTheDataThatMayHaveReplacedTheOperatorsFolder(string? active, string kept)
+    {
+        string state = _host.FullName + "/vmproxy";
+        File.CreateSymbolicLink(Directory.CreateDirectory(state + "/guests/db/1.0/state").FullName + "/0", "/var/lib/db");
+        foreach (string version in new[] { "db/2.0", "db/3.0", "other/4.0" })
+            File.WriteAllText(Directory.CreateDirectory($"{state}/guests/{version}/state/0").FullName + "/file", version[^3..]);
+        Dictionary<string, Version> known = active is null ? [] : new() { ["db"] = Version.Parse(active) };
+
+        using Process shell = Process.Start(
+            new ProcessStartInfo("sh", ["-ec", KeptData.Script(state, keepsAll: false, known)]) { RedirectStandardOutput = true }
+        )!;
+        string[] lines = shell.StandardOutput.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        shell.WaitForExit();
+        Directory.Delete(state, recursive: true);
+
+        Assert.Equal(0, shell.ExitCode);
+        Assert.Equal(kept, string.Join(' ', lines.Skip(1).Select(line => File.ReadAllText(line.Split('\t')[1] + "/file"))));
+    }
+}
