@@ -95,6 +95,9 @@ internal sealed class HeldSocket
             {
                 Interlocked.Increment(ref _waiting);
                 await _released.Task;
+                // A client that has given up may have sent its request again.
+                if (accepted.HasPeerClosed())
+                    return;
                 target = _path.OfClients;
             }
             if (await peer.ConnectAsync(target, ConnectTimeout) is not { } connected)

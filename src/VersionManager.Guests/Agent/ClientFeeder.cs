@@ -39,6 +39,9 @@ internal sealed class ClientFeeder(AcceptInterceptor calls, SharedSocket channel
         while (true)
         {
             ClientQueue[] open = _accepts ? _queues : [];
+            // After EMFILE, the server accepts again only if its listener is readable.
+            foreach (EndPoint name in _undelivered.Keys)
+                Array.Find(open, queue => queue.LeadsTo(name))?.WakeAgain();
             pollfd[] events = Wait([channel.Descriptor, calls.Descriptor, .. Array.ConvertAll(open, queue => queue.Awaited)]);
             if (events[0].revents != 0)
             {
@@ -114,8 +117,17 @@ internal sealed class ClientFeeder(AcceptInterceptor calls, SharedSocket channel
         // SO_PEERCRED names whoever has called listen last, and libpq's requirepeer expects the server's account.
         foreach (SharedSocket listener in listeners.Where(each => order.Accepts && each.LocalName is not IPEndPoint))
             _ = listener.TryListen();
-        Array.ForEach(_queues, queue => queue.Dispose());
+        ClientQueue[] earlier = _queues;
         _queues = [.. listeners.Zip(order.Targets, (listener, target) => new ClientQueue(listener, target))];
+        foreach (ClientQueue queue in _queues)
+        {
+            if (_accepts)
+                queue.Continue(earlier);
+            else
+                queue.EndHold();
+        }
+
+        Array.ForEach(earlier, queue => queue.Dispose());
         _accepts = order.Accepts;
         _ = SocketMessages.TrySend(channel, message, []);
     }

@@ -25,19 +25,42 @@ internal sealed class ClientQueue(SharedSocket listener, string target) : IDispo
     private long? _refusedSince;
     private int _run;
 
+    // How many clients at the head of the queue have waited in a hold.
+    private uint _held;
+
     public bool HasWakeUp => _wakeUp is not null;
 
     /// <summary>The descriptor after whose next event <see cref="Advance"/> has work; -1 while it waits to retry.</summary>
     public int Awaited => _wakeUp?.Descriptor ?? (Environment.TickCount64 < _nextAttempt ? -1 : listener.Descriptor);
 
+    private ulong Inode => listener.Inode;
+
     /// <summary>Whether the clients belong to the server's listener with this name.</summary>
     public bool LeadsTo(EndPoint? name)
     {
         if (_target is not IPEndPoint own)
-            return _serverName?.Equals(name) == true;
+            return (_serverName ?? _target).Equals(name);
         return name is IPEndPoint { Address: var address } other
             && other.Port == own.Port
             && (address.Equals(own.Address) || address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any));
+    }
+
+    /// <summary>Records that the clients which wait now were held.</summary>
+    public void EndHold()
+    {
+        // A Unix listener does not tell the length of its queue, so all count until it is empty.
+        if (listener.IsReadable())
+            _held = _target is IPEndPoint ? listener.Tcp.Unacknowledged : uint.MaxValue;
+    }
+
+    /// <summary>Takes over the held clients that an earlier order has left at the same listener.</summary>
+    public void Continue(ClientQueue[] earlier) => _held = Array.Find(earlier, queue => queue.Inode == Inode)?._held ?? 0;
+
+    /// <summary>Wakes the server for a client that has already left the queue.</summary>
+    public void WakeAgain()
+    {
+        if (_wakeUp is null && Environment.TickCount64 >= _nextAttempt)
+            Wake();
     }
 
     /// <summary>Wakes the server if a client waits.</summary>
@@ -61,7 +84,7 @@ internal sealed class ClientQueue(SharedSocket listener, string target) : IDispo
         if (_run >= LongestRun || listener.Tcp.Unacknowledged <= (HasWakeUp ? 1 : 0))
             return null;
         _run++;
-        return listener.Accept();
+        return Accept();
     }
 
     public bool IsWakeUp(AcceptedSocket connection) => HasWakeUp && _wakeUpName?.Equals(connection.Client) == true;
@@ -71,7 +94,7 @@ internal sealed class ClientQueue(SharedSocket listener, string target) : IDispo
     {
         CloseWakeUp();
         _run = 0;
-        if (listener.Accept() is not { } client)
+        if (Accept() is not { } client)
         {
             // A listener that the daemon has shut down stays readable.
             _nextAttempt = Environment.TickCount64 + RetryMilliseconds;
@@ -86,6 +109,22 @@ internal sealed class ClientQueue(SharedSocket listener, string target) : IDispo
     {
         _wakeUp?.Dispose();
         listener.Dispose();
+    }
+
+    // A held client that has given up may have sent its request again, so the server must not execute the first.
+    private AcceptedSocket? Accept()
+    {
+        while (listener.Accept() is { } client)
+        {
+            if (_held == 0)
+                return client;
+            _held = listener.IsReadable() ? _held - 1 : 0;
+            if (!client.Socket.HasPeerClosed())
+                return client;
+            client.Socket.Abort();
+        }
+
+        return null;
     }
 
     private void Wake()
@@ -108,7 +147,7 @@ internal sealed class ClientQueue(SharedSocket listener, string target) : IDispo
             return;
         _refusedSince ??= now;
         for (int count = 0; count < LongestRun && now - _refusedSince >= RefusalMilliseconds; count++)
-            listener.Accept()?.Socket.Abort();
+            Accept()?.Socket.Abort();
     }
 
     private void CloseWakeUp()

@@ -73,16 +73,10 @@ internal sealed unsafe class SharedSocket(int descriptor) : IDisposable
         where T : unmanaged => _ = LibC.SetOption(Descriptor, level, name, &value, (uint)sizeof(T));
 
     /// <summary>Whether data, a connection or an error arrives within the timeout.</summary>
-    public bool IsReadable(int milliseconds = 0)
-    {
-        pollfd state = new() { fd = Descriptor, events = POLLIN };
-        while (poll(&state, 1, milliseconds) < 0 && errno == EINTR)
-        {
-            // A signal arrived.
-        }
+    public bool IsReadable(int milliseconds = 0) => Poll(POLLIN, milliseconds);
 
-        return state.revents != 0;
-    }
+    /// <summary>Whether the peer has closed or reset the connection. In TCP, a half-close looks the same.</summary>
+    public bool HasPeerClosed() => Poll(LocalName is IPEndPoint ? POLLRDHUP : POLLHUP, milliseconds: 0);
 
     /// <summary>After a failure, <see cref="LibC.Error"/> has the cause.</summary>
     public bool TryBind(EndPoint name)
@@ -152,6 +146,17 @@ internal sealed unsafe class SharedSocket(int descriptor) : IDisposable
             host.IsIPv4MappedToIPv6 ? host.MapToIPv4() : host,
             BinaryPrimitives.ReadUInt16BigEndian(address[2..])
         );
+    }
+
+    private bool Poll(short events, int milliseconds)
+    {
+        pollfd state = new() { fd = Descriptor, events = events };
+        while (poll(&state, 1, milliseconds) < 0 && errno == EINTR)
+        {
+            // A signal arrived.
+        }
+
+        return state.revents != 0;
     }
 
     private EndPoint? ReadName(bool ofPeer)

@@ -29,6 +29,22 @@ public sealed class HeldSocketTests : IDisposable
     }
 
     [Fact]
+    public async Task Release_ClientThatGaveUp_IsNotDelivered()
+    {
+        var path = new FakePath(_folder, isOfServer: false);
+        HeldSocket held = Hold(path);
+        (await SendAsync("abandoned"u8.ToArray())).Dispose();
+        await path.Accepted.Task.WaitAsync(_timeout.Token);
+        using Socket server = Listen(path.OfClients);
+
+        held.Release();
+
+        using Socket retry = await SendAsync("retry"u8.ToArray());
+        Assert.Equal("retry", await EchoAsync(server, retry));
+        Assert.False(server.Poll(TimeSpan.FromMilliseconds(200), SelectMode.SelectRead));
+    }
+
+    [Fact]
     public async Task Accept_ReadinessCheck_ReachesTheServerBeforeTheRelease()
     {
         var path = new FakePath(_folder, isOfServer: true);

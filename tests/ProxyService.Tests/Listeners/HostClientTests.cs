@@ -33,6 +33,60 @@ public sealed class HostClientTests : IDisposable
         Assert.Equal("+PONG", Ask(client, "PING"));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Accept_ServerHadNoFreeDescriptor_ServesTheClientWithoutAnother(bool isUnix)
+    {
+        _redis.LimitFiles(3);
+        using Socket client = _redis.Connect(isUnix ? _redis.Path : null);
+        _redis.WaitForLog("Too many open files");
+
+        _redis.LimitFiles(1024);
+
+        Assert.Equal("+PONG", Ask(client, "PING"));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(false, true)]
+    [InlineData(true, false)]
+    public void Accept_ClientGaveUpInAPause_ExecutesOnlyItsRetry(bool isUnix, bool resets)
+    {
+        _redis.Order(accepts: false);
+        for (int attempt = 0; attempt < 3; attempt++)
+        {
+            using Socket abandoned = _redis.Connect(isUnix ? _redis.Path : null);
+            abandoned.Send("INCR runs\r\n"u8);
+            abandoned.LingerState = new(resets, 0);
+        }
+        using Socket retry = _redis.Connect(isUnix ? _redis.Path : null);
+
+        _redis.Order(accepts: true);
+
+        Assert.Equal((":1", ":2"), (Ask(retry, "INCR runs"), Ask(retry, "INCR runs")));
+    }
+
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(true, true)]
+    public void Accept_HalfClosedClient_IsServed(bool isUnix, bool isHeld)
+    {
+        // The stopped server keeps the client in the queue until its half-close has arrived.
+        _redis.Order(accepts: !isHeld);
+        _redis.Signal("STOP");
+        using Socket client = _redis.Connect(isUnix ? _redis.Path : null);
+        using var reader = new StreamReader(new NetworkStream(client));
+        client.Send("PING\r\n"u8);
+        client.Shutdown(SocketShutdown.Send);
+
+        _redis.Order(accepts: true);
+        _redis.Signal("CONT");
+
+        Assert.Equal("+PONG", reader.ReadLine());
+    }
+
     [Fact]
     public void Accept_ServerNoLongerListensThere_DisconnectsTheClient()
     {
