@@ -98,10 +98,7 @@ internal static class ServeCommand
             Identity = identity,
             Authentication = authentication,
             Network = network,
-            Kernel = (obstacle is null ? kernel : kernel.WithoutIp6(obstacle)) with
-            {
-                HostListeners = AcceptInterceptor.IsSupported(),
-            },
+            Kernel = (obstacle is null ? kernel : kernel.WithoutIp6(obstacle)) with { HostListeners = AcceptSupport.Probe() },
             Isolations = guests.Isolations,
             Guests = new GuestHost(guests, settings, grants),
             Grants = grants,

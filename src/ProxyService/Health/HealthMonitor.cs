@@ -20,6 +20,7 @@ internal sealed class HealthMonitor(
     RequestCollector requests,
     GatewayProcesses gateways,
     StorageCheck storage,
+    ClientCheck clients,
     TimeProvider clock,
     ILogger<HealthMonitor> log
 ) : SupervisedLoop(clock)
@@ -66,6 +67,7 @@ internal sealed class HealthMonitor(
         foreach (VersionHealth known in table.All.Where(health => health is { IsRunning: true, Hook: null, Failure: not null }))
             table.Update(known.Key, (health, _) => health.IsRunning ? health with { Failure = null } : health);
         storage.Run();
+        await clients.RunAsync(stoppingToken);
         await Task.Delay(Interval, Clock, stoppingToken);
     }
 

@@ -50,6 +50,9 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     /// <summary>Why clients cannot reach it through its gateway; null if that has not failed.</summary>
     public string? GatewayFailure { get; init; }
 
+    /// <summary>Why clients cannot reach its ports; null if they can.</summary>
+    public string? ClientFailure { get; init; }
+
     /// <summary>The ages of its requests without a response.</summary>
     public LatencyHistogram Waiting { get; init; } = LatencyHistogram.Empty;
 
@@ -68,12 +71,14 @@ internal sealed record VersionHealth(ReleaseKey Key, HealthHistory History)
     public bool IsRunning => Checked is not (HealthState.Down or HealthState.Stopped);
 
     public HealthState State =>
-        IsRunning && GatewayFailure is not null ? HealthState.Unhealthy
+        IsRunning && (GatewayFailure ?? ClientFailure) is not null ? HealthState.Unhealthy
         : IsRunning && (Checked == HealthState.Unknown || Serving == HealthState.Unhealthy) ? Serving
         : Checked;
 
     public string? Reason =>
-        Failure ?? (State == HealthState.Unhealthy ? GatewayFailure ?? "Most of its latest requests failed." : null);
+        (IsRunning ? ClientFailure : null)
+        ?? Failure
+        ?? (State == HealthState.Unhealthy ? GatewayFailure ?? "Most of its latest requests failed." : null);
 
     /// <summary>After a start. A version that this daemon started has just passed its hook.</summary>
     public VersionHealth AfterStart(ReleaseManifest? manifest, TimeSpan now, bool wasFound) =>

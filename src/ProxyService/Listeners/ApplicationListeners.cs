@@ -22,8 +22,15 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
     /// <summary>The listeners that should be open.</summary>
     public IReadOnlyList<WantedListener> Wanted { get; set; } = [];
 
+    /// <summary>Why no agent could pass clients to its server, so that none may accept; null if one can.</summary>
+    public string? Obstacle { get; set; }
+
     /// <summary>Why some of them serve nobody; null if all work.</summary>
-    public string? Problem { get; private set; }
+    public string? Problem
+    {
+        get => Obstacle ?? field;
+        private set;
+    }
 
     /// <summary>The TCP ports of the missing ones. Another program may have one, and must not get its clients.</summary>
     public List<int> MissingPorts { get; } = [];
@@ -104,6 +111,7 @@ internal sealed class ApplicationListeners(Func<EndPoint, string?> targetOf) : I
     /// <param name="accepts">Whether its server gets the clients.</param>
     public void Assign(AcceptingGuest? holder, bool accepts)
     {
+        accepts &= Obstacle is null;
         AcceptingGuest[] others = [.. _orders.Keys.Where(guest => guest != holder)];
         // In this order no two servers accept, and some agent always keeps the listeners open.
         foreach (AcceptingGuest guest in others.Where(guest => _orders[guest].Accepts))

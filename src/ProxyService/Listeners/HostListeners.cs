@@ -3,6 +3,7 @@ using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Guests;
 using VersionManager.Guests.Model;
+using VersionManager.Kernel.Sockets;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Ports;
 using VersionManager.ProxyService.Traffic;
@@ -17,6 +18,7 @@ internal sealed class HostListeners(
     PortRegistry ports,
     ListenerSurvey survey,
     HostClients clients,
+    AcceptSupport support,
     StatusBoard board,
     TimeProvider clock
 ) : IDisposable
@@ -32,7 +34,7 @@ internal sealed class HostListeners(
     /// <summary>Raised when the listeners need another generation.</summary>
     public event Action? Outdated;
 
-    /// <summary>About listeners that could not be opened.</summary>
+    /// <summary>About listeners that serve nobody.</summary>
     public IReadOnlyList<string> Warnings { get; private set; } = [];
 
     /// <summary>Opens the listeners that the next rules rely on, and returns their state by application.</summary>
@@ -167,6 +169,7 @@ internal sealed class HostListeners(
         AcceptingGuest? owner = Array.Find(accepting, guest => guest.Key.Version == (plan.Default ?? record.Owner));
         bool runs =
             owner is not null && traffic.GuestOf(owner.Key) is { State: GuestState.Running } info && info.Pid == owner.Agent;
+        listeners.Obstacle = FindObstacle(entry);
         entry.Holder = runs ? owner : null;
         entry.Accepts = runs && plan.Default is not null;
         entry.IsDraining = plan is { Default: null, Closing.From: { } from } && from == listeners.Acceptor?.Key.Version;
@@ -217,6 +220,9 @@ internal sealed class HostListeners(
             select port.Managed.Port,
         ];
 
+    private string? FindObstacle(Entry entry) =>
+        _known.Any(guest => guest.Key.Application == entry.Application) ? support.DescribeFor(entry.Application) : null;
+
     private void Check()
     {
         bool isOutdated;
@@ -229,6 +235,8 @@ internal sealed class HostListeners(
     private bool IsOutdated(Entry entry)
     {
         IReadOnlyList<WantedListener> wanted = entry.Listeners.Wanted;
+        if (entry.Listeners.Obstacle != FindObstacle(entry))
+            return true;
         if (entry.HeldSince is { } since)
             return wanted.Count > 0 && clock.GetElapsedTime(since) > ListenerRules.LongestHold;
         return entry.Listeners.Problem is not null

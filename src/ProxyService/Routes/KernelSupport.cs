@@ -1,4 +1,5 @@
 using VersionManager.DataPath.Rules;
+using VersionManager.Kernel.Sockets;
 
 namespace VersionManager.ProxyService.Routes;
 
@@ -13,7 +14,7 @@ internal sealed record KernelSupport(bool Offload, bool Ip6, string? Fault, IRea
     public static KernelSupport Full { get; } = new(Offload: true, Ip6: true, Fault: null, []);
 
     /// <summary>Whether the host can accept clients for imported servers.</summary>
-    public bool HostListeners { get; init; }
+    public AcceptSupport HostListeners { get; init; } = AcceptSupport.None;
 
     /// <summary>Probes the configured paths.</summary>
     /// <param name="offload">Whether offload is configured.</param>

@@ -19,8 +19,8 @@ internal sealed unsafe partial class AcceptInterceptor : IDisposable
     /// <summary>Readable while a call waits.</summary>
     public int Descriptor { get; }
 
-    /// <summary>Whether an agent on this host can intercept its server's calls, and reach that server's sockets.</summary>
-    public static bool IsSupported()
+    /// <summary>Whether <see cref="Install"/> works on this host.</summary>
+    public static bool CanInstall()
     {
         // A container engine may hold the only listener that a process can have.
         bool loads = false;
@@ -31,7 +31,7 @@ internal sealed unsafe partial class AcceptInterceptor : IDisposable
         });
         probe.Start();
         probe.Join();
-        return loads && Tools.SystemSettings.Read("kernel/yama/ptrace_scope") is null or "0" or "1";
+        return loads;
     }
 
     /// <summary>Intercepts the calls of this thread, and of the processes that it starts from now on.</summary>

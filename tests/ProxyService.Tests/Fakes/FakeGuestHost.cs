@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.Contracts.Shadows;
+using VersionManager.Guests;
 using VersionManager.Guests.Model;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Releases;
@@ -193,6 +194,8 @@ internal sealed class FakeGuestHost : IGuestHost
 
     public Task EndCommandAsync(ReleaseKey key, string name, TimeSpan grace, CancellationToken cancellation) =>
         Commands.EndAsync(key, name);
+
+    public IReadOnlyList<AcceptingGuest> Accepting { get; set; } = [];
 
     /// <summary>The process whose network new guests seem to have.</summary>
     public int? Pid { get; set; }

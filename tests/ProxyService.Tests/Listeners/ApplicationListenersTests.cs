@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using VersionManager.Guests;
 using VersionManager.ProxyService.Listeners;
 
 namespace VersionManager.ProxyService.Tests.Listeners;
@@ -24,6 +25,20 @@ public sealed class ApplicationListenersTests : IDisposable
             $"cannot listen at {other.LocalEndpoint}",
             Assert.Throws<RefusalException>(_listeners.RequireOpen).Message
         );
+    }
+
+    [Fact]
+    public void Assign_WhileNoAgentCanPassClientsOn_LetsNoneAccept()
+    {
+        var guest = new AcceptingGuest(new("db", new(1, 0)), Slot: 1, Agent: 0, Group: "");
+        _listeners.Obstacle = "ptrace_scope is 2";
+        _listeners.Assign(guest, accepts: true);
+        Assert.Null(_listeners.Acceptor);
+
+        _listeners.Obstacle = null;
+        _listeners.Assign(guest, accepts: true);
+
+        Assert.Equal(guest, _listeners.Acceptor);
     }
 
     [Fact]
