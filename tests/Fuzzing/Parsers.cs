@@ -107,13 +107,16 @@ public static class Parsers
 
     private static void ReadFirewallTable(byte[] input) =>
         Check(
-            DataPath
-                .Rules.PortFilter.Find(
+            Contracts
+                .Firewalls.PortFilter.Find(
                     Encoding.UTF8.GetString(input),
                     ManagedPort.Parse("tcp/6379"),
                     input.Length % 2 == 0 ? "input" : "forward"
                 )
-                .TrueForAll(rule => !rule.Text.Contains('\n')),
+                .TrueForAll(rule => !rule.Text.Contains('\n'))
+                && Fleet
+                    .DatabaseUpgrades.FirewallSurvey.Parse(Encoding.UTF8.GetString(input), hasIp6: true)
+                    .All.All(rule => !rule.Contains('\n')),
             "A restriction fits on one line."
         );
 

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.DataPath.Rules;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Listeners;
@@ -7,7 +8,7 @@ using VersionManager.ProxyService.Routes;
 
 namespace VersionManager.ProxyService.Handovers;
 
-/// <summary>Names the host's input rules that an imported server loses, if its clients are forwarded to a guest.</summary>
+/// <summary>Names the host's output rules, and input rules for forwarded clients, that an imported server loses.</summary>
 internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable table, ClientPathChoice paths)
 {
     /// <summary>Adds warnings to an import's plan. A port that is open only on loopback stays so in the guest.</summary>
@@ -19,23 +20,27 @@ internal sealed class FirewallBypass(FirewallWarnings warnings, HandoverTable ta
         CancellationToken cancellation
     )
     {
-        if (paths.HostAccepts(plan))
-            return plan;
-        IReadOnlySet<ManagedPort> open = ListeningPorts.Find(Environment.ProcessId, [.. ports.Select(ManagedPort.Parse)]);
         OtherFirewalls firewalls = await warnings.RefreshAsync(cancellation);
-        PortRules[] rules = [.. open.Select(firewalls.Of)];
-        plan = rules.Select(FirewallWarnings.DescribeLockout).OfType<string>().Aggregate(plan, Warn);
-        List<PortRules> found = [.. rules.Where(port => port.Input is not [])];
-        if (found is [])
-            return plan;
-        string text = $"The host's firewall restricts {string.Join("; ", found)}. Input rules do not apply to a guest's clients.";
-        return request.AcceptsFirewallBypass == true
-            ? Warn(plan, text)
-            : throw new RefusalException(
-                ProblemCode.HandoverBlocked,
-                text,
-                $"{FirewallWarnings.Remedy}. Then use -AcceptFirewallBypass."
-            );
+        List<(string Text, string Remedy)> bypassed = [];
+        if (!paths.HostAccepts(plan))
+        {
+            IReadOnlySet<ManagedPort> open = ListeningPorts.Find(Environment.ProcessId, [.. ports.Select(ManagedPort.Parse)]);
+            PortRules[] rules = [.. open.Select(firewalls.Of)];
+            plan = rules.Select(FirewallWarnings.DescribeLockout).OfType<string>().Aggregate(plan, Warn);
+            string found = string.Join("; ", rules.Where(port => port.Input is not []));
+            string input = $"The host's firewall restricts {found}. Input rules do not apply to a guest's clients.";
+            if (found != "")
+                bypassed.Add((input, FirewallWarnings.Remedy));
+        }
+        if (firewalls.OutputOf(plan.User ?? "").ImportWarning is { } output)
+            bypassed.Add((output, OutputRules.Remedy));
+        if (bypassed is [] || request.AcceptsFirewallBypass == true)
+            return bypassed.Select(each => each.Text).Aggregate(plan, Warn);
+        throw new RefusalException(
+            ProblemCode.HandoverBlocked,
+            string.Join(" ", bypassed.Select(each => each.Text)),
+            $"{string.Join(". ", bypassed.Select(each => each.Remedy))}. Then use -AcceptFirewallBypass."
+        );
     }
 
     /// <summary>Warns in an export's plan if only the host's listeners have kept the server to some addresses.</summary>

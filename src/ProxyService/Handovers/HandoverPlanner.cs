@@ -81,7 +81,10 @@ internal sealed class HandoverPlanner(
         admission.CheckObsolete(release.Key);
         plan = await firewall.CheckAsync(
             request,
-            plan,
+            plan with
+            {
+                User = release.Manifest.User,
+            },
             release.Manifest.Ports.Except(release.Manifest.Gateway?.Ports ?? []),
             cancellation
         );

@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.Contracts.Releases;
 using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Networking;
@@ -11,7 +12,7 @@ using VersionManager.ProxyService.Releases;
 
 namespace VersionManager.ProxyService.Routes;
 
-/// <summary>Says where the host's firewall treats a guest's clients differently from those of the host's own programs.</summary>
+/// <summary>Says where the host's firewall treats a guest's connections differently from a host program's.</summary>
 internal sealed class FirewallWarnings(
     NodeNetwork network,
     IDataPath dataPath,
@@ -71,10 +72,18 @@ internal sealed class FirewallWarnings(
     private static bool MayServeNetwork(GuestInfo guest, ManagedPort port) =>
         guest.Isolation != Isolation.Namespace || ListeningPorts.Find(guest.Pid, [port]).Count > 0;
 
-    private IEnumerable<string> Of(GuestInfo guest)
+    private IEnumerable<string> Of(GuestInfo guest) =>
+        guest.State == GuestState.Failed ? [] : OfClients(guest).Concat(OfOutput(guest));
+
+    private IEnumerable<string> OfOutput(GuestInfo guest)
     {
-        if (guest.State == GuestState.Failed)
-            return [];
+        if (store.Find(KeyOf(guest))?.Manifest.User is { } user && _firewalls.OutputOf(user).Bypassed is [_, ..] rules)
+            yield return $"The connections that '{guest.Application}' opens bypass the host's output rules: "
+                + $"{Restriction.Join(rules)}. {OutputRules.Remedy}.";
+    }
+
+    private IEnumerable<string> OfClients(GuestInfo guest)
+    {
         string clients = $"clients of '{guest.Application}'",
             restart = $"Restart-AppVersion {guest.Application} {guest.Version}";
         ReleaseManifest? release = store.Find(KeyOf(guest))?.Manifest;

@@ -101,8 +101,8 @@ public sealed class ImportAppVersionCommand : HandoverCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
-    /// <summary>Imports although input rules of the host's firewall restrict the service's ports. Only a service whose
-    /// clients are forwarded needs this. Restrict its ports at the forward hook first.</summary>
+    /// <summary>Imports although rules of the host's firewall stop applying: output rules, and input rules if the service's
+    /// clients are forwarded. Repeat them for guests first.</summary>
     [Parameter]
     public SwitchParameter AcceptFirewallBypass { get; set; }
 

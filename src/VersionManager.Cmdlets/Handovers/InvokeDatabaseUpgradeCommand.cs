@@ -80,6 +80,10 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
     [ValidateNotNullOrEmpty]
     public string? SigningKey { get; set; }
 
+    /// <summary>Upgrades although rules of the host's firewall do not apply to the server until the upgrade ends.</summary>
+    [Parameter]
+    public SwitchParameter AcceptFirewallBypass { get; set; }
+
     /// <summary>Asks for no confirmation.</summary>
     [Parameter]
     public SwitchParameter Force { get; set; }
@@ -95,6 +99,7 @@ public sealed class InvokeDatabaseUpgradeCommand : NodeActionCmdlet
         var goal = new UpgradeGoal(To, Unit, Port, KeepRollback)
         {
             MaxPause = MaxPause,
+            AcceptsFirewallBypass = AcceptFirewallBypass,
             SigningKey = FullPathOf(SigningKey),
             Settings = Setting.Cast<DictionaryEntry>().ToDictionary(entry => $"{entry.Key}", ReadSetting),
         };

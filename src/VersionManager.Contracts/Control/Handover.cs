@@ -58,7 +58,7 @@ public sealed record HandoverRequest(
     /// <summary>How long those gates may wait for their sample after the observation; null for 0.</summary>
     public int? SampleTimeoutSeconds { get; init; }
 
-    /// <summary>Whether an import may go on although input rules of the host's firewall restrict its ports.</summary>
+    /// <summary>Whether an import may go on although input or output rules of the host's firewall stop applying.</summary>
     public bool? AcceptsFirewallBypass { get; init; }
 
     /// <summary>Those of an import's ports at which the release's gateway listens. Input rules still apply to them.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Firewalls;
 
 namespace VersionManager.DataPath.Rules;
 

@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
 using VersionManager.Contracts;
+using VersionManager.Contracts.Firewalls;
 using VersionManager.Kernel.Tools;
+using VersionManager.Kernel.Users;
 
 namespace VersionManager.DataPath.Rules;
 
@@ -11,6 +13,7 @@ namespace VersionManager.DataPath.Rules;
 internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
 {
     private readonly ConcurrentDictionary<ManagedPort, PortRules> _ports = new();
+    private readonly ConcurrentDictionary<string, OutputRules> _users = new();
 
     public static OtherFirewalls None { get; } = new([]);
 
@@ -53,6 +56,18 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
                 )
         );
 
+    /// <summary>What restricts the connections of a server that runs as a user.</summary>
+    public OutputRules OutputOf(string user) =>
+        _users.GetOrAdd(
+            user,
+            _ =>
+                OutputRules.Find(
+                    string.Concat(tables.Select(table => table.Listing)),
+                    tables.Count > 0 && HostUser.Find(user) is { } found ? new(found.Id, found.Group) : null,
+                    hasIp6: true
+                )
+        );
+
     private static IReadOnlyList<string> TablesOf(string chains, bool hasIp6)
     {
         using JsonDocument document = JsonDocument.Parse(chains);
@@ -64,7 +79,10 @@ internal sealed class OtherFirewalls(IReadOnlyList<FirewallTable> tables)
                 .Where(item =>
                     item.TryGetProperty("chain", out JsonElement chain)
                     && chain.TryGetProperty("hook", out JsonElement hook)
-                    && hook.GetString() is "forward" or "input"
+                    && (
+                        hook.GetString() is "forward" or "input"
+                        || (hook.GetString() is "output" or "prerouting" && chain.GetProperty("type").GetString() != "nat")
+                    )
                 )
                 .Select(item => item.GetProperty("chain"))
                 .Select(chain => $"{chain.GetProperty("family").GetString()} {chain.GetProperty("table").GetString()}")
@@ -94,9 +112,7 @@ internal sealed record PortRules(ManagedPort Port, Restriction[] Input, Restrict
             .Except(Specific(Input))
             .Where(rule => !Specific(Input).Any() || rule.Contains("dport", StringComparison.Ordinal));
 
-    public override string ToString() =>
-        $"{Port} with {string.Join(", ", Input.Take(5).Select(rule => rule.Text))}"
-        + (Input.Length > 5 ? $" and {Input.Length - 5} more" : "");
+    public override string ToString() => $"{Port} with {Restriction.Join([.. Input.Select(rule => rule.Text)])}";
 
     private static IEnumerable<string> Specific(Restriction[] rules) => from rule in rules where !rule.IsGeneral select rule.Text;
 }

@@ -68,6 +68,9 @@ internal sealed class UpgradeImport(PreparedDatabaseUpgrade prepared, FleetWork 
                 from host in prepared.Hosts
                 where !_recipe.Defaults.Clustered || host.Server is not { IsManaged: true }
                 let request = new HandoverRequest(HandoverKind.Import, Plan.FromRelease, Plan: new(), Port: host.Plan!.Port)
+                {
+                    AcceptsFirewallBypass = prepared.Goal.AcceptsFirewallBypass ? true : null,
+                }
                 select new HandoverSurvey(
                     host.Node,
                     Plan.Port == 0 ? request with { Plan = new(Plan.Unit), Port = null } : request,

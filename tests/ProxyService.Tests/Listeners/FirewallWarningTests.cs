@@ -2,7 +2,10 @@ using System.Diagnostics;
 using System.Text.Json;
 using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
+using VersionManager.DataPath.Rules;
 using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.Handovers;
+using VersionManager.ProxyService.Routes;
 using VersionManager.ProxyService.Tests.Cutovers;
 using VersionManager.ProxyService.Tests.Fakes;
 using static VersionManager.ProxyService.Tests.Cutovers.CutoverNode;
@@ -56,6 +59,36 @@ public sealed class FirewallWarningTests : IDisposable
     }
 
     [Fact]
+    public async Task Import_BehindAnOutputRule_NeedsAConfirmation()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        node.DataPath.Firewalls = Output("meta skuid 0 ip daddr 10.0.0.9 drop");
+        var request = new HandoverRequest(HandoverKind.Import);
+
+        RefusalException refusal = await Assert.ThrowsAsync<RefusalException>(() => CheckAsync(request, "root"));
+
+        Assert.Matches("10.0.0.9 drop' in output.*prerouting.*-AcceptFirewallBypass", $"{refusal.Message} {refusal.Detail}");
+        HostPlan accepted = await CheckAsync(request with { AcceptsFirewallBypass = true }, "root");
+        Assert.Contains("10.0.0.9 drop", Assert.Single(accepted.Warnings!));
+        Assert.Null((await CheckAsync(request, "nobody")).Warnings);
+
+        Task<HostPlan> CheckAsync(HandoverRequest asked, string user) =>
+            node.Get<FirewallBypass>().CheckAsync(asked, new(User: user), [], NodeHarness.Cancellation);
+    }
+
+    [Fact]
+    public async Task Node_OutputRuleAddedLater_WarnsOnce()
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        await node.RunBothAsync(release => release);
+        node.DataPath.Firewalls = Output("ip daddr 10.0.0.9 drop");
+
+        await node.Get<FirewallWarnings>().RefreshAsync(NodeHarness.Cancellation);
+
+        Assert.Single(node.Get<Func<NodeInfo>>()().Warnings!, text => text.Contains("output rules: 'ip daddr 10.0.0.9 drop'"));
+    }
+
+    [Fact]
     public async Task Switch_WhenTheRulesCannotBeRead_GoesOn()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();
@@ -64,6 +97,9 @@ public sealed class FirewallWarningTests : IDisposable
 
         Assert.Equal(CutoverState.Committed, (await node.SwitchAsync(Two)).State);
     }
+
+    private static OtherFirewalls Output(string rule) =>
+        new([new("inet own", $"table inet own {{\n{Chain("output", rule)}}}\n")]);
 
     private static string Chain(string hook, string rules) =>
         $"\tchain {hook} {{\n\t\ttype filter hook {hook} priority 0; policy accept;\n\t\t{rules.Replace("|", "\n\t\t")}\n\t}}\n";

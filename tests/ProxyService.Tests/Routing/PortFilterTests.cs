@@ -1,5 +1,5 @@
 using VersionManager.Contracts;
-using VersionManager.DataPath.Rules;
+using VersionManager.Contracts.Firewalls;
 
 namespace VersionManager.ProxyService.Tests.Routing;
 
