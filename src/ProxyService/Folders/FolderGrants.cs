@@ -90,6 +90,9 @@ internal sealed class FolderGrants(
     public IReadOnlyList<string> StateOf(ReleaseKey key) =>
         [.. Enumerable.Range(0, releases.Require(key).Manifest.State.Count).Select(data.StorageOf(key).Location)];
 
+    /// <summary>A version's folder on a granted disk; null for none.</summary>
+    public string? DiskOf(ReleaseKey key) => data.StorageOf(key).Disk;
+
     /// <summary>The host paths of an application's granted sockets.</summary>
     public IReadOnlyList<string> SocketsOf(string application) =>
         [

@@ -103,6 +103,7 @@ internal sealed class HostScript(
             own["VM_STATE"] = string.Join(':', release.Manifest.State);
             own["VM_HOST_STATE"] = string.Join(':', folders.StateOf(release.Key));
             own["VM_IMPORTED_PATHS"] = string.Join(':', table.DataOf(application)?.Paths ?? []);
+            own["VM_STATE_DISK"] = folders.DiskOf(release.Key);
             own["VM_SOCKETS"] = string.Join(':', folders.SocketsOf(application));
             own["VM_SHARED"] = string.Join(
                 ':',

@@ -23,12 +23,10 @@ internal sealed record ExportFolder(string State, string Mount, string Target, b
     public static ExportFolder Observe(string state, string name)
     {
         string mount = Host.MountOf(state);
-        string target = Choose(
-            state,
-            name,
-            HostFiles.CanWrite(state) && !ExportedRelease.HasImportedPath(state),
-            mount == Host.MountOf("/var/lib") ? "/var/lib" : mount
-        );
+        string parent = mount == Host.MountOf("/var/lib") ? "/var/lib" : mount;
+        string target = ExportedRelease.HasImportedPath(state)
+            ? Choose(ExportedRelease.StateDisk ?? state, name, isWritable: false, parent)
+            : Choose(state, name, HostFiles.CanWrite(state), parent);
         return new(state, mount, target, HostFiles.CanExecute(Path.GetDirectoryName(target)!));
     }
 

@@ -13,6 +13,9 @@ internal static class ExportedRelease
 
     public static JsonNode Manifest { get; private set; } = new JsonObject();
 
+    /// <summary>The version's folder on a granted disk; null for none.</summary>
+    public static string? StateDisk { get; private set; }
+
     /// <summary>Whether a folder is at the imported server's data path, which the removal of that server deletes.</summary>
     public static bool HasImportedPath(string folder) => _importedPaths.Contains(folder);
 
@@ -25,6 +28,7 @@ internal static class ExportedRelease
     {
         string release = hook.Require("VM_PATH");
         _importedPaths = hook["VM_IMPORTED_PATHS"]?.Split(':') ?? [];
+        StateDisk = hook["VM_STATE_DISK"];
         IsUnfinished = File.Exists(Marker(hook).File);
         Manifest = JsonNode.Parse(File.ReadAllText($"{release}/../release.json"))!;
         foreach (string folder in $"{release}:{hook["VM_HOST_STATE"]}".Split(':', StringSplitOptions.RemoveEmptyEntries))
