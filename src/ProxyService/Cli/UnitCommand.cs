@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
+using VersionManager.Kernel.Tools;
+using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
 
 namespace VersionManager.ProxyService.Cli;
@@ -33,12 +35,13 @@ internal static class UnitCommand
         CancellationToken cancellation
     )
     {
+        // systemd also runs the stop after a start that has failed. The node then keeps trying.
+        if (action == "stop" && Environment.GetEnvironmentVariable("EXIT_STATUS") == "1")
+            return 0;
         string socket = Path.Combine(options.RunFolder, "vmproxy.sock");
+        TimeSpan timeout = action == "start" ? BootTimeout : RestartTimeout;
         var waited = Stopwatch.StartNew();
-        while (
-            waited.Elapsed < (action == "start" ? BootTimeout : RestartTimeout)
-            && !await ControlClient.IsServedAsync(socket, cancellation)
-        )
+        while (waited.Elapsed < timeout && !await ControlClient.IsServedAsync(socket, cancellation))
             await Task.Delay(Interval, cancellation);
         using var client = new ControlClient(socket);
         try
@@ -50,10 +53,10 @@ internal static class UnitCommand
             // systemctl reports success whatever this command returns, so the guests must stop even without the daemon.
             if (await ControlClient.IsServedAsync(socket, cancellation))
                 throw;
-            var stopped = new StoppedServices(options.RunFolder);
-            stopped.Add(Path.GetFileName(application));
-            await CleanupCommands.StopAsync(options, application, cancellation);
-            stopped.Add(Path.GetFileName(application));
+            string name = Path.GetFileName(application);
+            new StoppedServices(options.RunFolder).Add(name);
+            await CleanupCommands.StopAsync(options, name, cancellation);
+            new RestoreMarks(new DataFolder(options.DataFolder), new ToolRunner()).NoteStop(name);
         }
         return 0;
     }

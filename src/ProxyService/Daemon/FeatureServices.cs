@@ -258,6 +258,7 @@ internal static class FeatureServices
             .AddSingleton<SystemdUnits>()
             .AddWith<StoppedServices>(parts.RunFolder)
             .AddWith<StandInUnits>(parts.RunFolder)
+            .AddSingleton<RestoreMarks>()
             .AddSingleton<ServiceCommands>()
             .AddSingleton<ServiceWatch>()
             .AddWith<HostService>(parts.Network.Address)

@@ -78,7 +78,7 @@ internal sealed class DataPaths(
     public bool IsFreedByExport(ImportedData data, int index, ReleaseKey key, bool isTaken) =>
         mover.FindOccupant(data, index) is { } occupant
         && occupant != data.Key
-        && !(isTaken && mover.Locate(key, index) == data.Paths[index]);
+        && !(isTaken && mover.Locate(data, index, key) == data.Paths[index]);
 
     /// <summary>Whether the imported folder gets its path back if an export moves a later version's elsewhere. Debian's tools
     /// expect an old cluster there, and other programs their files.</summary>
@@ -95,12 +95,12 @@ internal sealed class DataPaths(
         string purge = data.Kind == ServerKind.Postgresql ? "" : ", so purging the imported server's packages can delete them";
         List<string> notes = [],
             warnings = [.. report.Warnings];
-        foreach ((int index, string path) in data.Paths.Index().Where(path => !mover.IsAt(target, path.Index, path.Item)))
+        foreach ((int index, string path) in data.Paths.Index().Where(path => !mover.IsAt(data, path.Index, target)))
         {
             bool hasCounterpart = data.HasCounterpart(index, StateOf(target));
             if (!Try(warnings, KeepsStale(data, index), () => mover.CheckVacate(data, index, hasCounterpart ? target : null)))
                 continue;
-            bool isImported = mover.IsAt(data.Key, index, path);
+            bool isImported = mover.IsAt(data, index, data.Key);
             if (isImported)
                 notes.Add($"On the host, {path} is renamed to {VersionStorage.Aside(path, data.Key.Version)}.");
             if (hasCounterpart && Try(warnings, Lacks(target, path), () => mover.CheckOccupy(data, index, target)))
@@ -149,10 +149,10 @@ internal sealed class DataPaths(
         bool isImported = active == data.Key;
         if (!isImported && !versions.View.StateOf(active).ShallRun)
             return;
-        foreach ((int index, string path) in data.Paths.Index().Where(path => !mover.IsAt(active, path.Index, path.Item)))
+        foreach ((int index, string path) in data.Paths.Index().Where(path => !mover.IsAt(data, path.Index, active)))
         {
             ReleaseKey? next = isImported || data.HasCounterpart(index, StateOf(active)) ? active : null;
-            if (isImported && mover.Locate(active, index) != VersionStorage.Aside(path, active.Version))
+            if (isImported && mover.Locate(data, index, active) != VersionStorage.Aside(path, active.Version))
                 continue;
             // Without an occupant, only an empty mount point may be left.
             if (next is null && mover.FindOccupant(data, index) is null)
@@ -165,7 +165,7 @@ internal sealed class DataPaths(
             where other.Key != active.Application && other.Value.Active is not null
             from path in StateOf(new(other.Key, other.Value.Active!))
             select path;
-        bool isLinked = !isImported && mover.IsAt(active, 0, data.Paths[0]) && data.LinksDefault(StateOf(active), ofOthers);
+        bool isLinked = !isImported && mover.IsAt(data, 0, active) && data.LinksDefault(StateOf(active), ofOthers);
         Try(problems, Lacks(active, $"{data.Default}"), () => DataLinks.SetDefault(data, isLinked));
 
         bool Rename(string consequence, Action step) =>
@@ -178,7 +178,7 @@ internal sealed class DataPaths(
         string path = data.Paths[index],
             aside = VersionStorage.Aside(path, data.Key.Version);
         using FolderHandle? parent = FolderHandle.Find(Path.GetDirectoryName(path)!);
-        if (mover.Locate(data.Key, index) == aside)
+        if (mover.Locate(data, index, data.Key) == aside)
             mover.Occupy(data, index, data.Key);
         else if (parent is not null && Directory.Exists(aside))
             DurableRename.Folder(parent.PathOf(Path.GetFileName(aside)), parent.PathOf(Path.GetFileName(path)));

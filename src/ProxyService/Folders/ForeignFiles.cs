@@ -7,12 +7,12 @@ namespace VersionManager.ProxyService.Folders;
 /// <summary>Finds the files at a data path that are not the imported server's, such as a second instance's. They must keep their
 /// paths when the folder is renamed.</summary>
 /// <param name="kind">The server's recipe.</param>
-/// <param name="configuration">The lines of its releases' configuration files.</param>
-internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configuration)
+/// <param name="configurations">For each of its releases, the lines of the configuration files.</param>
+internal sealed class ForeignFiles(ServerKind kind, IEnumerable<IEnumerable<string>> configurations)
 {
     private static readonly string[] OfRedis =
     [
-        .. "dump.rdb temp-* appendonlydir appendonly.aof* nodes.conf* users.acl* control cutover* previous* imported*".Split(' '),
+        .. "temp-* users.acl* control cutover* previous* imported*".Split(' '),
         .. "carried-settings* declared-users* import-refused* replication-role* sentinel-state.conf* cluster-isolated*".Split(
             ' '
         ),
@@ -25,12 +25,7 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configur
         .. "previous trash incoming* replaced-* seed* snapshot.db etcd.log *.new".Split(' '),
     ];
 
-    private readonly ILookup<string, string> _values = (
-        from line in configuration
-        let words = line.Split([' ', '\t'], 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
-        where words.Length == 2
-        select words
-    ).ToLookup(words => words[0], words => Path.GetFileName(words[1].Trim('"', '\'')), StringComparer.OrdinalIgnoreCase);
+    private readonly ILookup<string, string>[] _releases = [.. configurations.Select(Parse)];
 
     /// <summary>Their paths, relative to a data folder.</summary>
     public string[] In(string folder) =>
@@ -63,6 +58,12 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configur
         }
     }
 
+    private static ILookup<string, string> Parse(IEnumerable<string> lines) =>
+        lines
+            .Select(line => line.Split([' ', '\t'], 2, StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries))
+            .Where(words => words.Length == 2)
+            .ToLookup(words => words[0], words => Path.GetFileName(words[1].Trim('"', '\'')), StringComparer.OrdinalIgnoreCase);
+
     private static bool Matches(IEnumerable<string> patterns, string name) =>
         patterns.Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name, ignoreCase: false));
 
@@ -76,16 +77,16 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configur
 
     private string[] InRedis(string folder)
     {
-        string[] logs = [.. Named("appendfilename", "appendonly.aof").Select(name => name + "*"), "temp-*"];
+        string[] logs = [.. Named("appendfilename", "appendonly.aof").SelectMany(name => new[] { name, name + ".*" }), "temp-*"];
         string[] logFolders = Named("appenddirname", "appendonlydir");
         string[] own =
         [
             .. OfRedis,
             .. logs,
             .. logFolders,
-            .. _values["dbfilename"],
-            .. _values["cluster-config-file"],
-            .. _values["aclfile"],
+            .. Named("dbfilename", "dump.rdb"),
+            .. Named("cluster-config-file", "nodes.conf").Select(name => name + "*"),
+            .. Named("aclfile", "users.acl"),
         ];
         // Instances can share the folder of their append-only files.
         return
@@ -99,5 +100,5 @@ internal sealed class ForeignFiles(ServerKind kind, IEnumerable<string> configur
     }
 
     private string[] Named(string directive, string usual) =>
-        [.. _values[directive].Where(name => name is not ("" or "." or "..")).Union([usual])];
+        [.. _releases.SelectMany(release => release[directive].DefaultIfEmpty(usual)).Except(["", ".", ".."])];
 }

@@ -28,11 +28,14 @@ internal sealed record ImportedData(ReleaseKey Key, IReadOnlyList<string> Paths,
             _ => null,
         };
 
+    /// <summary>The position of the first path among the imported version's state folders.</summary>
+    public int FirstIndex { get; init; }
+
     /// <summary>Null without a recipe.</summary>
     public static ImportedData? Of(ReleaseKey key, HostPlan plan)
     {
-        if (plan.Variables?.GetValueOrDefault("IMPORTED_DATA") is { Length: > 0 } cluster)
-            return new(key, [cluster], ServerKind.Postgresql);
+        if (plan.Variables?.GetValueOrDefault("IMPORTED_DATA") is { } cluster && plan.State is [_, var second, ..] && second == cluster)
+            return new(key, [cluster], ServerKind.Postgresql) { FirstIndex = 1 };
         return (plan.Variables?.GetValueOrDefault("ORIGIN_DATA"), plan.State) switch
         {
             ({ } data, ["/var/lib/etcd-cluster"]) => new(key, [data], ServerKind.Etcd),
@@ -44,6 +47,9 @@ internal sealed record ImportedData(ReleaseKey Key, IReadOnlyList<string> Paths,
             _ => null,
         };
     }
+
+    /// <summary>Which of a version's state folders belongs at the path in a position.</summary>
+    public int IndexOf(ReleaseKey key, int position) => key == Key ? FirstIndex + position : position;
 
     /// <summary>Whether a later version has the files that belong at one of the <see cref="Paths"/>. Only the first state folder
     /// is known to have the same use at another path.</summary>

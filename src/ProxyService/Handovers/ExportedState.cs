@@ -37,7 +37,7 @@ internal sealed class ExportedState(
             changes.AddRange(PlanImported(data!, index, key, plan));
         foreach ((int index, string path) in Targets(plan))
         {
-            if (data is not null && (links.IsLink(data, path) || (path != present[index] && mover.IsAt(key, index, path))))
+            if (data is not null && (links.IsLink(data, path) || (index < data.Paths.Count && path == data.Paths[index] && mover.IsMountedAt(data, index, key))))
                 folders.CheckMove(key, index, Beside(path, key));
             else if (
                 OriginOf(key, plan) is { } origin
@@ -69,7 +69,7 @@ internal sealed class ExportedState(
             if (OriginOf(key, plan) is { } origin && folders.IndexOfState(key, path) is null && Path.Exists(Real(path)))
             {
                 // The same users may enter it as before.
-                File.SetUnixFileMode(folders.StateOf(key)[index], File.GetUnixFileMode(Real(path)));
+                CopyMode(Real(path), Real(folders.StateOf(key)[index]));
                 Rename(origin, Real(path), Beside(Real(path), origin));
             }
             folders.MoveState(key, index, path);
@@ -92,7 +92,7 @@ internal sealed class ExportedState(
     private IEnumerable<string> PlanImported(ImportedData data, int index, ReleaseKey key, HostPlan plan)
     {
         string path = data.Paths[index];
-        string? stale = mover.Locate(data.Key, index);
+        string? stale = mover.Locate(data, index, data.Key);
         if (key == data.Key)
             return stale is null || stale == path
                 ? []
@@ -120,6 +120,13 @@ internal sealed class ExportedState(
 
     // The service's account often owns the parent, and could lead the renames to any other folder.
     private static string Real(string path) => HostPaths.RequireTrustedLinks(HostPaths.Absolute(path));
+
+    private static void CopyMode(string model, string path)
+    {
+        using FolderHandle from = FolderHandle.Find(model) ?? throw HostPaths.Refuse($"{model} has been moved.");
+        using FolderHandle to = FolderHandle.Find(path) ?? throw HostPaths.Refuse($"{path} has been moved.");
+        File.SetUnixFileMode(to.PathOf("."), File.GetUnixFileMode(from.PathOf(".")));
+    }
 
     private static string Beside(string path, ReleaseKey key) => VersionStorage.Aside(path, key.Version);
 

@@ -4,6 +4,7 @@ using VersionManager.Hosting;
 using VersionManager.ProxyService.Folders;
 using VersionManager.ProxyService.Hosting;
 using VersionManager.ProxyService.Reconciling;
+using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
 
 namespace VersionManager.ProxyService.Handovers;
@@ -14,6 +15,7 @@ internal sealed class ImportKeeper(
     DataPaths paths,
     StandInUnits units,
     ServiceCommands commands,
+    StoppedServices stopped,
     HandoverTable table,
     VersionTable versions,
     IGuestHost guests,
@@ -37,7 +39,7 @@ internal sealed class ImportKeeper(
     {
         versions.Changed += Wake;
         guests.Changed += Wake;
-        commands.Ignored += Wake;
+        commands.UnitDiffers += Wake;
         table.Ended += _ => Wake();
         return base.StartAsync(cancellationToken);
     }
@@ -46,7 +48,8 @@ internal sealed class ImportKeeper(
     protected override async Task TurnAsync(CancellationToken stoppingToken)
     {
         TimeSpan interval = Interval;
-        foreach (ImportOrigin origin in table.Origins)
+        // While a unit is stopped, an operator may be restoring into its data path.
+        foreach (ImportOrigin origin in table.Origins.Where(origin => !stopped.Contains(origin.Application)))
             paths.Apply(origin.Application);
         // Asking systemd would lengthen a pause.
         foreach (ImportOrigin origin in table.Origins.Where(origin => IsIdle(origin.Application)))

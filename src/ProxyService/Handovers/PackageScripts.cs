@@ -1,5 +1,4 @@
 using VersionManager.Contracts.Releases;
-using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 
 namespace VersionManager.ProxyService.Handovers;
@@ -27,9 +26,10 @@ internal static class PackageScripts
         string process = FormattableString.Invariant($"/proc/{id}");
         try
         {
-            // Any user could give a process that name and variable. The folder belongs to its effective user.
-            return File.ReadAllText(process + "/comm") == "systemctl\n"
-                && FileStatus.Read(process, followsLink: false)?.User == 0
+            // Any user can give a setuid program that name and variable, but not that file or root's real id.
+            return Path.GetFileName(new FileInfo(process + "/exe").LinkTarget) is "systemctl" or "systemctl (deleted)"
+                && File.ReadAllText(process + "/status").Contains("\nUid:\t0\t", StringComparison.Ordinal)
+                && File.ReadAllText(process + "/cmdline").Split('\0').Intersect(["stop", "restart", "try-restart"]).Any()
                 && File.ReadAllText(process + "/environ").Contains("DPKG_MAINTSCRIPT_NAME=", StringComparison.Ordinal);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)

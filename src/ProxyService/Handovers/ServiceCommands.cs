@@ -16,6 +16,7 @@ namespace VersionManager.ProxyService.Handovers;
 internal sealed class ServiceCommands(
     HandoverTable table,
     StoppedServices stopped,
+    RestoreMarks restores,
     VersionTable versions,
     IGuestHost guests,
     GuestSteps steps,
@@ -37,65 +38,67 @@ internal sealed class ServiceCommands(
         RetryTimeout = TimeSpan.FromSeconds(15),
         ReloadTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Raised when a unit has stopped without its application.</summary>
-    public event Action? Ignored;
+    /// <summary>Raised when a unit has stopped or failed, although its application should run.</summary>
+    public event Action? UnitDiffers;
 
     /// <summary>Returns when the active version accepts clients.</summary>
-    /// <exception cref="RefusalException">It does not. The node keeps trying.</exception>
+    /// <exception cref="RefusalException">It does not. If the unit was stopped, the application stays so.</exception>
     public async Task StartAsync(string application, CancellationToken cancellation)
     {
         ReleaseKey key = RequireActive(application);
-        bool wasRestored = stopped.Contains(application) && await CheckRestoreAsync(key, cancellation);
-        stopped.Remove(application);
-        upgrades.StartMissing(application);
+        bool wasStopped = stopped.Contains(application);
+        if (wasStopped)
+        {
+            await CheckRestoreAsync(key, cancellation);
+            stopped.Remove(application);
+            upgrades.StartMissing(application);
+        }
         long began = clock.GetTimestamp();
         _ = await Polling.TryWaitAsync(() => Task.FromResult(IsOpen() || HasFailed()), StartTimeout, clock, cancellation);
         if (!IsOpen())
-            throw new RefusalException(
-                ProblemCode.GuestFailed,
-                $"{key} accepts no clients. {upgradeTable.Find(key)?.Status.Reason}".TrimEnd(),
-                "The node keeps trying. See Get-AppTraffic and Get-VmLog."
-            );
-        if (await reconciler.WaitForRoleAsync(key, cancellation) is { } failure)
-            throw new RefusalException(ProblemCode.HookFailed, failure);
+        {
+            string failure = $"{key} accepts no clients. {upgradeTable.Find(key)?.Status.Reason}".TrimEnd();
+            // The operator may repeat a restore now, and systemd runs no command to stop a unit that has failed.
+            if (wasStopped && HasFailed())
+                await StopGuestsAsync(application, cancellation);
+            UnitDiffers?.Invoke();
+            throw new RefusalException(ProblemCode.GuestFailed, failure, "See Get-AppTraffic and Get-VmLog.");
+        }
+        if (await reconciler.WaitForRoleAsync(key, cancellation) is { } error)
+            throw new RefusalException(ProblemCode.HookFailed, error);
         await reconciler.WaitForRoutesAsync(cancellation);
+        if (!restores.IsRestored(key))
+            return;
         // The older version has writes that the restore has undone.
-        if (wasRestored)
-            await follow.UnfollowAsync(key, cancellation);
+        await follow.UnfollowAsync(key, cancellation);
+        restores.Forget(key);
 
         bool IsOpen() => versions.View.TrafficOf(application).Open is { } open && versions.View.Serves(new(application, open));
 
+        // A cluster's member that runs may wait for the others.
         bool HasFailed() =>
-            clock.GetElapsedTime(began) > RetryTimeout && upgradeTable.Find(key)?.Info.State != UpgradeState.Running;
+            clock.GetElapsedTime(began) > RetryTimeout
+            && !versions.View.Running.Contains(key)
+            && upgradeTable.Find(key)?.Info.State is not (UpgradeState.Running or UpgradeState.Pending);
     }
 
     /// <summary>Returns when no guest of the application is left.</summary>
     /// <exception cref="RefusalException">The application is being exported.</exception>
     public async Task StopAsync(string application, CancellationToken cancellation)
     {
-        if (table.Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Export })
-            throw new RefusalException(ProblemCode.HandoverBlocked, $"'{application}' is being exported, and was not stopped.");
         if (await MustKeepRunningAsync(application, cancellation))
         {
-            Ignored?.Invoke();
+            UnitDiffers?.Invoke();
             return;
         }
-        VersionView view = await versions.WaitAsync(view => view.TrafficOf(application).Handover is null, cancellation);
-        if (!view.FactsOf(application).Wanted.Any())
-            return;
-        stopped.Add(application);
-        IEnumerable<Version> started = guests.All.Where(guest => guest.Application == application).Select(guest => guest.Version);
-        // The active version stops last, so that its clients fall back to no other.
-        foreach (Version version in started.OrderBy(version => version == view.TrafficOf(application).Active).ToArray())
-        {
-            var key = new ReleaseKey(application, version);
-            if (versions.View.Running.Contains(key))
-                versions.SetNotRunning(key, StoppedServices.Reason);
-            await steps.UndoAsync(key);
-        }
-        // The servers' last writes are no restore.
-        stopped.Add(application);
-        await reconciler.WaitForRoutesAsync(cancellation);
+        // An export stops the unit too, and so would wait for this.
+        await versions.WaitAsync(view => view.TrafficOf(application).Handover is null || IsExporting(), cancellation);
+        if (IsExporting())
+            throw new RefusalException(ProblemCode.HandoverBlocked, $"'{application}' is being exported, and was not stopped.");
+        if (versions.View.FactsOf(application).Wanted.Any())
+            await StopGuestsAsync(application, cancellation);
+
+        bool IsExporting() => table.Find(application) is { IsOpen: true, Info.Kind: HandoverKind.Export };
     }
 
     /// <exception cref="RefusalException">The active version has not applied the host's configuration.</exception>
@@ -139,30 +142,36 @@ internal sealed class ServiceCommands(
         return !runsPackage && PackageScripts.IsCalling();
     }
 
-    // Returns whether the version's files have changed since the stop.
-    private async Task<bool> CheckRestoreAsync(ReleaseKey key, CancellationToken cancellation)
+    private async Task StopGuestsAsync(string application, CancellationToken cancellation)
     {
+        stopped.Add(application);
+        Version? active = versions.View.TrafficOf(application).Active;
+        IEnumerable<Version> started = guests.All.Where(guest => guest.Application == application).Select(guest => guest.Version);
+        // The active version stops last, so that its clients fall back to no other.
+        foreach (Version version in started.OrderBy(version => version == active).ToArray())
+        {
+            var key = new ReleaseKey(application, version);
+            if (versions.View.Running.Contains(key))
+                versions.SetNotRunning(key, StoppedServices.Reason);
+            await steps.UndoAsync(key);
+        }
+        restores.NoteStop(application);
+        await reconciler.WaitForRoutesAsync(cancellation);
+    }
+
+    // Refuses once if a restore went to a data path that could not get the active version's folder.
+    private async Task CheckRestoreAsync(ReleaseKey key, CancellationToken cancellation)
+    {
+        if (table.DataOf(key.Application) is not { Paths: [var path, ..] } data || mover.IsAt(data, 0, key))
+            return;
         IReadOnlyList<string> own = folders.StateOf(key);
-        bool hasChanged = await HasChangedAsync(own);
-        if (table.DataOf(key.Application) is not { Paths: [var path, ..] } || mover.IsAt(key, 0, path))
-            return hasChanged;
-        if (hasChanged || !await HasChangedAsync([path]))
-            return hasChanged;
-        stopped.Add(key.Application);
+        if (await restores.HasChangedAsync(key, own, cancellation) || !await restores.HasChangedAsync(key, [path], cancellation))
+            return;
+        restores.NoteStop(key.Application);
         throw new RefusalException(
             ProblemCode.HandoverBlocked,
-            $"The files in {path} have changed, but the data of {key} is in {own[0]}.",
+            $"The files in {path} have changed, but the data of {key} is in {own[data.IndexOf(key, 0)]}.",
             "Restore into that folder instead, and start the unit again."
         );
-
-        // A restore can keep the files' modification times, but not those of their inodes.
-        async Task<bool> HasChangedAsync(IReadOnlyList<string> paths) =>
-            paths.Count > 0
-            && await tools.RunAsync(
-                "find",
-                [.. paths, "-cnewer", stopped.FileOf(key.Application), "-print", "-quit"],
-                cancellation: cancellation
-            )
-                is { Output.Length: > 0 };
     }
 }

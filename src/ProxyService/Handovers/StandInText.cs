@@ -51,7 +51,8 @@ internal static class StandInText
             daemonUnit is null ? null : $"Wants={daemonUnit}\nAfter={daemonUnit}",
             isFirst ? null : "RefuseManualStop=yes",
             Service + Line("ExecStart", "start"),
-            isFirst ? Line("ExecStop", "stop") : null,
+            // systemd would skip ExecStop if the unit is still starting, as while its server keeps crashing.
+            isFirst ? Line("ExecStopPost", "stop") : null,
             canReload ? Line("ExecReload", "reload") : null,
             "",
         ];

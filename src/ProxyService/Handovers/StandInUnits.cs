@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using VersionManager.Contracts;
 using VersionManager.Contracts.Control;
 using VersionManager.ProxyService.State;
 using VersionManager.ProxyService.Upgrades;
@@ -98,17 +99,6 @@ internal sealed class StandInUnits(
         return isSettled;
     }
 
-    /// <summary>Whether the units should be active; null if they may stay as they are, as while the guest restarts.</summary>
-    public bool? ShouldBeActive(string application)
-    {
-        VersionView view = versions.View;
-        if (stopped.Contains(application))
-            return null;
-        if (view.TrafficOf(application).Active is { } active && view.Serves(new(application, active)))
-            return true;
-        return view.FactsOf(application).Wanted.Any() ? null : false;
-    }
-
     private static string WantsOf(string unit) => $"{unit}-vmproxy.conf";
 
     private async Task<bool> ApplyAsync(string application, string name, bool isFirst, CancellationToken cancellation)
@@ -140,15 +130,25 @@ internal sealed class StandInUnits(
         }
         if (unit["Job"] != "")
             return false;
-        string? action = (ShouldBeActive(application), unit.State) switch
-        {
-            (true, "inactive" or "failed") => "start",
-            (false, "active") when isFirst => "stop",
-            _ => null,
-        };
         // In the mode 'fail', this never cancels an operator's command.
-        if (action is not null)
-            await shell.RunAsync(application, ["systemctl", action, "--job-mode=fail", name], StartTimeout, cancellation);
+        if (ChooseCommand(application, unit.State, isFirst) is { } command)
+            await shell.RunAsync(application, ["systemctl", .. command, "--job-mode=fail", name], StartTimeout, cancellation);
         return true;
+    }
+
+    // systemctl succeeds without running a command if the unit has the wanted state, so that state must be true.
+    private string[]? ChooseCommand(string application, string state, bool isFirst)
+    {
+        VersionView view = versions.View;
+        if (stopped.Contains(application))
+            return null;
+        if (!view.FactsOf(application).Wanted.Any())
+            return state == "active" && isFirst ? ["stop"] : null;
+        if (state is not ("inactive" or "failed") || view.TrafficOf(application).Active is not { } active)
+            return null;
+        var key = new ReleaseKey(application, active);
+        if (!view.StateOf(key).ShallRun)
+            return null;
+        return view.Serves(key) && view.TrafficOf(application).Open is not null ? ["start"] : ["start", "--no-block"];
     }
 }

@@ -15,6 +15,7 @@ internal sealed class GuestSteps(
     IGuestHost guests,
     OneOffGuests oneOffs,
     StoppedServices stopped,
+    RestoreMarks restores,
     ClientPathChoice paths,
     PortRegistry ports,
     MigrationSources sources,
@@ -70,6 +71,7 @@ internal sealed class GuestSteps(
     {
         await routes.FlushAsync(cancellation);
         stopped.RequireStarted(context.Key.Application);
+        await restores.NoteBootAsync(context.Key, cancellation);
         settings.NoteStart(context.Key.Application, context.Key.Version);
         await guests.StartAsync(context.Key, cancellation);
         return null;

@@ -14,9 +14,6 @@ internal sealed class StoppedServices(string runFolder)
     public IEnumerable<string> Warnings =>
         Directory.Exists(_folder) ? Directory.GetFiles(_folder).Select(file => Describe(Path.GetFileName(file))) : [];
 
-    /// <summary>The file, which was last written when the application had stopped.</summary>
-    public string FileOf(string application) => Path.Combine(_folder, application);
-
     public bool Contains(string application) => File.Exists(FileOf(application));
 
     public void Add(string application)
@@ -44,6 +41,8 @@ internal sealed class StoppedServices(string runFolder)
         for (Task started = _started.Task; Contains(application); started = _started.Task)
             await started.WaitAsync(cancellation);
     }
+
+    private string FileOf(string application) => Path.Combine(_folder, application);
 
     private static string Describe(string application) =>
         $"'{application}' is down, because {Reason} Start that unit again with systemctl.";

@@ -17,7 +17,9 @@ internal static class KeptData
             for f in "$s"/guests/*/*/state/*; do
                 if [ {{(keepsAll ? "-d" : "-L")}} "$f" ]; then printf '%s\t%s\n' "$f" "$(readlink -m "$f")"; continue; fi
                 v=${f#"$s"/guests/}; v=${v%/state/*}
-                [ -d "$f" ] && [ -n "$(find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*')" ] || continue
+                [ -d "$f" ] || continue
+                find "$s/guests/${v%/*}" -mindepth 3 -maxdepth 3 -path '*/state/*' -lname '/*' | grep -q . ||
+                    sed -n '/"origins"/,$p' "$s/state/handovers.json" 2>/dev/null | grep -qF "\"application\": \"${v%/*}\"" || continue
                 case $active in *" $v "*) ;; *" ${v%/*}/"*) continue ;; esac
                 if mountpoint -q "$s"; then k=$s/kept; else k=$s-kept; fi
                 install -d -m 700 "$k"

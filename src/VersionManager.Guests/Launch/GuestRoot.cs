@@ -1,3 +1,4 @@
+using VersionManager.Kernel.Files;
 using VersionManager.Kernel.Processes;
 
 namespace VersionManager.Guests.Launch;
@@ -289,7 +290,11 @@ internal sealed class GuestRoot
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
             File.Create(target).Dispose();
         }
-        BindOver(bind.Source, target, bind.ReadOnly);
+        string? real = bind.RealSource ?? (bind.IsOperators && Directory.Exists(bind.Source) ? bind.Source : null);
+        using FolderHandle? opened = real is null
+            ? null
+            : FolderHandle.Find(real) ?? throw new IOException($"A part of {real} has become a symbolic link.");
+        BindOver(opened?.PathOf(".") ?? bind.Source, target, bind.ReadOnly);
     }
 
     // Through an overlay the guest sees edits of the node's file until it writes to it, as entrypoint scripts do.

@@ -154,9 +154,9 @@ internal static class HostFolders
     public static IEnumerable<LaunchBind> Views(GuestOptions options, ReleaseKey key, string target) =>
         from state in GuestFolders.StorageOf(options, key.Application, key.Version).Folders
         let source = GuestFolders.State(options, key.Application, key.Version, state.Index)
-        where Directory.Exists(source)
+        where Directory.Exists(source) && (!state.IsOperators || FindProblem(state.Path, isMount: false) is null)
         let view = new LaunchBind(source, string.Create(CultureInfo.InvariantCulture, $"{target}/{state.Index}"), ReadOnly: true)
-        from bind in state.IsOperators ? Submounts(state.Path, view).Prepend(view) : [view]
+        from bind in state.IsOperators ? Submounts(state.Path, view).Prepend(view with { RealSource = state.Path }) : [view]
         select bind;
 
     /// <summary>The state of all applications outside the data folder. Guests must not find it in the host's root.</summary>

@@ -36,6 +36,7 @@ internal static class HostSecrets
     /// <summary>Whether the files' own modes keep a user out, so that its guest needs no <see cref="RemoveFrom"/>.</summary>
     public static bool AreClosedTo(HostUser user, string root) =>
         user.Id != 0
+        && !FilesIn(root).Any(AccessLists.Exists)
         && FilesIn(root)
             .Select(file => FileStatus.Read(file, followsLink: false))
             .OfType<FileStatus>()

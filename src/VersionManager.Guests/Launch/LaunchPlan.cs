@@ -12,6 +12,9 @@ internal sealed record LaunchBind(string Source, string Target, bool ReadOnly)
     /// <summary>Whether the folder is the operator's, so that no mount point may be created in it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsOperators { get; init; }
+
+    /// <summary>Where the source's links lead, if a service's account may be able to replace that folder.</summary>
+    public string? RealSource { get; init; }
 }
 
 /// <summary>How a guest's files are put together, and what then runs on them: the input of <c>vmproxy launch</c>.</summary>

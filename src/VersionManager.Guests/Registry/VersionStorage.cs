@@ -140,6 +140,11 @@ internal sealed record VersionStorage(string Root)
         // After a reboot, jobs must not take the empty mount point for the data.
         File.SetUnixFileMode(target.PathOf("."), UnixFileMode.None);
         ProcessCalls.Mount(source.PathOf("."), target.PathOf("."), null, MountFlags.Bind, null);
+        // The first handle still leads to the folder below the mount.
+        using FolderHandle mounted = FolderHandle.Find(path) ?? throw new IOException($"{path} has been moved.");
+        const MountFlags Data = MountFlags.NoSetUser | MountFlags.NoDevices | MountFlags.NoExecute;
+        if (FileStatus.Read(mounted.PathOf("."), followsLink: false) == FileStatus.Read(source.PathOf("."), followsLink: false))
+            ProcessCalls.Mount(null, mounted.PathOf("."), null, MountFlags.Bind | MountFlags.Remount | Data, null);
     }
 
     /// <summary>Frees the path that <see cref="Occupy"/> has given to a state folder, which returns to where it was.</summary>

@@ -27,6 +27,9 @@ internal static partial class AccessLists
         return true;
     }
 
+    /// <summary>Whether a file has a list, which can admit further users.</summary>
+    public static bool Exists(string path) => GetAttribute(path, Names[0], [], 0) > 0;
+
     private static bool IsAbsent(int result, string call)
     {
         int error = Marshal.GetLastPInvokeError();

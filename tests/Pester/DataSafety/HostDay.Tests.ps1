@@ -95,6 +95,10 @@ $day = {
             Invoke-Job $managed stop_without_daemon | Should -BeExactly down, down, before_stop
         }
 
+        It 'stays down after a start that has failed' {
+            Invoke-Job $managed repeat_restore | Should -BeExactly failed, down, before_stop
+        }
+
         It 'goes back with the restored data, and not with what the older version has followed' {
             $null = Invoke-Job $managed restore_backup
 

@@ -114,7 +114,7 @@ public sealed class DataPathsTests : IAsyncLifetime
 
     [Theory]
     [InlineData("Redis", "", "dump.rdb temp-7.rdb users.acl second.rdb backups/a", "backups second.rdb")]
-    [InlineData("Redis", "DBFILENAME \"cache.rdb\"", "cache.rdb second.rdb", "second.rdb")]
+    [InlineData("Redis", "DBFILENAME \"cache.rdb\"", "cache.rdb dump.rdb appendonly.aof2", "appendonly.aof2 dump.rdb")]
     [InlineData("Redis", "appenddirname ..", "dump.rdb", "")]
     [InlineData("Etcd", "", "member/snap imported other/member", "other")]
     [InlineData("Mysql", "", "ibdata1 shop/t.ibd .vmproxy/ibdata1 second/ibdata1", "second")]
@@ -128,7 +128,7 @@ public sealed class DataPathsTests : IAsyncLifetime
             File.WriteAllText(file.FullName, "");
         }
 
-        Assert.Equal(foreign, string.Join(' ', new ForeignFiles(Enum.Parse<ServerKind>(kind), [line]).In(folder).Order()));
+        Assert.Equal(foreign, string.Join(' ', new ForeignFiles(Enum.Parse<ServerKind>(kind), [[line]]).In(folder).Order()));
     }
 
     [Theory]
@@ -282,8 +282,13 @@ public sealed class DataPathsTests : IAsyncLifetime
     [Fact]
     public async Task Export_OfPostgresql_GivesTheOldClusterItsPathBack()
     {
-        Import(new(Variables: new Dictionary<string, string> { ["IMPORTED_DATA"] = Data }));
+        // The imported version's first state folder is the server's home.
+        VersionStorage imported = _node.Data.StorageOf(One);
+        Directory.Move(imported.Root + "/state/0", imported.Root + "/state/1");
+        Directory.CreateDirectory(imported.Root + "/state/0");
+        Import(new(Variables: new Dictionary<string, string> { ["IMPORTED_DATA"] = Data }, State: ["/var/lib/postgresql", Data]));
         await _node.SwitchAsync(Two);
+        Assert.Equal(["db: 2.0", "db.1.0: 1.0"], Contents());
         Assert.Throws<RefusalException>(() => _node.Get<ExportedState>().Plan(Two, new HostPlan(State: [Data])));
 
         Export(new HostPlan(State: [Data + "-2.0"]));

@@ -42,6 +42,35 @@ public sealed class ServiceCommandsTests
     }
 
     [Fact]
+    public async Task Start_ThatFails_LeavesTheApplicationStopped()
+    {
+        await using NodeHarness node = await StopBothAsync();
+        node.Guests.Before = (_, _, _) => throw new RefusalException(ProblemCode.GuestFailed, "The data is damaged.");
+
+        var error = await Assert.ThrowsAsync<RefusalException>(() => StartAsync(node));
+
+        Assert.Contains("The data is damaged.", error.Message, StringComparison.Ordinal);
+        Assert.True(node.Get<StoppedServices>().Contains("db"));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Boot_AfterAStop_RecordsWhetherTheFilesHaveChanged(bool isRestored)
+    {
+        await using NodeHarness node = await NodeHarness.StartAsync();
+        var marks = node.Get<RestoreMarks>();
+        string root = node.Data.StorageOf(One).Root;
+        Directory.CreateDirectory(root + "/state/0");
+        marks.NoteStop("db");
+        File.SetLastWriteTimeUtc(root + "/stopped", DateTime.UtcNow.AddMinutes(isRestored ? -1 : 1));
+
+        await marks.NoteBootAsync(One, NodeHarness.Cancellation);
+
+        Assert.Equal(isRestored, marks.IsRestored(One));
+    }
+
+    [Fact]
     public async Task Request_WhileStopped_NamesSystemctl()
     {
         await using NodeHarness node = await StopBothAsync();

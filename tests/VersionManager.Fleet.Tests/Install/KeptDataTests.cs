@@ -13,12 +13,17 @@ public sealed class KeptDataTests : IDisposable
     [InlineData("1.0", "")]
     [InlineData("2.0", "2.0")]
     [InlineData(null, "2.0 3.0")]
-    public void Script_KeepsTheDataThatMayHaveReplacedTheOperatorsFolder(string? active, string kept)
+    [InlineData("2.0", "2.0 4.0", "other")]
+    public void Script_KeepsTheDataThatMayHaveReplacedTheOperatorsFolder(string? active, string kept, string? imported = null)
     {
         string state = _host.FullName + "/vmproxy";
         File.CreateSymbolicLink(Directory.CreateDirectory(state + "/guests/db/1.0/state").FullName + "/0", "/var/lib/db");
         foreach (string version in new[] { "db/2.0", "db/3.0", "other/4.0" })
             File.WriteAllText(Directory.CreateDirectory($"{state}/guests/{version}/state/0").FullName + "/file", version[^3..]);
+        File.WriteAllLines(
+            Directory.CreateDirectory(state + "/state").FullName + "/handovers.json",
+            ["\"application\": \"other\"", "\"origins\": [", $"\"application\": \"{imported}\""]
+        );
         Dictionary<string, Version> known = active is null ? [] : new() { ["db"] = Version.Parse(active) };
 
         using Process shell = Process.Start(

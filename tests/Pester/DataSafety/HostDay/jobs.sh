@@ -73,6 +73,20 @@ stop_without_daemon() {
     read_keys
 }
 
+# The first attempt gives the server files that it cannot read.
+repeat_restore() {
+    reset_keys before_stop
+    systemctl stop "$unit"
+    chmod 0 "$data"
+    systemctl start "$unit" 2>/dev/null || echo failed
+    systemctl stop "$unit"
+    chmod 700 "$data"
+    sleep 10
+    pgrep -x "$process" || echo down
+    quietly systemctl start "$unit"
+    read_keys
+}
+
 check_restore() {
     write_key after_restore
     read_keys | tac

@@ -38,7 +38,7 @@ Context "with a later version on the daemon's own file system" {
     It "has that version's files in an archive of the data path" {
         $null = Send-Local $server 'SET key switched', SAVE
 
-        Invoke-Host $Machine "tar -cP $($server.Data) | grep -ac switched" | Should -Be 1
+        Invoke-Host $Machine "tar -cP $($server.Data) 2>/dev/null | grep -ac switched" | Should -Be 1
     }
 
     It 'frees the path for a rollback' {
