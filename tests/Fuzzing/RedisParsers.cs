@@ -2,6 +2,7 @@ using System.Text;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Redis.Copying;
 using VersionManager.Recipes.Redis.Handovers;
+using VersionManager.Recipes.Redis.Instance;
 using VersionManager.Recipes.Redis.Protocol;
 using VersionManager.Recipes.Redis.Servers;
 using VersionManager.Recipes.Redis.Verifying;
@@ -27,6 +28,15 @@ internal static class RedisParsers
         try
         {
             _ = Probe.Parse(raw, raw);
+            _ = ConfigRewrites.FindChanges(
+                raw,
+                new()
+                {
+                    ["maxmemory"] = "0",
+                    ["save"] = "",
+                    ["proc-title-template"] = "",
+                }
+            );
             _ = HostConfig.Parse(raw).PasswordOf("default", raw);
             _ = ConfigFile.Lines(raw).Sum(line => Words.Split(line.Text).Count);
             _ = ClusterNode.Parse(raw).ConvertAll(node => node.Format(hasShards: true));

@@ -109,6 +109,29 @@ public sealed class RedisStartTests : IDisposable
         Assert.EndsWith($"[{id}]", error.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("maxmemory 1kb\nsave 1 2\nsave 3 4", "")]
+    [InlineData("maxmemory 3gb\nsave \"\"", "maxmemory=3221225472 save=")]
+    [InlineData("port 1\ntls-port 1\nmin-replicas-to-write 1000000", "")]
+    [InlineData("primaryauth \"1kb\"", "masterauth=1kb")]
+    public void Rewrite_CarriesOnlyTheOperatorsChanges(string file, string changes)
+    {
+        Dictionary<string, string> present = new()
+        {
+            ["maxmemory"] = "1024",
+            ["save"] = "1 2 3 4",
+            ["port"] = "6379",
+            ["tls-port"] = "0",
+            ["min-replicas-to-write"] = "0",
+            ["masterauth"] = "",
+        };
+
+        Assert.Equal(
+            changes,
+            string.Join(' ', ConfigRewrites.FindChanges(file, present).Select(pair => $"{pair.Key}={pair.Value}"))
+        );
+    }
+
     [Fact]
     public void Login_Failure_NamesTheServer()
     {

@@ -99,6 +99,7 @@ internal sealed class DataFiles(Options options)
     {
         File.Delete(_state.CopyComplete);
         Files.Sync(_state.Previous);
+        Files.Delete(_state.OutdatedLog);
         SetIsolated(options.IsCluster);
         foreach (string file in Kept)
         {
@@ -160,13 +161,10 @@ internal sealed class DataFiles(Options options)
         Files.Sync(_state.Folder);
     }
 
-    public void Carry(string name, string? quoted)
+    public void Carry(string name, string quoted)
     {
         Dictionary<string, string> carried = StateFolder.ReadPairs(_state.Carried);
-        if (quoted is null)
-            carried.Remove(name);
-        else
-            carried[name] = quoted;
+        carried[name] = quoted;
         StateFolder.WritePairs(_state.Carried, carried);
     }
 

@@ -34,7 +34,6 @@ internal sealed class DataImport(Options options, bool isFirstStart)
             && File.GetLastWriteTimeUtc(config) > File.GetLastWriteTimeUtc(_handedOver)
         )
             throw new HookException($"{HostConfigChanged.Of(config)}");
-        ForgetOutdatedSnapshotMode();
         string[] added = File.Exists(_handedOver) ? [] : [.. Loadable.Where(IsNew)];
         if (!Loadable.Any(HasData))
             CheckEmptyStart();
@@ -151,16 +150,5 @@ internal sealed class DataImport(Options options, bool isFirstStart)
                 && Directory.GetLastWriteTimeUtc(folder) > Libc.BirthTime(folder).AddSeconds(1)
         );
         facts.Check().Require();
-    }
-
-    // "appendonly no" was copied from another version, and has been turned on again since. The snapshot lacks the later writes.
-    private void ForgetOutdatedSnapshotMode()
-    {
-        if (
-            !_files.StartsFromLog
-            && options.Config.IsOn("appendonly", true)
-            && _files.Logs.Append(_files.OldLog).Max(File.GetLastWriteTimeUtc) > File.GetLastWriteTimeUtc(_files.Snapshot)
-        )
-            _files.Carry("appendonly", null);
     }
 }

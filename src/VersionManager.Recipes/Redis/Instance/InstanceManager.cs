@@ -19,6 +19,8 @@ internal sealed class InstanceManager
     private readonly Role _role;
     private readonly Sentinel _sentinel;
     private readonly IdlePorts _idle;
+    private readonly ConfigRewrites _rewrites;
+    private readonly RuntimeLog _log;
     private readonly Trackers _trackers;
     private readonly Supervisor _supervisor;
     private readonly TaskCompletionSource _started = new();
@@ -31,6 +33,7 @@ internal sealed class InstanceManager
         (_options, _state) = (options, options.Own);
         (_files, _users, _role, _sentinel) = (new(options), new(options), new(options), new(options));
         (_idle, _trackers) = (new(options), new(options.Index));
+        (_rewrites, _log) = (new(_state), new(options));
         _supervisor = new Supervisor(Launch, StopEventually);
     }
 
@@ -41,6 +44,8 @@ internal sealed class InstanceManager
         bool hasPredecessor = _options.Hook["VM_PREDECESSOR_VERSION"] is not null;
         if (_state.HasPartialCopy)
             _files.Restore();
+        _rewrites.Collect();
+        _log.End();
         _files.RecoverNodes();
         new DataImport(_options, isFirstStart).Run();
         if (isFirstStart && hasPredecessor && !_options.IsShadow)
@@ -59,6 +64,9 @@ internal sealed class InstanceManager
             new Thread(Maintain) { IsBackground = true }.Start();
         });
         _sentinel.Stop();
+        // The operator may replace the files before the next start.
+        Attempt(() => _rewrites.Collect());
+        Attempt(_log.End);
         return status;
     }
 
@@ -94,7 +102,11 @@ internal sealed class InstanceManager
             _ => null,
         };
         lock (_handling)
+        {
+            if (request is Request.Keep or Request.Carry)
+                SaveRewrite();
             action?.Invoke();
+        }
     }
 
     // A member that is excluded from the switch gets no copy, and must not come back as a second primary.
@@ -110,6 +122,8 @@ internal sealed class InstanceManager
     private Process Launch()
     {
         _users.Write();
+        Attempt(_rewrites.Reset);
+        Attempt(_log.Begin);
         Files.Delete(_state.Suspended);
         Attempt(() => File.WriteAllText(_state.Restarted, ""));
         return _process = new Launcher(_options).Start(_startsLocked);
@@ -152,6 +166,13 @@ internal sealed class InstanceManager
         _files.Keep(cutover);
     }
 
+    // Without an ACL file, a host's server would also have saved its users.
+    private void SaveRewrite()
+    {
+        if (_rewrites.Collect())
+            Attempt(() => WithServer(server => _role.Save(server, !server.Info.IsPrimary), server => server.Call("ACL", "SAVE")));
+    }
+
     private void Revert()
     {
         _options.Hook.Print("Restoring the data from before the unfinished copy.");
@@ -169,6 +190,8 @@ internal sealed class InstanceManager
     private void Stop(Process process)
     {
         _sentinel.Stop();
+        Attempt(SaveRewrite);
+        Attempt(_log.Watch, isQuiet: true);
         Attempt(() => WithServer(server => _role.Save(server)));
         Attempt(() => WithServer(server => new Shutdown(server).Prepare()));
         Libc.Kill(process.Id, Libc.Terminate);
@@ -212,7 +235,12 @@ internal sealed class InstanceManager
         for (; ; Thread.Sleep(250))
         {
             lock (_handling)
+            {
                 Attempt(_options.IsCluster ? _files.FlushNodes : _sentinel.RestartAfterCrash, isQuiet: true);
+                Attempt(_rewrites.ListNames, isQuiet: true);
+                Attempt(SaveRewrite, isQuiet: true);
+                Attempt(_log.Watch, isQuiet: true);
+            }
         }
     }
 

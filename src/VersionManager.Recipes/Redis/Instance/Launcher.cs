@@ -13,14 +13,15 @@ internal sealed class Launcher(Options options)
     public static bool IsForHosts(string directive) =>
         directive is "dir" or "logfile" or "pidfile" or "unixsocket" or "daemonize" or "supervised";
 
-    /// <summary>The configuration goes to standard input, so CONFIG REWRITE fails instead of being ignored.</summary>
+    /// <summary>The configuration has secrets, so it goes to standard input. The file is empty.</summary>
     public Process Start(bool isLocked)
     {
         byte[] config = RawText.Encoding.GetBytes(string.Join('\n', Lines(isLocked)) + "\n");
         if (options.Socket is string socket)
             Directory.CreateDirectory(Path.GetDirectoryName(socket)!);
+        string[] arguments = File.Exists(options.Own.Rewritten) ? [options.Own.Rewritten, "-"] : ["-"];
         Process server = Process.Start(
-            new ProcessStartInfo(options.Program, "-") { RedirectStandardInput = true, WorkingDirectory = options.Release }
+            new ProcessStartInfo(options.Program, arguments) { RedirectStandardInput = true, WorkingDirectory = options.Release }
         )!;
         using Stream input = server.StandardInput.BaseStream;
         input.Write(config);

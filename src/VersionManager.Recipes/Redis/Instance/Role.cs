@@ -6,7 +6,7 @@ using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Redis.Instance;
 
-/// <summary>Keeps a server's replication role through restarts. On a host, Sentinel relies on CONFIG REWRITE for that.</summary>
+/// <summary>Keeps a server's replication role through restarts.</summary>
 internal sealed class Role(Options options)
 {
     public static readonly Rule RoleNotSaved = Rule.Warning("Cannot save the replication role: {error}");

@@ -77,7 +77,7 @@ internal sealed partial class ConfigFile(string folder, string data)
         }
     }
 
-    private static string Canonical(string name) =>
+    public static string Canonical(string name) =>
         name switch
         {
             "lua-time-limit" => "busy-reply-threshold",

@@ -111,8 +111,9 @@ internal sealed class Options
     /// <summary>A file of the hooks, which lasts until the cleanup.</summary>
     public string Work(string name = "") => Own[$"cutover/{name}"];
 
-    /// <summary>The path that a directive names.</summary>
-    public string PathOf(string directive, string fallback = "") => Own[RawText.Decode(Config[directive] ?? fallback)];
+    /// <summary>The path that a directive names. CONFIG REWRITE may have changed it.</summary>
+    public string PathOf(string directive, string fallback = "") =>
+        Own[RawText.Decode(StateFolder.ReadSettings(Own.Carried).GetValueOrDefault(directive) ?? Config[directive] ?? fallback)];
 
     public static string FurtherFile(int index) => $"redis.{index}.conf";
 }

@@ -1,4 +1,5 @@
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Redis.Protocol;
 
 namespace VersionManager.Recipes.Redis.Servers;
 
@@ -28,8 +29,19 @@ internal static class Overrides
 
     public static void RestoreSettings(this Server server)
     {
+        Dictionary<string, string> carried = StateFolder.ReadSettings(server.State.Carried);
         foreach ((string name, string value) in StateFolder.ReadSettings(FileOf(server)))
+        {
+            // A client's CONFIG REWRITE has saved the temporary value.
+            if (
+                carried.TryGetValue(name, out string? saved)
+                && saved != value
+                && saved == server[name]
+                && server.State.IsSupervised
+            )
+                server.State.Send(Request.Carry, $"{name} {Words.Quote(value)}");
             server[name] = value;
+        }
         Files.Delete(FileOf(server));
     }
 
@@ -39,17 +51,27 @@ internal static class Overrides
         Dictionary<string, string> settings = [];
         foreach (string[] pair in server.Call("CONFIG", "GET", "*").Chunk(2))
             settings[pair[0]] = pair[1];
-        if (SavedForShadow(settings.GetValueOrDefault(Title, "")) is [string title, string preamble, string log, string sync])
-            (settings[Title], settings[Preamble], settings["appendonly"], settings["appendfsync"]) = (title, preamble, log, sync);
+        RemoveShadow(settings);
         foreach (
             (string name, string value) in StateFolder
                 .ReadSettings(FileOf(server))
                 .Concat(StateFolder.ReadSettings(server.State.Suspended))
         )
             settings[name] = value;
+        RemoveLock(settings);
+        return settings;
+    }
+
+    public static void RemoveShadow(Dictionary<string, string> settings)
+    {
+        if (SavedForShadow(settings.GetValueOrDefault(Title, "")) is [string title, string preamble, string log, string sync])
+            (settings[Title], settings[Preamble], settings["appendonly"], settings["appendfsync"]) = (title, preamble, log, sync);
+    }
+
+    public static void RemoveLock(Dictionary<string, string> settings)
+    {
         WriteLock original = WriteLock.Of(settings.GetValueOrDefault).Unlocked;
         (settings[WriteLock.CountName], settings[WriteLock.LagName]) = ($"{original.Count}", $"{original.Lag}");
-        return settings;
     }
 
     /// <summary>A failed shadow loses its files, so the source keeps the original values itself, in its process title.</summary>

@@ -16,7 +16,7 @@ internal sealed class StateFolder(string folder)
 
     public string Control => this["control"];
 
-    /// <summary>Settings from another version, or from the host.</summary>
+    /// <summary>Settings from another version, from the host, or from CONFIG REWRITE.</summary>
     public string Carried => this["carried-settings"];
 
     /// <summary>The settings right after the start.</summary>
@@ -26,6 +26,11 @@ internal sealed class StateFolder(string folder)
     public string HandedOver => this["control/handed-over"];
 
     public string Stated => this["control/stated-settings"];
+
+    /// <summary>The file that CONFIG REWRITE writes.</summary>
+    public string Rewritten => this["control/rewritten.conf"];
+
+    public string OutdatedLog => this["control/outdated-log"];
 
     /// <summary>Exists from a server's start until its activation or a complete copy.</summary>
     public string Restarted => this["control/restarted"];
