@@ -93,12 +93,12 @@ public sealed class ComparisonStory : ClusterStory
     // Overwrites text in a running member's database, as a faulty disk might.
     private static async Task DamageAsync(Guest guest, string text, string replacement)
     {
-        string path = $"{guest.Node.StateFolder(guest.Version)}/data/member/snap/db";
+        string path = $"{guest.Node.StateFolder(guest.Version)}/member/snap/db";
         string contents = "";
         // Unlike .NET, cp and dd ignore etcd's lock.
         await Wait.UntilSlowAsync(async () =>
         {
-            await guest.RunAsync(["cp", $"{guest.Release.State[0]}/data/member/snap/db", "/tmp/db"]);
+            await guest.RunAsync(["cp", $"{guest.Release.State[0]}/member/snap/db", "/tmp/db"]);
             contents = await File.ReadAllTextAsync(guest.PathOf("/tmp/db"), Encoding.Latin1);
             return contents.Contains(text, StringComparison.Ordinal);
         });

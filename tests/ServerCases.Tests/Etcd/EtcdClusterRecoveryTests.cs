@@ -11,6 +11,10 @@ public sealed class EtcdClusterRecoveryTests(RecoveryStory story) : IClassFixtur
     public void Switch_AfterThatAbort_ReplacesTheTargetsData() => Assert.Equal(["", "", ""], story["target after the next copy"]);
 
     [Fact]
+    public void Activate_OfTheOnlyRestoredMember_DoesNotReplaceItsData() =>
+        Assert.Contains("Restore it on all members", story["activation after a restore"][0], StringComparison.Ordinal);
+
+    [Fact]
     public void Activate_OfAMemberThatLostItsLog_GetsTheDataFromTheOthers() =>
         Assert.Equal(["yes", "yes", "yes"], story["data after the lost log"]);
 
@@ -28,6 +32,7 @@ public sealed class RecoveryStory : ClusterStory
     protected override async Task PlayAsync()
     {
         await KillGuestInTheCopyAsync();
+        await RestoreOneMemberAsync();
         await LoseLogAsync();
         await RollBackWithoutAMemberAsync();
     }
@@ -58,11 +63,30 @@ public sealed class RecoveryStory : ClusterStory
         this["target after the next copy"] = await GetAsync("stale");
     }
 
+    private async Task RestoreOneMemberAsync()
+    {
+        const string Script = """
+            cd $VM_STATE; mv backup /tmp; rm -r *
+            etcdctl snapshot restore /tmp/backup --data-dir new --name c --initial-advertise-peer-urls http://10.99.0.3:2380 \
+                --initial-cluster a=http://10.99.0.1:2380,b=http://10.99.0.2:2380,c=http://10.99.0.3:2380
+            mv new/member .; rmdir new
+            """;
+        Guest guest = Members[2];
+        await guest.EtcdctlAsync("snapshot", "save", $"{guest.Release.State[0]}/backup");
+        await guest.StopAsync();
+        await guest.StartEmptyAsync();
+        await guest.RunAsync(["sh", "-ec", Script]);
+
+        CommandException error = await Assert.ThrowsAsync<CommandException>(() => Application.StartAsync(guest));
+
+        this["activation after a restore"] = [error.Output.LastLine];
+    }
+
     private async Task LoseLogAsync()
     {
         await Members[0].PutAsync("kept", "yes");
         await Members[2].KillAsync();
-        Directory.Delete($"{Members[2].Node.StateFolder("2.0")}/data", recursive: true);
+        Directory.Delete($"{Members[2].Node.StateFolder("2.0")}/member", recursive: true);
 
         await StartAndJoinAsync(Members[2], "activate");
 

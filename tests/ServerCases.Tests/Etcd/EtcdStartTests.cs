@@ -42,8 +42,8 @@ public sealed class EtcdStartTests(EtcdBackup backup) : IClassFixture<EtcdBackup
                 until grep -qs peerURLs /tmp/data/member/wal/*.wal; do sleep 0.1; done
                 # The fault: the log appears this much later.
                 sleep 3
-                kill -STOP $$ && cp -a /tmp/data $VM_STATE/late && kill -CONT $$ &&
-                    touch /tmp/logged && mv -T $VM_STATE/{late,data}
+                kill -STOP $$ && cp -a /tmp/data/member $VM_STATE/late && kill -CONT $$ &&
+                    touch /tmp/logged && mv -T $VM_STATE/{late,member}
             ) &
             exec /usr/bin/etcd "$@" --data-dir /tmp/data
             END

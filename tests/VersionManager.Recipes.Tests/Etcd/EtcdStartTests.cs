@@ -101,6 +101,39 @@ public sealed class EtcdStartTests : IDisposable
     public void DecideEmptyStart_BesideADatabase_IsRefused(string? database, string ids) =>
         Assert.Equal(ids, StartChecks.DecideEmptyStart(database, "/state/data").Ids());
 
+    [Theory]
+    [InlineData(true, true, "TwoDataDirectories")]
+    [InlineData(false, true, "")]
+    public void DecideLayout_WithTwoMembers_IsRefused(bool hasMember, bool hasNestedMember, string ids) =>
+        Assert.Equal(ids, StartChecks.DecideLayout(hasMember, hasNestedMember, "/state").Ids());
+
+    [Theory]
+    [InlineData("", "3.4.23", "/a", "")]
+    [InlineData("", "3.4.12", "/a", "/data")]
+    [InlineData("member/wal", "3.4.12", "/a", "")]
+    [InlineData("data/member/wal", "3.4.23", "/a", "")]
+    [InlineData("data/member/wal imported", "3.4.23", "/a", "")]
+    [InlineData("data/member/wal imported", "3.4.23", "/a:/b", "/data")]
+    [InlineData("data/member/wal previous", "3.4.23", "/a", "/data")]
+    [InlineData("previous/member/wal", "3.4.23", "/a", "/data")]
+    [InlineData("previous/wal imported", "3.4.23", "/a", "")]
+    public void ArrangeLayout_AfterARestoreOrCrash_UsesTheFolderThatHasTheLog(
+        string entries,
+        string version,
+        string folders,
+        string data
+    )
+    {
+        var state = new StateFolder(_folder);
+        foreach (string entry in entries.Split(' '))
+            Directory.CreateDirectory(state[entry]);
+
+        state.ArrangeLayout(StartChecks.MayUseStateFolder(version, folders));
+        state.Recover();
+
+        Assert.Equal((_folder + data, entries != ""), (state.Data, Directory.Exists($"{state.Data}/member/wal")));
+    }
+
     private static void AssertRefused(string cause, Action action) =>
         Assert.Contains(cause, Assert.Throws<HookException>(action).Message);
 }

@@ -28,7 +28,7 @@ internal sealed record DataDirectory(string? Folder, bool HasLog, bool HasMounts
             data,
             files.Any(file => file.StartsWith($"{data}/member/wal/", StringComparison.Ordinal) && file.Contains(".wal")),
             IsMount($"{data}/member") || IsMount($"{data}/member/wal"),
-            [.. StateFolder.RecipeFiles.Where(name => HostFiles.Exists($"{data}/{name}"))]
+            [.. StateFolder.RecipeFiles.Append(StateFolder.Nested).Where(name => HostFiles.Exists($"{data}/{name}"))]
         );
     }
 

@@ -1,5 +1,6 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Etcd.Configuration;
+using VersionManager.Recipes.Etcd.Instance;
 using VersionManager.Recipes.Etcd.Servers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
@@ -34,6 +35,8 @@ internal sealed class Export(Hook hook) : IExport
             : Host.Locate("etcd", Variable.Bin.Text(hook)) ?? Path.Join(Variable.Bin.Text(hook) ?? "/usr/bin", "etcd");
 
     private bool IsImported => HostFiles.Exists($"{_state}/imported");
+
+    private string Nested => $"{_state}/{StateFolder.Nested}";
 
     public HostPlan Plan()
     {
@@ -72,8 +75,8 @@ internal sealed class Export(Hook hook) : IExport
     // A guest that found no data would start empty, so a link takes the folder's place at the same moment.
     public IEnumerable<Step> Adopt()
     {
-        (string nested, string member, string link) = ($"{_state}/data/member", $"{_state}/member", "../member");
-        if (Succeeds)
+        (string nested, string member, string link) = (Nested, $"{_state}/member", StateFolder.NestedLink);
+        if ((IsOrigin || Succeeds) && !IsImported && HostFiles.Exists(nested))
             yield return new ServiceStep(
                 null,
                 () => HostFiles.MoveAndLink(nested, member, link),
@@ -83,9 +86,9 @@ internal sealed class Export(Hook hook) : IExport
 
     public IEnumerable<Step> Finish()
     {
-        if (Succeeds)
+        if (HostFiles.Exists(Nested) && HostFiles.LinkTarget(Nested) == StateFolder.NestedLink)
             yield return new ServiceStep(null, () => HostFiles.Delete($"{_state}/data"));
-        else if (!IsOrigin && Systemd.IsRunning)
+        if (!IsOrigin && !Succeeds && Systemd.IsRunning)
             yield return new EnableUnit(_new.Unit, _originUnit);
         yield return new ServiceStep(Step.RemovesRecipeFiles, () => DataDirectory.RemoveRecipeFiles(_state));
     }

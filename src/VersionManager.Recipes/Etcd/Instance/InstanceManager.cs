@@ -72,6 +72,8 @@ internal sealed class InstanceManager : IDisposable
     private void Prepare()
     {
         StartChecks.RequireDataInState(_hook, _state);
+        StartChecks.DecideLayout(_state.Has("member"), _state.HasNestedMember, _state.Root).Require();
+        _state.ArrangeLayout(StartChecks.MayUseStateFolder(_version, _hook.Require("VM_STATE")));
         _state.Recover();
         StartChecks.RequireNoIgnoredData(_hook, _state);
         _state.RemoveLeftovers();

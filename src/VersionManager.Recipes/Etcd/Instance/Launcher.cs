@@ -129,6 +129,7 @@ internal sealed class Launcher(Options options, StateFolder state, string[] argu
     public void Bootstrap()
     {
         const string Address = "127.77.0.1";
+        state.Remove(StateFolder.Supplied);
         Start(Address);
         string id = WaitForStart(seconds: 120, Address);
         // The peer port can respond before the log has the members. After a kill at that moment, etcd never elects a leader.

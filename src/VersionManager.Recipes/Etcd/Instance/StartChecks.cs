@@ -29,8 +29,11 @@ internal static class StartChecks
     );
     public static readonly Rule IgnoredData = Rule.Refusal(
         "etcd would start empty and ignore {file}.",
-        "Let the start script put a whole data directory at {folder}, for example with 'etcdctl snapshot restore', "
-            + "or remove the file."
+        "Put a whole data directory at {folder}, for example with 'etcdctl snapshot restore', or remove the file."
+    );
+    public static readonly Rule TwoDataDirectories = Rule.Refusal(
+        "{folder} has both 'member' and 'data/member', and etcd would ignore one of them.",
+        "Move the outdated one away."
     );
 
     public static IEnumerable<Finding> DecideOptions(Options options, string[] arguments)
@@ -85,6 +88,13 @@ internal static class StartChecks
     public static IEnumerable<Finding> DecideEmptyStart(string? database, string data) =>
         database is null ? [] : [IgnoredData.Of(database, data)];
 
+    public static IEnumerable<Finding> DecideLayout(bool hasMember, bool hasNestedMember, string folder) =>
+        TwoDataDirectories.When(hasMember && hasNestedMember, folder);
+
+    /// <summary>A further state folder may hold a part of "data". These versions refuse a directory without mode 700.</summary>
+    public static bool MayUseStateFolder(string version, string folders) =>
+        !folders.Contains(':') && version is not ("3.3.23" or "3.3.24" or "3.4.10" or "3.4.11" or "3.4.12");
+
     public static void RequireDataInState(Hook hook, StateFolder state)
     {
         string[] folders = [.. hook.Require("VM_STATE").Split(':').Select(Libc.Resolve)];
@@ -94,11 +104,23 @@ internal static class StartChecks
             DecidePath(path, Libc.Resolve(path), folders).Require();
     }
 
-    /// <summary>Runs once, before etcd creates an empty database.</summary>
+    /// <summary>Runs before etcd would create an empty database.</summary>
     public static void RequireNoIgnoredData(Hook hook, StateFolder state)
     {
         if (state.Has("initialized"))
+        {
+            // An operator's restore has put its files in the wrong place.
+            if (state.Logs is [] && !state.Has("join") && hook["VM_SHADOW"] is null)
+            {
+                HashSet<string> own =
+                [
+                    .. StateFolder.RecipeFiles.Select(name => state[name]).Append(state.Database).Select(Libc.Resolve),
+                ];
+                own.UnionWith(Directory.GetDirectories(state.Root, "replaced-*").Select(Libc.Resolve));
+                DecideEmptyStart(FindDatabases(state.Root, own).FirstOrDefault(), state["data"]).Require();
+            }
             return;
+        }
         List<string> folders = [.. hook.Require("VM_STATE").Split(':')];
         // A later version gets its data from the cutover.
         if ((hook["VM_PREDECESSOR_ADDRESS"] ?? hook["VM_SHADOW"]) is null)

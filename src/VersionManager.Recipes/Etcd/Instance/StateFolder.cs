@@ -8,24 +8,33 @@ namespace VersionManager.Recipes.Etcd.Instance;
 /// Releases with earlier recipes use the same names.
 /// </summary>
 /// <remarks><code>
-/// data         the directory that etcd uses
-/// imported     exists if the state folder is itself that directory; then "member" is renamed in place of "data"
+/// imported     exists if etcd uses the state folder itself, as on a host; then "member" is renamed in place of "data"
+/// data         otherwise the directory that etcd uses, as in most versions with earlier recipes
 /// incoming     a restore in progress
 /// previous     the directory from before a restore, until the cutover is decided
 /// restored     the id of the cutover that made the last restore
 /// active       exists while this version has the clients
 /// members      the cluster's members, for a newer version that starts while this one's etcd does not run
 /// initialized  exists once the initial content has been accepted
+/// .supplied    exists from an operator's restore of the whole folder until that data has had a quorum
 /// seed*        in a shadow, the snapshot that all members restore, its fingerprint and its contents
 /// </code></remarks>
 internal sealed class StateFolder(string root)
 {
+    public const string Nested = "data/member";
+
+    /// <summary>What takes the place of <see cref="Nested"/> when that has moved up.</summary>
+    public const string NestedLink = "../member";
+
+    public const string Supplied = ".supplied";
+
     private static readonly string[] Leftovers = ["trash", "incoming", "incoming.db", "incoming.db.part"];
 
     /// <summary>What the hooks keep beside etcd's data. The marker is last, so that a removal can be repeated.</summary>
     public static string[] RecipeFiles =>
         [
             .. "control active initialized members restored bootstrap-cluster auth-changes join previous".Split(' '),
+            Supplied,
             .. Leftovers,
             "imported",
         ];
@@ -58,6 +67,9 @@ internal sealed class StateFolder(string root)
     /// </summary>
     public bool ManagesWrites => Has("initialized");
 
+    /// <summary>Whether there is a member in "data", other than by a link to the one at the top.</summary>
+    public bool HasNestedMember => Has($"{Nested}/wal") && Libc.Resolve(this[Nested]) != Libc.Resolve(this["member"]);
+
     private string Live => Has("imported") ? "member" : "data";
 
     public string this[string name] => Path.Join(root, name);
@@ -89,6 +101,25 @@ internal sealed class StateFolder(string root)
     }
 
     public void RemoveLeftovers() => Array.ForEach(Leftovers, Remove);
+
+    /// <summary>Gives the folder a host's layout, whichever a backup or a start script has left there.</summary>
+    /// <param name="mayMove">Otherwise "data" stays in use, and a new member is created there.</param>
+    public void ArrangeLayout(bool mayMove)
+    {
+        if (Has("member") && !Has("initialized"))
+            Write(Supplied, "");
+        // A copy that an undecided cutover has kept must return to the same layout.
+        mayMove &= Has("imported") || !Has("previous");
+        if (HasNestedMember && mayMove)
+        {
+            Move(Nested, "member");
+            WriteNote(Nested, NestedLink);
+        }
+        if (HasNestedMember)
+            Remove("imported");
+        else if (!Has("imported") && (Has("member") || (mayMove && !Has("data"))))
+            Write("imported", "");
+    }
 
     public void Recover()
     {

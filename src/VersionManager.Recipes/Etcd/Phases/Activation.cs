@@ -35,12 +35,14 @@ internal static class Activation
         if (control.Exists)
             control.Request("activate");
         Attempt.Require(server.RequireRunning, NoResponse, seconds: 30);
-        if (Attempt.Succeeds(server.AllowWrites))
-            return;
-        if (!options.IsShadow && control.Exists)
-            Rejoin.Run(options);
-        string failure = $"The etcd member {options.OwnAddress} cannot take writes. If it has no quorum, start more members.";
-        Attempt.Require(server.AllowWrites, failure, seconds: 10);
+        if (!Attempt.Succeeds(server.AllowWrites))
+        {
+            if (!options.IsShadow && control.Exists)
+                Rejoin.Run(options);
+            string failure = $"The etcd member {options.OwnAddress} cannot take writes. If it has no quorum, start more members.";
+            Attempt.Require(server.AllowWrites, failure, seconds: 10);
+        }
+        new StateFolder(options.State).Remove(StateFolder.Supplied);
     }
 
     /// <summary>Allows restores into this version.</summary>

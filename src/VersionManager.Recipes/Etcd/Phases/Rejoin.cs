@@ -30,6 +30,13 @@ internal static class Rejoin
                     $"The member {address} is in a cluster that never got the data of {options.OwnAddress}. Refusing to join it."
                 );
             }
+            if (state.Has(StateFolder.Supplied))
+            {
+                throw new HookException(
+                    $"The member {address} lacks the data that was restored on {options.OwnAddress}. "
+                        + "Restore it on all members, or remove the folder 'member' here to join them."
+                );
+            }
             Enrol(options, server, peer);
             state.Control.Request("join", $"{peer.ReadMembership()}");
             return;
