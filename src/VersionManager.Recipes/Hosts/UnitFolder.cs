@@ -51,7 +51,7 @@ internal sealed partial record UnitFolder(string Path, bool IsSafe)
     public HostPlan AddTo(HostPlan plan, string application)
     {
         IReadOnlyList<FolderGrant> grants = plan.Folders ?? [];
-        if (IsOfPackage() || grants.Any(grant => Path.IsAtOrBelow(grant.HostPath)))
+        if (IsOfPackage() || grants.Any(grant => !grant.ReadOnly && Path.IsAtOrBelow(grant.HostPath)))
             return plan;
         IEnumerable<string> ofVersions = grants
             .Where(grant => grant.Kind != FolderKind.Shared)
@@ -64,7 +64,7 @@ internal sealed partial record UnitFolder(string Path, bool IsSafe)
             || ofVersions.Any(own => own.IsAtOrBelow(Path))
         )
             return plan.With([UnitPathNotShared.Of(Path, application)]);
-        return plan with { Folders = [.. grants, new(FolderKind.Shared, Path)] };
+        return plan with { Folders = [.. grants.Where(grant => grant.HostPath != Path), new(FolderKind.Shared, Path)] };
     }
 
     [GeneratedRegex("\"[^\"]*\"|[^ ]+")]

@@ -34,6 +34,7 @@ internal sealed class UpgradeDraft(Hook hook, DatabaseUpgradePlan plan, params s
     // The import's warnings about the time in a guest.
     private static readonly Rule[] WhileManaged =
     [
+        CertificateFile.CertificateRenewal,
         HostRules.FilesNeedSharedFolder,
         HostRules.LogFileStops,
         UnitFolder.UnitPathNotShared,

@@ -39,7 +39,6 @@ public sealed class EtcdHandoverTests
     [InlineData("HOST_WHITELIST=a", "MemberRejectsLocalhost", "a")]
     [InlineData("HOST_WHITELIST=a,localhost", "", "a,localhost")]
     [InlineData("HOST_WHITELIST=*", "", "*")]
-    [InlineData("PEER_CERT_FILE=/a", "CertificateRenewal", "/a")]
     [InlineData("LISTEN_METRICS_URLS=a", "MetricsUrlsDropped", null)]
     [InlineData("LOG_OUTPUTS=/log", "LogFileStops", "stderr")]
     [InlineData("LOG_OUTPUTS=default,systemd/journal", "", "stderr")]
@@ -56,6 +55,13 @@ public sealed class EtcdHandoverTests
 
         Assert.Equal((ids, setting), (findings.Ids(), plan.Settings!.GetValueOrDefault($"ETCD_{option.Split('=')[0]}")));
     }
+
+    [Theory]
+    [InlineData("/var/lib/etcd/default", true, "PurgeDeletesData")]
+    [InlineData("/var/lib/etcd/default", false, "")]
+    [InlineData("/var/lib/etcd2", true, "")]
+    public void Import_FromThePackagesFolder_WarnsOfItsPurge(string data, bool hasPackage, string ids) =>
+        Assert.Equal(ids, (Import with { Data = data, HasPackage = hasPackage }).Decide("kv").Findings.Ids());
 
     [Fact]
     public void Import_WithAFile_WarnsOfOptionsWithoutAFlag()

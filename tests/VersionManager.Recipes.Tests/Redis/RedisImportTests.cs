@@ -33,6 +33,17 @@ public sealed class RedisImportTests
         Assert.Equal(ids, Recipes.Redis.Handovers.Import.CheckGroup("redis", entry).Ids());
 
     [Fact]
+    public void Certificates_AreTheFilesOfTheTlsSettings() =>
+        Assert.Equal(
+            ["/srv/tls/ca.pem", $"{Found.Service.Data}/key.pem"],
+            Found
+                .With("tls-ca-cert-file", "/srv/tls/ca.pem")
+                .With("tls-key-file", "key.pem")
+                .With("tls-key-file-pass", "/a")
+                .Certificates
+        );
+
+    [Fact]
     public void Candidate_MustBeARunningServer() =>
         Expect<Candidate>(
             facts => facts.Check(),

@@ -17,6 +17,8 @@ internal sealed class Import(Hook hook) : IImport
     {
         ImportFacts facts = Observe(Require(search));
         (HostPlan plan, List<Finding> findings) = facts.Decide(hook.Require("VM_APPLICATION"));
+        foreach (string file in facts.Member.Options.TlsFileNames.Select(name => facts.Member.Options[name]).Distinct())
+            plan = CertificateFile.Observe(file).AddTo(plan);
         return plan.With(findings).With(new MemberClient(hook, facts.Member).RequireQuorum());
     }
 
@@ -57,7 +59,8 @@ internal sealed class Import(Hook hook) : IImport
             HostService.Observe(process.Unit),
             Listener.HostAddresses(includesIPv6: true),
             member.Config is null ? "" : Programs.ReadHelp(Host.Command(process.Program)),
-            HostRules.ForwardsClients(hook)
+            HostRules.ForwardsClients(hook),
+            HasPackage: HostFiles.IsFile("/var/lib/dpkg/info/etcd-server.postrm")
         );
     }
 }

@@ -17,7 +17,8 @@ internal sealed partial record ImportFacts(
     HostService Service,
     string[] Addresses,
     string Help,
-    bool IsForwarded = true
+    bool IsForwarded = true,
+    bool HasPackage = false
 )
 {
     public static readonly Rule UnsupportedFlag = Rule.Refusal("Restart the member without --{flag} first.");
@@ -34,10 +35,6 @@ internal sealed partial record ImportFacts(
         "The member has {urls}, but a guest would also be reachable at {address}.",
         "Restrict port {port} in the host's firewall, and restart the member with {scheme}://0.0.0.0:{port}."
     );
-    public static readonly Rule CertificateRenewal = Rule.Warning(
-        "A guest may not see renewed certificates.",
-        "Keep them in a shared folder of the application, or restart the version after each renewal."
-    );
     public static readonly Rule MetricsUrlsDropped = Rule.Warning(
         "--listen-metrics-urls is dropped.",
         "The client port serves /metrics and /health."
@@ -46,6 +43,10 @@ internal sealed partial record ImportFacts(
     public static readonly Rule ImportWithoutUnit = Rule.Warning(
         "Nothing keeps the host's etcd from being started again.",
         "Disable its start at boot."
+    );
+
+    public static readonly Rule PurgeDeletesData = Rule.Warning(
+        "Purging the package etcd-server, also by 'apt autoremove --purge', deletes {folder} and the user etcd."
     );
 
     private const string State = "/var/lib/etcd-cluster";
@@ -68,6 +69,8 @@ internal sealed partial record ImportFacts(
         ];
         if (Service.Unit is null)
             findings.Add(ImportWithoutUnit.Of());
+        if (HasPackage && Data.IsAtOrBelow("/var/lib/etcd"))
+            findings.Add(PurgeDeletesData.Of(Data));
         Dictionary<string, string> settings = new(options);
         if ((client, peer) != (2379, 2380))
             (settings[Variable.ClientPort.Name], settings[Variable.PeerPort.Name]) = ($"{client}", $"{peer}");
@@ -99,8 +102,6 @@ internal sealed partial record ImportFacts(
             yield return UnsupportedFlag.Of("listen-client-http-urls");
         if (given.Find("ETCD_HOST_WHITELIST") is not "*" and string hosts && !hosts.Split(',').Contains("localhost"))
             yield return MemberRejectsLocalhost.Of();
-        if (given.ContainsKey("ETCD_CERT_FILE") || given.ContainsKey("ETCD_PEER_CERT_FILE"))
-            yield return CertificateRenewal.Of();
         if (given.ContainsKey("ETCD_LISTEN_METRICS_URLS"))
             yield return MetricsUrlsDropped.Of();
     }

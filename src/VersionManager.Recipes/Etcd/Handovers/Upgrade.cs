@@ -97,13 +97,7 @@ internal sealed partial class Upgrade(Hook hook) : IUpgrade
         draft.CheckFiles([member.Config, .. variableFiles, .. member.Options.TlsFileNames.Select(member.Options.Find)]);
         draft.Lasting.Add(Finding.Note("The cluster and its members get new ids, and simple tokens become invalid."));
         draft.DescribeEnd(keepsUnit: plan.Unit is not null && UnitProgram.Observe(plan.Unit, "etcd").CanRun(to.File));
-        return draft.Complete(
-            import,
-            Variable.Bin.Name,
-            files: null,
-            ImportFacts.CertificateRenewal,
-            ImportFacts.MetricsUrlsDropped
-        );
+        return draft.Complete(import, Variable.Bin.Name, files: null, ImportFacts.MetricsUrlsDropped);
     }
 
     private static Version? ParseVersion(string? text) =>

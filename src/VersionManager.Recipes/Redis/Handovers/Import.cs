@@ -37,6 +37,8 @@ internal sealed class Import(Hook hook) : IImport
     {
         ImportFacts[] servers = Discovery.ObserveAll(hook, search);
         (HostPlan plan, List<Finding> findings) = new ImportPlanner(hook, servers).Decide();
+        foreach (string file in servers.SelectMany(each => each.Certificates).Distinct())
+            plan = CertificateFile.Observe(file).AddTo(plan);
         Account account = servers[0].Service.Account;
         return plan.With([
             .. findings,

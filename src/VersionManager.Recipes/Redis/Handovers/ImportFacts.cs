@@ -95,6 +95,12 @@ internal sealed partial record ImportFacts(
             .Distinct()
             .Select(port => $"tcp/{port}");
 
+    /// <summary>The paths of its certificates and keys.</summary>
+    public IEnumerable<string> Certificates =>
+        from name in Server.Names
+        where name.Split('-') is ["tls", .., "file"] && Server[name] != ""
+        select Path.Combine(Service.Data, RawText.Decode(Server[name]));
+
     /// <summary>The release's bind.</summary>
     public string Addresses => IsProtected && Bind.IsWildcard(Widened.Replace("::*", "*")) ? "127.0.0.1 -::1" : Widened;
 
@@ -211,7 +217,8 @@ internal sealed partial record ImportFacts(
                 + $"Only {Service.Account.User} can read new files there."
         );
         yield return Finding.Note(
-            $"The release's redis.conf replaces {Service.Config}, so CONFIG REWRITE stops working. The log moves to Get-VmLog."
+            $"The release's redis.conf replaces {Service.Config}, and CONFIG REWRITE saves to the data folder. "
+                + "The log moves to Get-VmLog."
         );
         if (Password + SecretConfig != "")
             yield return Finding.Note("Passwords and ACL users are stored as secrets of the application on this node.");
