@@ -1,6 +1,5 @@
 using VersionManager.TestNetwork;
 using static VersionManager.ServerCases.Redis.RedisBuild;
-using static VersionManager.ServerCases.Redis.RedisReleases;
 
 namespace VersionManager.ServerCases.Redis;
 
