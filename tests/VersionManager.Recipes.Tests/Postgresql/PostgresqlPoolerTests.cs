@@ -52,6 +52,55 @@ public sealed class PostgresqlPoolerTests
         Assert.Equal(lines, string.Join('|', access.Hba().Split('\n')[1..^1]));
     }
 
+    [Theory]
+    [InlineData("10.0.0.0", "255.0.0.0", "md5", "md5")]
+    [InlineData("10.0.0.1", "255.255.255.255", "reject", "reject")]
+    [InlineData("samehost", null, "md5", "md5")]
+    [InlineData(".example.com", null, "reject", "reject")]
+    [InlineData("128.0.0.0", "128.0.0.0", "trust", null)]
+    [InlineData("localhost", null, "trust", null)]
+    public void Hba_HostsOwnClients_GetOnlyTheRulesOfTheNodesAddress(string address, string? mask, string method, string? own)
+    {
+        HostRule rule = Office with { Address = address, Netmask = mask, Method = method };
+        PoolerFacts facts = Facts([Loopback, rule]) with { NodeAddress = "10.0.0.1" };
+
+        Assert.Equal(
+            (own is null ? "" : $"{Prefix} 169.254.77.1/32 {own}\n")
+                + "host all all 169.254.77.1/32 reject\n"
+                + new PoolerAccess(facts).Hba(),
+            new PoolerAccess(facts with { IsImported = true }).Hba()
+        );
+    }
+
+    [Fact]
+    public void Hba_HostsOwnClientsOfARestrictedDatabase_StillReachTheOthers()
+    {
+        PoolerFacts facts = Facts([Office with { Keywords = ["all"], Users = null }]) with
+        {
+            NodeAddress = "10.0.0.1",
+            IsImported = true,
+            Restricted = [new("shop", ["app"])],
+        };
+
+        Assert.Equal(
+            [$"{Prefix} md5", "host \"shop\" all reject", "hostssl all all md5", "host all all reject"],
+            from line in new PoolerAccess(facts).Hba().Split('\n')
+            where line.Contains("169.254")
+            select line.Replace(" 169.254.77.1/32", "")
+        );
+    }
+
+    [Fact]
+    public void Hba_ForwardedClients_KeepTheirOwnRules()
+    {
+        PoolerFacts facts = Facts([Office with { Address = "169.254.77.1", Netmask = "255.255.255.255" }]) with
+        {
+            NodeAddress = "10.0.0.1",
+        };
+
+        Assert.Equal(new PoolerAccess(facts).Hba(), new PoolerAccess(facts with { IsImported = true }).Hba());
+    }
+
     [Fact]
     public void Hba_OfARestrictedDatabase_AdmitsOnlyItsRolesByTheirRules()
     {

@@ -43,6 +43,9 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
     private const int LongestSecret = 159,
         LongestName = 63;
 
+    // Where PgBouncer sees the host's own clients of the node's address.
+    private const string OwnClients = "169.254.77.1/32";
+
     private static readonly string[] Everywhere = ["0.0.0.0/0", "::/0"];
 
     /// <summary>False while pg_hba.conf has an error. The server then still uses rules that the file no longer has.</summary>
@@ -59,6 +62,10 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
     /// <summary>A guest has only loopback and the node's address. A host name is taken for the latter.</summary>
     public string ListenAddress =>
         facts.Settings["listen_addresses"].Split(',').Select(entry => entry.Trim(' ', '"')).Any(IsOfNetwork) ? "*" : "127.0.0.1";
+
+    // The address that the server sees for those clients, if it is another. Forwarded ones have rules of their own.
+    private string? OwnAddress =>
+        facts.IsImported && !facts.Rules.Any(rule => rule.Address is "169.254.77.0" or "169.254.77.1") ? facts.NodeAddress : null;
 
     private bool UsesTls => facts.Settings["ssl"] == "on";
 
@@ -138,7 +145,7 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             ? ""
             : RejectFormerUsers()
                 + string.Concat((facts.Restricted ?? []).Select(Restrict))
-                + Translate(rule => (Databases(rule), rule.Users));
+                + Translate("all", rule => (Databases(rule), rule.Users));
 
     /// <summary>The end of pgbouncer.ini's section [pgbouncer]. A second header would reset its settings.</summary>
     public string Settings()
@@ -175,15 +182,20 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             ? address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any) || entry == facts.NodeAddress
             : entry.ToLowerInvariant() is not ("" or "localhost" or "localhost.localdomain" or "ip6-localhost");
 
+    /// <param name="scope">The database for which these lines are the last word, or all.</param>
     /// <param name="clients">A rule's list of databases, and its users or null for all.</param>
-    private string Translate(Func<HostRule, (string Databases, string[]? Users)> clients) =>
+    private string Translate(string scope, Func<HostRule, (string Databases, string[]? Users)> clients) =>
+        (OwnAddress is null ? "" : $"{Translate(clients, OwnAddress)}host {scope} all {OwnClients} reject\n")
+        + Translate(clients, own: null);
+
+    private string Translate(Func<HostRule, (string Databases, string[]? Users)> clients, string? own) =>
         string.Concat(
             from each in Rules.Index()
             let rule = each.Item
             let matched = clients(rule)
             let users = matched.Users is null ? "all" : string.Join(',', matched.Users.Where(IsOneLine).Select(Quote))
             where matched.Databases != "" && users != ""
-            from line in Lines(rule, mayFallThrough: !Rules.Skip(each.Index + 1).Any(later => later.Method == "trust"))
+            from line in Lines(rule, own, mayFallThrough: !Rules.Skip(each.Index + 1).Any(later => later.Method == "trust"))
             let type = rule.Type == "hostnogssenc" ? "host" : rule.Type
             select $"{type} {matched.Databases} {users} {line.Address} {line.Method}\n"
         );
@@ -194,7 +206,7 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
         if (!IsOneLine(database.Name))
             return "";
         string name = Quote(database.Name);
-        return Translate(rule => (name, [.. database.Users.Where(user => Matches(rule, user))]))
+        return Translate(name, rule => (name, [.. database.Users.Where(user => Matches(rule, user))]))
             + string.Concat(Everywhere.Select(address => $"host {name} all {address} reject\n"));
 
         bool Matches(HostRule rule, string user) =>
@@ -229,7 +241,8 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             ? "all"
             : string.Join(',', rule.Keywords.Concat(rule.Databases.Where(IsOneLine).Select(Quote)));
 
-    private static IEnumerable<(string Address, string Method)> Lines(HostRule rule, bool mayFallThrough)
+    // With an own address, only the lines for the host's clients of that address.
+    private static IEnumerable<(string Address, string Method)> Lines(HostRule rule, string? own, bool mayFallThrough)
     {
         // From a password in clear text, PgBouncer cannot make a SCRAM login. With md5 it uses SCRAM where the secret needs it.
         string method =
@@ -238,6 +251,7 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
             : rule.Method!;
         IEnumerable<string> known = rule switch
         {
+            _ when own is not null => Covers(rule, own) ? [OwnClients] : [],
             { Netmask: not null } => [$"{Masked(rule.Address!, rule.Netmask)} {rule.Netmask}"],
             { Address: "all" } => Everywhere,
             { Address: "localhost" or "samehost" or "samenet" } => ["127.0.0.1/32", "::1/128"],
@@ -245,17 +259,21 @@ internal sealed partial class PoolerAccess(PoolerFacts facts, string earlierUser
         };
         // The clients of a name are unknown. They may go on to the next rules only if those ask for a password too.
         bool closes = rule is { Netmask: null, Address: not ("all" or "localhost") } && (method == "reject" || !mayFallThrough);
+        string[] anywhere = own is null ? Everywhere : [OwnClients];
         return
         [
             .. known.Select(address => (address, method)),
-            .. (closes ? Everywhere : []).Select(address => (address, "reject")),
+            .. (closes ? anywhere : []).Select(address => (address, "reject")),
         ];
     }
 
-    private static bool HasLoopback(HostRule rule) =>
+    private static bool HasLoopback(HostRule rule) => rule.Address == "localhost" || Covers(rule, "127.0.0.1");
+
+    // For an IPv4 address of the host.
+    private static bool Covers(HostRule rule, string own) =>
         rule.Netmask is null
-            ? rule.Address is "all" or "localhost" or "samehost" or "samenet"
-            : Masked(rule.Address!, rule.Netmask).Equals(Masked("127.0.0.1", rule.Netmask));
+            ? rule.Address is "all" or "samehost" or "samenet"
+            : Masked(rule.Address!, rule.Netmask).Equals(Masked(own, rule.Netmask));
 
     // A role chooses its own secret. PgBouncer takes one that it cannot parse for a password in clear text.
     private static bool IsUsable(string? secret) => secret is { Length: <= LongestSecret } && HashedSecret().IsMatch(secret);

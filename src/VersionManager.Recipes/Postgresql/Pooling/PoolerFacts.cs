@@ -22,6 +22,9 @@ internal sealed record PoolerFacts(PoolerRole[] Roles, HostRule[] Rules, Diction
     /// <summary>The guest's only address besides loopback.</summary>
     public string? NodeAddress { get; init; }
 
+    /// <summary>Whether the host accepts the server's clients, so that its own keep the node's address.</summary>
+    public bool IsImported { get; init; }
+
     public static string Read(Session session) =>
         RawText.Encoding.GetString(session.Value<byte[]>(File.ReadAllText(Options.SqlFile("pooler-facts"))));
 

@@ -62,7 +62,10 @@ internal sealed class PoolerSync(Options options)
     private void Update()
     {
         _session ??= Server.OpenAny(options, Options.Sockets);
-        var facts = PoolerFacts.Parse(PoolerFacts.Read(_session), options.Hook["VM_ADDRESS"]);
+        PoolerFacts facts = PoolerFacts.Parse(PoolerFacts.Read(_session), options.Hook["VM_ADDRESS"]) with
+        {
+            IsImported = options.VersionSockets is not null,
+        };
         // The session would keep a client from dropping, renaming or copying its database. Those commands wait for five seconds.
         if (_session.Value<bool>(IsDatabaseWanted))
             Disconnect(isActive: true);
