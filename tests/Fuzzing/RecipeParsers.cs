@@ -4,6 +4,7 @@ using VersionManager.Recipes.Postgresql.Catalogs;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Dumps;
 using VersionManager.Recipes.Postgresql.Handovers;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Postgresql.Verifying;
@@ -88,6 +89,11 @@ internal static class RecipeParsers
     {
         string raw = Encoding.Latin1.GetString(input);
         _ = (SettingAdapter.FindUnknown(raw), Upgrade.ParseVersion(raw), DebianCluster.Parse(raw));
+        Dictionary<string, string> values = SettingFiles.Values(SettingFiles.Parse(raw).Where(entry => entry.Name != ""));
+        if (!SettingFiles.Values(SettingFiles.Parse(SettingFiles.Format(values))).SequenceEqual(values))
+            throw new InvalidOperationException("Settings that were not edited differ from their record.");
+        if (HostOrigin.Parse(raw) is { } origin && HostOrigin.Parse(origin.ToJson())?.ToJson() != origin.ToJson())
+            throw new InvalidOperationException("The host's files do not survive a round trip.");
         if (SettingAdapter.AdaptLine(raw.Split('\n')[0], "18").Line?.Contains('\n') == true)
             throw new InvalidOperationException("A setting has become two lines.");
         if (ClusterReplacement.WithPort(raw, "5432", 5433).Count('\n') != raw.Count('\n'))
@@ -116,6 +122,7 @@ internal static class RecipeParsers
         if (RuleText.Includes(anchored).Concat(ArchiverFacts.Paths(text)).Any(path => path[0] != '/'))
             throw new InvalidOperationException("A path is not absolute.");
         _ = RuleText.Normalize(RuleText.UseLoopback(RuleText.AdmitOwnClients(anchored, [1, 2])).Split('\n')).Count();
+        _ = RuleText.Digest(RuleText.AdmitOwnClients(anchored, ["192.0.2.1"]));
         _ = (Recipes.Postgresql.Pooling.PoolerConsole.Parse(text), PoolerImport.PasswordIn(text, "admin"));
         _ = new Recipes.Postgresql.Pooling.PoolerAccess(new([], [], []), text).Users("unknown");
         string own = ServerLock.WithLines(text + "\n", "");

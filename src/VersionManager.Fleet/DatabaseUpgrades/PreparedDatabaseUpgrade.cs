@@ -35,7 +35,8 @@ internal sealed record PreparedDatabaseUpgrade(UpgradeGoal Goal, UpgradeHost[] H
                 .. host.Plan?.Release?.Warnings ?? [],
                 .. host.Build?.Plan.Warnings ?? [],
                 .. host.ExportWarnings,
-                .. StaysManaged ? [EditsIgnored] : Array.Empty<string>(),
+                // PostgreSQL's recipe reads the host's files, or warns itself.
+                .. StaysManaged && Plan?.Product != "PostgreSQL" ? [EditsIgnored] : Array.Empty<string>(),
             ]
         group host.Node.Name by warning into names
         select $"{NodeNames.Of(names.ToArray())}: {names.Key}";

@@ -9,6 +9,9 @@ internal sealed record FileStatus(uint Owner, uint Group, int Mode, long Device,
 {
     private const int Type = 0xF000;
 
+    /// <summary>When the file was created, in nanoseconds; 0 if its file system does not say.</summary>
+    public long Born { get; init; }
+
     public bool IsFile => (Mode & Type) == 0x8000;
 
     public bool IsFolder => (Mode & Type) == 0x4000;
@@ -27,11 +30,15 @@ internal sealed record FileStatus(uint Owner, uint Group, int Mode, long Device,
 
     private static unsafe FileStatus? Read(int folder, string path, int flags)
     {
-        const int Basic = 0x7FF;
+        const int Basic = 0x7FF,
+            Birth = 0x800;
         long* status = stackalloc long[32];
         uint* words = (uint*)status;
-        return Libc.Statx(folder, path, flags, Basic, status) == 0
+        return Libc.Statx(folder, path, flags, Basic | Birth, status) == 0
             ? new(words[5], words[6], (ushort)words[7], status[17], status[4])
+            {
+                Born = (words[0] & Birth) == 0 ? 0 : status[10] * 1_000_000_000 + words[22],
+            }
             : null;
     }
 

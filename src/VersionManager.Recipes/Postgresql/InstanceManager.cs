@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Os;
 using VersionManager.Recipes.Postgresql.Collations;
 using VersionManager.Recipes.Postgresql.Copying;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
 using VersionManager.Recipes.Postgresql.Pooling;
@@ -31,6 +32,8 @@ internal sealed class InstanceManager(Options options)
             new Thread(Maintain) { IsBackground = true }.Start();
             new Thread(new DatabaseGuard(options).Run) { IsBackground = true }.Start();
             new Thread(new PoolerSync(options).Run) { IsBackground = true }.Start();
+            if (HostConfiguration.Of(options) is { } host)
+                new Thread(host.Watch) { IsBackground = true }.Start();
         });
     }
 

@@ -3,6 +3,7 @@ using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Postgresql.Collations;
+using VersionManager.Recipes.Postgresql.Copying;
 using VersionManager.Recipes.Postgresql.Handovers;
 using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Postgresql.Phases;
@@ -38,13 +39,19 @@ internal sealed class PostgresqlRecipe : Recipe
         }
         var options = new Options(hook);
         if (command == "start")
-            return new InstanceManager(options).Run(arguments);
+        {
+            if (new RestoredData(options).Prepare())
+                ReverseReplication.EndAfterRestore(options);
+            // Without POSTGRES_BIN, the programs depend on the data.
+            return new InstanceManager(new Options(hook)).Run(arguments);
+        }
         if (command == "activate" && !RepairStatus.Await(hook))
             return RepairStatus.StillStarting;
         Action action = command switch
         {
             "health" => () => Lifecycle.CheckHealth(options),
             "stop" => () => Lifecycle.Stop(options),
+            "reload" => () => Reload.Run(options),
             "activate" => () => Activation.Activate(options),
             "deactivate" => () => Activation.Deactivate(options),
             "pooler" when arguments is [string verb] => () => new Pooler(options).Send(verb),

@@ -15,6 +15,8 @@ mount --bind -o ro "${0%/*}/../.." /run/tests
 # All versions on the node can write here, as in a shared folder.
 install -d -m 1777 "$node/shared" /run/shared
 mount --bind "$node/shared" /run/shared
+# A test that creates this folder has an imported PostgreSQL.
+ln -s shared/sockets /run/postgresql-versions
 
 # The state folders' mount points must not appear on this machine.
 mount -t overlay -o lowerdir=/var/lib,upperdir=/run/layers/upper,workdir=/run/layers/work overlay /var/lib

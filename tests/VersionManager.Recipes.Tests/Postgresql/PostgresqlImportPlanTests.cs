@@ -1,6 +1,7 @@
 using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Postgresql.Handovers;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using static VersionManager.Recipes.Tests.ImportCases;
 
 namespace VersionManager.Recipes.Tests;

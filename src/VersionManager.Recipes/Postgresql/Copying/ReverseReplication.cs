@@ -59,6 +59,25 @@ internal sealed class ReverseReplication(ServerPair servers)
             (state with { Ended = reason }).Save(FollowState.File(options));
     }
 
+    /// <summary>
+    /// The older server is ahead of restored data, so it must not resume. Nothing else would drop the backup's slots, which may
+    /// be of an earlier cutover. The server must be stopped.
+    /// </summary>
+    public static void EndAfterRestore(Options options)
+    {
+        if (FollowState.Load(FollowState.File(options)) is { } state)
+            (state with { Ended = "the server was restored", IsRemoved = false }).Save(FollowState.File(options));
+        string slots = Path.Join(options.Data, "pg_replslot");
+        if (!Directory.Exists(slots))
+            return;
+        foreach (string slot in Directory.GetDirectories(slots, "vmproxy_cutover_*").Except([Path.Join(slots, FollowerSlot)]))
+        {
+            // The server deletes such a folder when it starts.
+            if (!slot.EndsWith(".tmp", StringComparison.Ordinal))
+                Files.MoveFolder(slot, $"{slot}.tmp");
+        }
+    }
+
     /// <summary>Why the source of an upgrade will not follow the target, or null if it will.</summary>
     public string? Obstacle() =>
         !servers.Options.WantsReverseReplication ? "POSTGRES_REVERSE_REPLICATION is no"

@@ -1,6 +1,6 @@
-using System.Net;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
@@ -116,14 +116,8 @@ internal static partial class AccessImport
             select rule.Line,
         ];
 
-    private static bool IsOnlyFor(HbaRule rule, string own)
-    {
-        static uint Bits(string address) => BitConverter.ToUInt32(IPAddress.Parse(address).GetAddressBytes());
-        bool Covers(string address) => ((Bits(rule.Address!) ^ Bits(address)) & Bits(rule.Netmask!)) == 0;
-        return rule.Netmask?.Contains(':') == false
-            ? Covers(own) && !Covers("169.254.77.1")
-            : rule.Address is "samehost" or "samenet";
-    }
+    private static bool IsOnlyFor(HbaRule rule, string own) =>
+        rule.Address is "samehost" or "samenet" || RuleText.IsOnlyFor($"{rule.Address} {rule.Netmask}", own);
 
     [GeneratedRegex(@"(server|servers|url)=\S*(localhost|127\.0\.0\.1)")]
     private static partial Regex LocalServer();

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;

@@ -3,6 +3,7 @@ using VersionManager.Contracts.Control;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.Instance;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
@@ -78,6 +79,8 @@ internal sealed class Export : IExport
         // pg_dropcluster may delete the stale data now.
         foreach (Step step in _new is not null && _version.Origin?.Cluster is not null ? ServerLock.Unlock(isStale: true) : [])
             yield return step;
+        if (_new is { MovesData: false } && _version is { Origin: not null, Imported: null })
+            yield return new ServiceStep(null, () => HostFiles.Delete($"{HostPaths.Parent(Data)}/{Configuration.LockFile}"));
         foreach (Step step in _replacement?.Finish() ?? [])
             yield return step;
         if (_new?.Cluster is not null)

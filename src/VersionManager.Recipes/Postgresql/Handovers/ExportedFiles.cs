@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Instance;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
@@ -21,15 +22,36 @@ internal sealed partial class ExportedFiles(
 {
     public static readonly string[] Sources = ["postgresql.conf", "pg_hba.conf", "pg_ident.conf", "recipe/defaults.conf"];
 
-    public static ExportedFiles Read(ExportedVersion version, NewServer server) =>
-        new(
-            version,
-            server,
-            Sources
-                .Where(name => HostFiles.IsFile($"{version.Release}/{name}"))
-                .ToDictionary(name => name, name => HostFiles.Read($"{version.Release}/{name}")),
-            RawText.From(ExportedRelease.Manifest["path"]?.ToString() ?? "/app")
-        );
+    public static ExportedFiles Read(ExportedVersion version, NewServer server)
+    {
+        Dictionary<string, string> files = Sources
+            .Where(name => HostFiles.IsFile($"{version.Release}/{name}"))
+            .ToDictionary(name => name, name => HostFiles.Read($"{version.Release}/{name}"));
+        if (version.HostOrigin is { } origin)
+            AddHostEdits(files, origin, HostPaths.HostEdits(version.Application), version.Imported?.Data ?? version.HostState);
+        return new(version, server, files, RawText.From(ExportedRelease.Manifest["path"]?.ToString() ?? "/app"));
+    }
+
+    /// <summary>Adds what a guest would take from the host.</summary>
+    /// <param name="files">The release's files.</param>
+    /// <param name="origin">The host's files.</param>
+    /// <param name="shared">The folder with what the guests last saw of them.</param>
+    /// <param name="data">The folder that the operator has had at the imported data path.</param>
+    public static void AddHostEdits(Dictionary<string, string> files, HostOrigin origin, string shared, string data)
+    {
+        foreach ((string name, RuleFile file) in new[] { ("pg_hba.conf", origin.Rules), ("pg_ident.conf", origin.Maps) })
+        {
+            string[] places =
+            [
+                origin.IsInData(file.Path) ? data + file.Path[origin.Data.Length..] : file.Path,
+                $"{shared}/{name}",
+            ];
+            if (file.Replaces(files.GetValueOrDefault(name)) && places.FirstOrDefault(HostFiles.IsFile) is string place)
+                files[name] = file.Anchor(HostFiles.Read(place));
+        }
+        if (HostFiles.ReadOrEmpty($"{shared}/{HostOrigin.EditedSettings}") is [_, ..] edited)
+            files[HostOrigin.EditedSettings] = edited;
+    }
 
     /// <summary>In the same order as in a guest.</summary>
     public string Settings()
@@ -50,6 +72,7 @@ internal sealed partial class ExportedFiles(
         ]);
         string after = Lines(
             Include("node.conf"),
+            Include(HostOrigin.EditedSettings),
             $"data_directory = '{server.Data}'",
             $"hba_file = '{server.Folder}/pg_hba.conf'",
             $"ident_file = '{server.Folder}/pg_ident.conf'",
@@ -64,11 +87,12 @@ internal sealed partial class ExportedFiles(
     public Dictionary<string, string> PrivateSettings() =>
         new (string Name, string? Text)[]
         {
-            ("secret.conf", version.SecretConfiguration),
-            ("node.conf", version.NodeConfiguration),
+            ("secret.conf", version.SecretConfiguration is null ? null : Lines(version.SecretConfiguration)),
+            ("node.conf", version.NodeConfiguration is null ? null : Lines(version.NodeConfiguration)),
+            (HostOrigin.EditedSettings, release.GetValueOrDefault(HostOrigin.EditedSettings)),
         }
             .Where(file => file.Text is not null)
-            .ToDictionary(file => file.Name, file => Lines(file.Text));
+            .ToDictionary(file => file.Name, file => file.Text!);
 
     public string Rules()
     {
@@ -114,7 +138,7 @@ internal sealed partial class ExportedFiles(
         );
     }
 
-    /// <summary>Patroni's local configuration. Like the guest, it takes the access rules from the release.</summary>
+    /// <summary>Patroni's local configuration. As in the guest, it does not write the access rules.</summary>
     public string PatroniSettings()
     {
         JsonObject root = Patroni.Parse(version.PatroniConfiguration ?? "");

@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
@@ -29,6 +30,7 @@ internal sealed record ExportedVersion(
     public string? SecretConfiguration { get; init; }
     public string? NodeConfiguration { get; init; }
     public string? PatroniConfiguration { get; init; }
+    public HostOrigin? HostOrigin { get; init; }
     public Origin? Origin { get; init; }
     public string? OriginUnit { get; init; }
     public string? OriginVersion { get; init; }
@@ -66,6 +68,7 @@ internal sealed record ExportedVersion(
             SecretConfiguration = hook["POSTGRES_SECRET_CONFIG"],
             NodeConfiguration = hook["POSTGRES_NODE_CONFIG"],
             PatroniConfiguration = hook["POSTGRES_PATRONI"],
+            HostOrigin = HostOrigin.Parse(hook["POSTGRES_HOST_FILES"]),
             Origin = Origin.Parse(hook),
             OriginUnit = hook["VM_ORIGIN_UNIT"],
             OriginVersion = hook["VM_ORIGIN_VERSION"],

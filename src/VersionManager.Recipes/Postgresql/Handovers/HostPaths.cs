@@ -1,5 +1,6 @@
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.HostEdits;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -11,6 +12,9 @@ internal static class HostPaths
 
     /// <summary>Each version has a private socket here, so that the hooks log in to both by the server's own rules.</summary>
     public static string VersionSockets(string application) => $"{Home}-{application}.sockets";
+
+    /// <inheritdoc cref="HostOrigin.Folder"/>
+    public static string HostEdits(string application) => $"{VersionSockets(application)}/{HostOrigin.Folder}";
 
     /// <summary>The configuration folder of a Debian cluster, such as "15/main".</summary>
     public static string ClusterFolder(string cluster) => $"/etc/postgresql/{cluster}";

@@ -36,6 +36,8 @@ internal sealed class Import(Hook hook) : IImport
         if (Stored.Streams is int standbys)
             yield return new ServiceStep(null, () => WaitForStandbys(Psql.With("-c", ServerFacts.CountStreams), standbys));
         yield return new CreateFolder(HostPaths.VersionSockets(_application), "700");
+        // An earlier import that was never exported has left its records.
+        yield return new ServiceStep(null, () => HostFiles.Delete(HostPaths.HostEdits(_application)));
         foreach (string folder in hook[TablespaceImport.NewFolders]?.Split(':') ?? [])
             yield return new CreateFolder(folder, "700", MayHaveData: true);
         var serverLock = new ServerLock(_application, Stored, hook["VM_UNIT"]);

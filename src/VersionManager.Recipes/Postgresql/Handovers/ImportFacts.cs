@@ -1,6 +1,7 @@
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Hosts;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.HostEdits;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -174,6 +175,7 @@ internal sealed record ImportFacts(string Application, ServerProcess Process, Se
             HostPaths.Home,
             Server["log_directory"].TrimEnd('/'),
             .. Server.Certificates(),
+            .. Server.ConfigurationFiles(),
             .. HomeFolders,
             .. Credentials,
             .. RuleText.Includes($"{Rules}\n{Maps}"),

@@ -60,12 +60,9 @@ internal static partial class ImportPlan
             PatroniImport.Plan(facts, process.Patroni, draft);
         ClusterImport.Plan(facts, draft);
         PoolerImport.Plan(facts, draft);
+        ReloadImport.Plan(facts, draft);
         draft.AddIf(Password().IsMatch($"{rules}\n{configuration}"), PasswordInRelease);
-        draft.Note(
-            "The release's postgresql.conf, pg_hba.conf and pg_ident.conf replace the host's, whose edits have no effect.",
-            "A renewed certificate, a new user of the host and other replaced files take effect after Restart-AppVersion.",
-            "The server has its own loopback, so links to other programs of this host may fail."
-        );
+        draft.Note("The server has its own loopback, so links to other programs of this host may fail.");
         if (process.Patroni is null && (process.Port, process.Account.User) != ("5432", "postgres"))
             draft.Note($"Later releases need -Port tcp/{process.Port} and -User {process.Account.User}.");
 

@@ -35,7 +35,7 @@ internal static partial class PatroniImport
     );
     public static readonly Rule PatroniRulesIgnored = Rule.Warning(
         "Changes to pg_hba and pg_ident in Patroni's configuration will have no effect.",
-        "The release has those rules."
+        "Edit the host's pg_hba.conf and pg_ident.conf instead."
     );
     public static readonly Rule PatroniSlotsAtImport = Rule.Warning("A switch will refuse Patroni's permanent slots: {slots}.");
     public static readonly Rule HandoverEmptiesUnlogged = Rule.Warning(

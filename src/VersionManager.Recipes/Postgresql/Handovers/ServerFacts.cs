@@ -124,6 +124,9 @@ internal sealed record ServerFacts(
         where p.Name.Split('_') is ["ssl", _, .., "file" or "dir"] && p.Value != "" && this["ssl"] == "on"
         select p.Value;
 
+    public IEnumerable<string> ConfigurationFiles() =>
+        Entries.Select(entry => entry.File).OfType<string>().Union([this["config_file"], this["hba_file"], this["ident_file"]]);
+
     /// <inheritdoc cref="Origin.SystemTexts"/>
     public string? SystemTexts() =>
         string.Join(

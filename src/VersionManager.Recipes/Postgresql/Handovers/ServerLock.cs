@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Hosts;
+using VersionManager.Recipes.Postgresql.HostEdits;
 
 namespace VersionManager.Recipes.Postgresql.Handovers;
 
@@ -9,8 +10,7 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// </summary>
 internal sealed partial class ServerLock(string application, Origin origin, string? unit)
 {
-    /// <summary>Ends the lines that an import adds.</summary>
-    public const string Tag = "# VersionManager";
+    public const string Tag = RuleText.Tag;
 
     private const string Disabled = $"disabled {Tag} has taken over this cluster, which was: ";
 
@@ -31,7 +31,7 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
     /// <summary>Adds lines in place of those added before.</summary>
     public static string WithLines(string text, string lines)
     {
-        string own = TaggedLine().Replace(text, "");
+        string own = RuleText.WithoutTagged(text);
         return lines == "" || own is "" or [.., '\n'] ? own + lines : $"{own}\n{lines}";
     }
 
@@ -47,7 +47,7 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
     public bool HasServer() =>
         HostFiles.IsFile(origin.Config)
         && (
-            TaggedLine().IsMatch(HostFiles.Read(origin.Config))
+            (HostFiles.Read(origin.Config) is string text && RuleText.WithoutTagged(text) != text)
             || HostFiles.IsSame(origin.Setting("data_directory") ?? "", origin.Data)
         );
 
@@ -97,9 +97,6 @@ internal sealed partial class ServerLock(string application, Origin origin, stri
 
     [GeneratedRegex(@"^[ \t]*data_directory[ \t=]+'([^'\n]+)'", RegexOptions.Multiline)]
     private static partial Regex DataDirectory();
-
-    [GeneratedRegex($@"^.* {Tag}$\n?", RegexOptions.Multiline)]
-    private static partial Regex TaggedLine();
 
     [GeneratedRegex(@"^[ \t]*(auto|manual)[ \t\r]*(#.*)?$", RegexOptions.Multiline)]
     private static partial Regex StartMode();

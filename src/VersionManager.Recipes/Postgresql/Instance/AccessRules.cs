@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -10,8 +11,7 @@ internal sealed partial class AccessRules(Options options, Configuration configu
 {
     private bool HasHostSockets => options.HostSockets.Length > 0;
 
-    /// <summary>The name tells the check whether the local rules are the release's.</summary>
-    public string File => $"{Options.Sockets}/{(HasHostSockets ? "host_" : "")}pg_hba.conf";
+    public string File => HasHostSockets ? HostConfiguration.RulesFile : $"{Options.Sockets}/pg_hba.conf";
 
     public static string Method(Options options) => Variable.HostAuthMethod.Text(options.Hook)!;
 
@@ -47,6 +47,8 @@ internal sealed partial class AccessRules(Options options, Configuration configu
 
     public void Write()
     {
+        if (HostConfiguration.Of(options) is { ReplacesRules: true })
+            return;
         List<string> lines = [];
         if (configuration.ReleaseFile("pg_hba.conf") is string stated)
         {

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using VersionManager.Recipes.Os;
+using VersionManager.Recipes.Postgresql.HostEdits;
 using VersionManager.Recipes.Postgresql.Servers;
 using VersionManager.Recipes.Rules;
 
@@ -14,6 +15,9 @@ internal sealed partial class Configuration(Options options, string[] arguments)
     /// <summary>In the file of a server whose activate hook can take over from reverse replication.</summary>
     public const string FollowerLabel = "# This version can follow a newer one.";
 
+    /// <summary>Beside a later version's data directory, this keeps the host's pg_ctl from starting a second server.</summary>
+    public const string LockFile = "managed.conf";
+
     private const string LimitsFile = "versionmanager-limits.conf";
 
     private string Release => options.Hook.Require("VM_PATH");
@@ -24,7 +28,6 @@ internal sealed partial class Configuration(Options options, string[] arguments)
     /// </summary>
     public static void PublishLimits(Options options)
     {
-        const string Include = $"include_if_exists '{LimitsFile}'";
         string own = Path.Join(options.Data, "postgresql.conf");
         // An imported data directory stays as it is.
         if (!options.Data.StartsWith(options.State + "/", StringComparison.Ordinal) || !File.Exists(own))
@@ -39,9 +42,14 @@ internal sealed partial class Configuration(Options options, string[] arguments)
                 """
             );
         Files.Replace(Path.Join(options.Data, LimitsFile), limits);
-        if (RawText.ReadFile(own) is string text && !text.Contains(Include, StringComparison.Ordinal))
-            Files.Replace(own, $"{text}\n{Include}\n");
+        Include(own, LimitsFile);
     }
+
+    /// <summary>The pg_ident.conf that the server runs with.</summary>
+    public static string MapsFile(Options options) =>
+        HostConfiguration.Of(options) is { ReplacesMaps: true }
+            ? HostConfiguration.MapsFile
+            : Path.Join(options.Hook["VM_PATH"], "pg_ident.conf");
 
     /// <summary>
     /// A file of the release as raw text, or null. PostgreSQL rejects the byte order mark that Windows editors write.
@@ -64,6 +72,10 @@ internal sealed partial class Configuration(Options options, string[] arguments)
     {
         // The limits of the last run must not outlast a change of the configuration.
         Files.Delete(Path.Join(options.Data, LimitsFile));
+        LockOutHost();
+        var host = HostConfiguration.Of(options);
+        // The watcher reports the edits that have no effect.
+        host?.Update();
         var text = new StringBuilder("listen_addresses = '*'\n");
         // In an imported data directory, that file has the role and settings that Patroni last wrote on the host.
         if (!new Patroni(options).IsConfigured || !options.StateFolders.Contains(options.Data))
@@ -78,9 +90,11 @@ internal sealed partial class Configuration(Options options, string[] arguments)
         if (ReleaseFile("postgresql.conf") is string stated)
             text.AppendLine(RelativeInclude().Replace(stated, include => $"{include.Value}{RawText.From(Release)}/"));
         text.AppendLine(RawText.From(Variable.NodeConfig.Text(options.Hook) ?? ""));
+        if (host is not null)
+            text.AppendLine("include " + Quote(HostConfiguration.SettingsFile));
         text.AppendJoin('\n', new Patroni(options).InheritedSettings()).AppendLine();
-        if (ReleaseFile("pg_ident.conf") is not null)
-            text.AppendLine("ident_file = " + Quote(Path.Join(Release, "pg_ident.conf")));
+        if (MapsFile(options) is string maps && File.Exists(maps))
+            text.AppendLine("ident_file = " + Quote(maps));
         // Without the activate hook, nothing would lift the fence.
         if (Uses("recipe/activate.sh", "VM_ACTIVATE_HOOK"))
             text.AppendLine(FollowerLabel).AppendLine(Server.CronLabel).AppendLine("include_if_exists " + Quote(options.Fence));
@@ -108,6 +122,27 @@ internal sealed partial class Configuration(Options options, string[] arguments)
             .Any(file => Files.ReadOrEmpty(file.FullName).Contains(script, StringComparison.Ordinal));
 
     public static string Quote(string value) => RawText.From($"'{value.Replace("\\", "\\\\").Replace("'", "''")}'");
+
+    private static void Include(string file, string included)
+    {
+        string line = $"include_if_exists '{included}'";
+        if (RawText.ReadFile(file) is string text && !text.Contains(line, StringComparison.Ordinal))
+            Files.Replace(file, $"{text}\n{line}\n");
+    }
+
+    // The host sees the data directory, but takes the guest's postmaster.pid for stale. defaults.conf overrides the invalid value,
+    // and a base backup lacks the file.
+    private void LockOutHost()
+    {
+        const string Lock = "unix_socket_permissions = 'VersionManager has taken over this server'\n";
+        (string own, string file) = (Path.Join(options.Data, "postgresql.conf"), Path.Join(options.State, LockFile));
+        bool isLater = options.VersionSockets is not null && !options.StateFolders.Contains(options.Data);
+        if (!isLater || Path.GetDirectoryName(options.Data) != options.State || !File.Exists(own))
+            return;
+        if (Files.ReadOrEmpty(file) != Lock)
+            Files.Replace(file, Lock);
+        Include(own, $"../{LockFile}");
+    }
 
     // Relative includes refer to the release's folder.
     [GeneratedRegex(@"^[ \t]*include\w*[ \t]*=?[ \t]*'(?!/)", RegexOptions.Multiline)]

@@ -58,6 +58,13 @@ internal sealed class Patroni(Options options)
         );
     }
 
+    /// <summary>Makes Patroni read the certificate of its REST API again.</summary>
+    public static void Reload()
+    {
+        if (int.TryParse(Files.ReadOrEmpty(ProcessFile), out int id))
+            _ = Libc.Kill(id, Libc.Hangup);
+    }
+
     public Tool Control(params string[] arguments) => Program("patronictl", ["--config-file", ConfigurationFile, .. arguments]);
 
     /// <summary>Decides before each start whether Patroni runs the server.</summary>
@@ -95,7 +102,7 @@ internal sealed class Patroni(Options options)
         JsonObject parameters = Section(server, "parameters");
         parameters["data_directory"] = options.Data;
         parameters["hba_file"] = rules;
-        parameters["ident_file"] = Path.Join(options.Hook["VM_PATH"], "pg_ident.conf");
+        parameters["ident_file"] = Configuration.MapsFile(options);
         parameters["unix_socket_directories"] = string.Join(',', sockets);
         parameters.Remove("stats_temp_directory");
         if (options.DataMajor < 15)

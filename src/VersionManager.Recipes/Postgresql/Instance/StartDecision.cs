@@ -51,6 +51,38 @@ internal static partial class StartDecision
         "Patroni manages this server, but the secret POSTGRES_PATRONI is not set."
     );
 
+    public static readonly Rule RestoredDataMissing = Rule.Refusal(
+        "The data path has no readable PG_VERSION, and the server does not start with an empty database.",
+        "Restore a backup into that folder itself, and give its files to the server's user. "
+            + "Only for a version that you have published again, delete /var/lib/postgresql-{record}."
+    );
+    public static readonly Rule RestoredOtherMajor = Rule.Refusal(
+        "The data path has data of PostgreSQL {found}, but this version is PostgreSQL {major}.",
+        "Restore a backup that was taken after the last switch, or start the other one elsewhere and load its dump."
+    );
+    public static readonly Rule RestoredBesideData = Rule.Refusal(
+        "The data path has a data directory both at its top level and in the subfolder 'data'.",
+        "Move away the one that you do not want."
+    );
+    public static readonly Rule RecoveryFileMisplaced = Rule.Refusal(
+        "The server would ignore {file} at the top level of the data path.",
+        "Move its content into the subfolder 'data'."
+    );
+
+    public static Finding[] Restore(RestoreFacts facts)
+    {
+        if (facts is { Data: > 0, Outer: > 0 })
+            return [RestoredBesideData.Of()];
+        int found = Math.Max(facts.Data, facts.Outer);
+        if (found == 0)
+            return RestoredDataMissing.When(facts.MustHaveData, facts.Record);
+        return
+        [
+            .. RestoredOtherMajor.When(facts.Served > 0 && found != facts.Served, found, facts.Served),
+            .. RecoveryFileMisplaced.OfEach(facts.Data > 0 ? facts.OuterFiles : []),
+        ];
+    }
+
     public static Finding[] Password(string password, string method, bool isImported) =>
         [
             .. NoSuperuserPassword.When(password == "" && !isImported && method != "trust"),

@@ -30,6 +30,7 @@ internal static class Activation
         // That means a rollback with -AcceptDataLoss. No further write may arrive after it.
         if (Fence.IsRaised(options) && StillFollows(options))
             ReverseReplication.StopFollowing(ServerPair.ConnectToOwn(options));
+        new RestoredData(options).RecordActive();
         File.Delete(options.Fence);
         Fence.Reload(options);
         new CronJobs(options).FollowFence();
@@ -40,6 +41,7 @@ internal static class Activation
     /// </summary>
     public static void Deactivate(Options options)
     {
+        new RestoredData(options).RecordInactive();
         if (!Fence.IsConfigured(options) || RepairStart.Deactivate(options))
             return;
         string endSessions = File.ReadAllText(Options.SqlFile("end-sessions"));

@@ -39,8 +39,8 @@ internal sealed class Follow(ServerPair servers)
         using IDisposable staging = ServerPair.Lock();
         ReverseReplication.LimitWal(servers.Options);
         FollowState? state = _reverse.State;
-        // A standby that has been promoted has the objects of reverse replication, but not its slots.
-        if (state is null or { IsRemoved: true } && servers.Cutover.Members.Length > 1)
+        // A promoted standby and a restored base backup have the objects of reverse replication, but not its slots.
+        if (state is null or { IsRemoved: true } && (servers.Cutover.Members.Length > 1 || _hook["VM_PHASE"] == "unfollow"))
         {
             _reverse.RemoveSchemas(cutover: "");
             if (_hook["VM_PHASE"] == "follow")

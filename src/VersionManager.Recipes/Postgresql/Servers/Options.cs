@@ -102,10 +102,13 @@ internal sealed class Options
     public long RollbackWalBytes => (long)Variable.RollbackWal.Number(Hook) << 20;
 
     /// <summary>The major version that made the data directory, or 0 if there is none.</summary>
-    public int DataMajor => int.TryParse(Files.ReadOrEmpty(Path.Join(Data, "PG_VERSION")), out int major) ? major : 0;
+    public int DataMajor => MajorOf(Data);
 
     /// <summary>The server's process, according to its lock file.</summary>
     public int? Postmaster => PostmasterOf(Data);
+
+    public static int MajorOf(string data) =>
+        int.TryParse(Files.ReadOrEmpty(Path.Join(data, "PG_VERSION")), out int major) ? major : 0;
 
     public static int? PostmasterOf(string data) =>
         int.TryParse(Files.ReadOrEmpty(Path.Join(data, "postmaster.pid")).Split('\n')[0], out int id) && id > 0 ? id : null;

@@ -89,6 +89,11 @@ internal static class Variable
         null,
         "comma-separated folders of [sockets for host clients](#import)"
     );
+    public static readonly Option HostFiles = new(
+        "POSTGRES_HOST_FILES",
+        null,
+        "set by the import; `off` ignores [the host's configuration](#the-hosts-configuration)"
+    );
     public static readonly Option ScratchFolders = new(
         "POSTGRES_SCRATCH_FOLDERS",
         null,

@@ -19,7 +19,7 @@ It 'hands the server back as it was when the switch fails' {
 
 It 'goes back from -KeepRollback to the original cluster, with the writes made on 18' {
     $run = Invoke-UnderClients { Assert-Upgrade 18 @{ KeepRollback = $true } }
-    "$($run.Warnings)" | Should -BeLike '*have no effect*access rules*'
+    "$($run.Warnings)" | Should -Not -BeLike '*have no effect*'
     @(Invoke-Host $machine 'ls /usr/local/bin') -like 'vm*' | Should -Be vmproxy
     Invoke-Host $machine 'mkdir -p /etc/postgresql/18/main; touch /etc/postgresql/18/main/postgresql.conf'
     "$((Invoke-Upgrade 18 @{ WhatIf = $true }).Errors)" | Should -BeLike '*pg_dropcluster*18 main*'
