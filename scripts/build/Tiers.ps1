@@ -5,7 +5,7 @@ $script:FullTierClasses = @(
     # Earlier releases. CI has the newest one's recipes, and the stored data of the others.
     'EtcdEarlierRecipe', 'PostgresqlCompatibility', 'RedisCompatibility', 'ReleasedFollower'
     # CI has their counterparts for MariaDB.
-    'MysqlCase', 'MysqlCatalog', 'MysqlDifferential'
+    'MysqlCase', 'MysqlCatalog', 'MysqlDifferential', 'MysqlHostJob'
     # Programs beside PostgreSQL.
     'PostgresqlApplication', 'PostgresqlCron', 'PostgresqlExtension', 'PostgresqlPooler', 'PostgresqlPoolerAdoption'
     'PostgresqlPostgis'

@@ -66,13 +66,17 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         using var servers = new ServerPair(hook, isPooled: true);
         Action action = command switch
         {
-            "activate" => () => Use(server => Fence.Lift(_state, server)),
+            "activate" => () => Use(Activate),
             "deactivate" => () => Use(server => Fence.Raise(_state, server)),
             "verify" => new FinalCopy(servers, killed).Verify,
             "cleanup" => Cleanup,
             ManagerCommands.Assign => () => Use(server => Fence.Raise(_state, server, RoleIn(hook))),
             ManagerCommands.Rebuild => () => Rebuild(hook, killed),
             ManagerCommands.Restart => () => WhileStopped(() => { }),
+            ManagerCommands.ReserveLog => () => Use(server => new LogNumbers(_state, server).Reserve(LogNumberIn(hook))),
+            ManagerCommands.TakeOverFiles => () => Use(server => TakeOverFiles(server, hook)),
+            ManagerCommands.ContinueLog => () =>
+                Use(server => hook.Report(new LogNumbers(_state, server).ContinueAfter(LogNumberIn(hook)))),
             ManagerCommands.Prepare => () => Prepare(servers, killed),
             ManagerCommands.Final => new FinalCopy(servers, killed).Run,
             _ => throw new HookException($"The recipe of version {options.Hook["VM_VERSION"]} has no command '{command}'."),
@@ -85,6 +89,25 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
             hook.Variables.Where(pair => pair.Key.StartsWith(ManagerCommands.RolePrefix, StringComparison.Ordinal))
                 .ToDictionary(pair => pair.Key[ManagerCommands.RolePrefix.Length..], pair => pair.Value)
         );
+
+    private static long LogNumberIn(Hook hook) =>
+        long.Parse(hook.Require(ManagerCommands.LogNumber), CultureInfo.InvariantCulture);
+
+    private static bool HasData(Session server) => server.Executed != "" || server.Rows(Catalog.UserTables).Count > 0;
+
+    // A later version that starts on an emptied folder does not know yet that it is the active one.
+    private void Activate(Session server)
+    {
+        bool awaitsCopy = new Lineage(_state).AwaitsCopy && options.Hook["VM_SHADOW"] is null;
+        StartRules.NoData.When(awaitsCopy && !HasData(server), _state.Data).Require();
+        Fence.Lift(_state, server);
+    }
+
+    private void TakeOverFiles(Session server, Hook request)
+    {
+        Certificates.Update(request, _state.Data);
+        new LogNumbers(_state, server).RotateTo(LogNumberIn(request));
+    }
 
     private void Use(Action<Session> action)
     {
@@ -124,7 +147,7 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
         var exchange = new DataExchange(_state);
         using var servers = new ServerPair(request);
         bool hasData = false;
-        Use(server => hasData = server.Executed != "" || server.Rows(Catalog.UserTables).Count > 0);
+        Use(server => hasData = HasData(server));
         try
         {
             using var output = new StreamWriter(_state.Progress) { AutoFlush = true };
@@ -134,12 +157,12 @@ internal sealed class InstanceManager(Options options, Launcher launcher)
             else
                 CopyLogically(exchange.Build, request, progress, killed);
             File.WriteAllText(new StateFolder(exchange.Build).Lineage, request.Require(ManagerCommands.Lineage));
-            // Clients may have pinned the certificates and keys that the server generated.
-            foreach (string file in servers.Cutover.IsForward ? Directory.GetFiles(servers.SourceState.Data, "*.pem") : [])
-                File.Copy(file, Path.Join(exchange.Build, Path.GetFileName(file)), overwrite: true);
+            if (servers.Cutover.IsForward)
+                Certificates.Copy(servers.SourceState.Data, exchange.Build);
             servers.Dispose();
             killed.ThrowIfCancellationRequested();
             WhileStopped(exchange.Install);
+            LogNumbers.KeepUpTo(_state, 0);
         }
         finally
         {

@@ -8,7 +8,14 @@ public sealed class MariaDbChannelTests
     [InlineData("", "", "other\n", 2)]
     [InlineData("33\n", "", "other\n", 2)]
     [InlineData("33\n", "5\n", "other\nvmproxy\n", 4)]
-    public void Recover_RemovesOnlyItsOwnChannel_IfAFileIsEmpty(string master, string relay, string channels, int files)
+    [InlineData("33\n", "5\n", "other\n", 2, false)]
+    public void Recover_RemovesOnlyItsOwnChannel_IfAFileIsEmptyOrRestored(
+        string master,
+        string relay,
+        string channels,
+        int files,
+        bool isFenced = true
+    )
     {
         DirectoryInfo data = Directory.CreateTempSubdirectory();
         try
@@ -18,7 +25,7 @@ public sealed class MariaDbChannelTests
             File.WriteAllText($"{data}/master-vmproxy.info", master);
             File.WriteAllText($"{data}/relay-log-vmproxy.info", relay);
 
-            ChannelFiles.Recover(data.FullName);
+            ChannelFiles.Recover(data.FullName, isFenced);
 
             Assert.Equal((channels, files), (File.ReadAllText($"{data}/multi-master.info"), data.GetFiles().Length));
         }

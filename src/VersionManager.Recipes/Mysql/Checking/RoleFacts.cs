@@ -27,7 +27,8 @@ internal sealed record RoleFacts(string[] Members, List<string> Readers, Channel
 
     public static readonly Rule ForeignReplica = Rule.Refusal(
         "The replicas must be exactly the other members of a clustered release, but these read the binary log: {hosts}.",
-        "Disconnect the others for the switch."
+        "Disconnect the others for the switch, and rebuild them afterwards from a new dump or backup. "
+            + "They cannot resume, because the binary log begins again at the switch."
     );
     public static readonly Rule CascadingReplica = Rule.Refusal(
         "Replicas of a replica are not supported: {hosts}.",

@@ -13,8 +13,10 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
         "copied",
         "unlogged",
         "fence",
+        "lineage-times",
         "memory-filled",
         "options",
+        "own-log",
         "progress",
         "restart",
         "started",
@@ -64,6 +66,7 @@ internal sealed record HostServer(Account Account, string Programs, string Data,
         var state = new StateFolder(Data);
         HostFiles.Delete([
             state.Lineage,
+            state.Origin,
             .. RecipeFiles.Select(name => state[name]),
             // These have a version in their names. The first is a link to the data.
             .. HostFiles.Entries(state[""], "data-*"),

@@ -11,6 +11,10 @@ namespace VersionManager.Recipes.Mysql.Handovers;
 internal sealed class Import(Hook hook) : IImport
 {
     private const string WrittenFiles = "SELECT CONCAT(@@secure_file_priv, '/.'), @@slow_query_log_file, @@general_log_file";
+    private const string QueryLogs = """
+        SELECT 'slow_query_log_file', @@slow_query_log_file FROM DUAL WHERE @@GLOBAL.slow_query_log
+        UNION SELECT 'general_log_file', @@general_log_file FROM DUAL WHERE @@general_log
+        """;
 
     public static readonly Rule LoginFailsOnHost = Rule.Refusal(
         "Cannot log in to the server. {problem}",
@@ -108,8 +112,18 @@ internal sealed class Import(Hook hook) : IImport
             Runtime = host.ObserveRuntime(client, isGuest: false),
             ExternalLogins = [.. host.UsersOf(client, "pam|gssapi|ldap|kerberos")],
             UnlistedUsers = PeerUsers.FindUnlisted(host.UsersOf(client, "socket")),
+            TlsFolders = TlsFolder.Observe(globals, server.Data),
+            QueryLogs = client.Rows(QueryLogs).ToDictionary(row => row[0], row => row[1]),
+            Package = FindPackage(dialect),
         };
     }
+
+    private static string? FindPackage(Dialect dialect) =>
+        HostFiles
+            .Entries("/var/lib/dpkg/info", $"{dialect.Name}*-server*.postrm")
+            .Where(script => HostFiles.ReadOrEmpty(script).Contains("/var/lib/mysql", StringComparison.Ordinal))
+            .Select(Path.GetFileNameWithoutExtension)
+            .FirstOrDefault();
 
     private static LogFile ObserveLog(HostServer server, LogFile log) =>
         HostFiles.IsSame(log.Folder, server.Data)

@@ -63,6 +63,14 @@ internal sealed record ImportFacts(
     /// <inheritdoc cref="PeerUsers.FindUnlisted"/>
     public string[] UnlistedUsers { get; init; } = [];
 
+    public TlsFolder[] TlsFolders { get; init; } = [];
+
+    /// <summary>The files of the slow and the general log, by variable, as far as those logs are on.</summary>
+    public Dictionary<string, string> QueryLogs { get; init; } = [];
+
+    /// <summary>The Debian package whose purge deletes the server's files, if any.</summary>
+    public string? Package { get; init; }
+
     /// <summary>The folders of logs outside the data directory. They become state folders.</summary>
     public string[] LogFolders =>
         [.. Logs.Where(log => !log.IsInData).Select(log => log.Folder).Distinct().Order(StringComparer.Ordinal)];

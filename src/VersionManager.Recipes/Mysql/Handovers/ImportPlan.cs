@@ -33,7 +33,13 @@ internal static class ImportPlan
         string[] state = [data, .. facts.LogFolders];
         string[] lines = HostOptions.ToLines(facts.Options, data);
         string[] config = [.. lines.Where(line => !HostOptions.IsOfNode(line))];
-        string[] node = [.. lines.Where(HostOptions.IsOfNode), .. facts.Logs.Select(log => log.Line), .. facts.Runtime.Lines()];
+        string[] node =
+        [
+            .. lines.Where(HostOptions.IsOfNode),
+            .. facts.Logs.Select(log => log.Line),
+            .. QueryLogNames(facts),
+            .. facts.Runtime.Lines(),
+        ];
         string[] shared =
         [
             $"version {facts.Version}",
@@ -61,6 +67,7 @@ internal static class ImportPlan
             Settings: new Dictionary<string, string>
             {
                 [Options.SocketPath.Name] = GuestSocket,
+                [Options.Initialize.Name] = "no",
                 [Options.NodeConfig.Name] = string.Join('\n', node),
             },
             Variables: new Dictionary<string, string>(server.AsOrigin())
@@ -76,6 +83,8 @@ internal static class ImportPlan
                 ["ORIGIN_CLUSTERED"] = isClustered ? "yes" : "",
             }
         );
+        foreach (TlsFolder folder in facts.TlsFolders.Distinct().OrderBy(folder => folder.Path.Length))
+            plan = folder.AddTo(plan);
         string[] notes =
         [
             "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",
@@ -108,6 +117,12 @@ internal static class ImportPlan
         if (names.Length > 0)
             yield return ReplicaDiffers.Of(string.Join(' ', names.Distinct().Order(StringComparer.Ordinal)));
     }
+
+    // The release lacks log_basename, from which these may have their names.
+    private static IEnumerable<string> QueryLogNames(ImportFacts facts) =>
+        from log in facts.QueryLogs
+        where Configuration.Parse(facts.Options).ContainsKey("log_basename") && !Path.IsPathRooted(log.Value)
+        select Configuration.ToLine(log.Key, log.Value);
 
     private static IEnumerable<FolderGrant> OtherFolders(ImportFacts facts, string[] state) =>
         from folder in facts.Folders.Distinct().Order(StringComparer.Ordinal)

@@ -73,6 +73,10 @@ internal static class ImportRules
         "A guest lacks the host's passwords, keytab and login daemons, so these users may be denied: {users}.",
         "Give them a password in the server."
     );
+    public static readonly Rule PurgeDeletesData = Rule.Warning(
+        "Purging the package {package}, also by 'apt autoremove --purge', can delete {folders}.",
+        "It asks only about /var/lib/mysql."
+    );
     public static readonly Rule TaskLimit = Rule.Warning(
         "max_connections is {value}, but a guest's limit of {limit} processes and threads allows about {count} connections.",
         "The limit cannot be raised, and hooks also fail when it is reached. Lower max_connections."
@@ -128,8 +132,22 @@ internal static class ImportRules
             .. PeerUsers.Check(facts.UnlistedUsers),
             .. facts.Disk.Check(application),
             .. CheckFileExchange(facts, application),
+            .. CheckPurge(facts),
+            // The plan shares any other folder.
+            .. HostRules.CheckLogs(application, facts.QueryLogs.Values.Where(log => Path.GetDirectoryName(log) is "/" or "/tmp")),
             .. HostOptions.Check(facts.Options),
         ];
+
+    private static Finding[] CheckPurge(ImportFacts facts)
+    {
+        string[] folders =
+        [
+            .. from folder in facts.LogFolders.Prepend(facts.Server.Data)
+            where folder.IsAtOrBelow("/var/lib/mysql") || folder.IsAtOrBelow("/var/log/mysql")
+            select folder,
+        ];
+        return PurgeDeletesData.When(facts.Package is not null && folders is not [], facts.Package, folders);
+    }
 
     // The plan shares any other folder that secure_file_priv names.
     private static Finding[] CheckFileExchange(ImportFacts facts, string application) =>

@@ -11,7 +11,8 @@ internal sealed class MariaDbHost : HostDialect
 {
     private const string Needed =
         "datadir port server_id log_bin bind_address max_connections thread_handling wsrep_on pid_file log_bin_basename "
-        + "log_bin_index relay_log_basename relay_log_index secure_file_priv";
+        + "log_bin_index relay_log_basename relay_log_index secure_file_priv "
+        + TlsFolder.Variables;
 
     private static readonly Probe[] Probes =
     [

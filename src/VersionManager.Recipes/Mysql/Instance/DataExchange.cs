@@ -37,6 +37,9 @@ internal sealed class DataExchange(StateFolder state)
                 .Where(path => Path.GetFileName(path) is not (['.', ..] or "lost+found") && Path.GetExtension(path) != ".pem"),
         ];
 
+    /// <summary>Whether there are logs outside the data directory.</summary>
+    public bool HasLogs => Logs.SelectMany(FilesOf).Any();
+
     // They describe the previous data, and may be on another disk.
     private IEnumerable<string> Logs => File.Exists(state.Logs) ? StateFolder.Load(state.Logs).Values : [];
 
@@ -65,8 +68,7 @@ internal sealed class DataExchange(StateFolder state)
             Move(Entries, Directory.CreateDirectory(Replaced).FullName);
             foreach (string log in Logs)
             {
-                string[] files = [.. Directory.GetFiles(Path.GetDirectoryName(log)!).Where(file => LogFiles.IsOf(log, file))];
-                Move(files, Directory.CreateDirectory(ReplacedBeside(log)).FullName);
+                Move(FilesOf(log), Directory.CreateDirectory(ReplacedBeside(log)).FullName);
                 Files.Sync(Path.GetDirectoryName(log)!);
             }
             Files.MoveFolder(state["complete"], state["installing"]);
@@ -77,6 +79,9 @@ internal sealed class DataExchange(StateFolder state)
         Directory.Delete(state["installing"]);
         Files.Sync(state[""]);
     }
+
+    private static string[] FilesOf(string log) =>
+        [.. Directory.GetFiles(Path.GetDirectoryName(log)!).Where(file => LogFiles.IsOf(log, file))];
 
     private static string ReplacedBeside(string log) => Path.Join(Path.GetDirectoryName(log), ".vmproxy-replaced");
 

@@ -1,5 +1,4 @@
 using MySqlConnector;
-using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Os;
 
@@ -11,6 +10,8 @@ internal static class Fence
     /// <summary>A role that is given replaces the one that the server will get back.</summary>
     public static void Raise(StateFolder state, Session server, Role? role = null)
     {
+        if (!File.Exists(state.Fence) && server.LogStatus is not [])
+            LogNumbers.KeepUpTo(state, LogNumbers.Current(server));
         if (role is not null || !File.Exists(state.Fence))
             StateFolder.Save(state.Fence, (role ?? Role.Of(server)).Values);
         if (server.Global("event_scheduler") == "ON")
@@ -33,7 +34,7 @@ internal static class Fence
         var role = Role.Load(state);
         Channel.ToOtherVersion(server).ApplyReceived();
         Channel.ToOtherVersion(server).Remove();
-        ReopenQueryLogs(server);
+        ReopenFiles(server);
         role.Apply(server, Role.Switches[..^1]);
         // Those sessions would stay read-only. This would also kill events, so the scheduler comes afterwards.
         if (server.Dialect.SessionFence is not null)
@@ -45,17 +46,13 @@ internal static class Fence
         Files.Sync(state[""]);
     }
 
-    // logrotate tells only the active version, so this server may still have a renamed or deleted file open.
-    private static void ReopenQueryLogs(Session server)
+    // logrotate and certificate renewals tell only the active version. The server logs an error, and serves as before.
+    private static void ReopenFiles(Session server)
     {
-        try
-        {
-            server.Execute("FLUSH LOCAL SLOW LOGS, GENERAL LOGS");
-        }
-        catch (HookException error) when (error.InnerException is MySqlException { SqlState: not null })
-        {
-            // The server reports a file that it cannot open, and serves without it.
-        }
+        server.ErrorOf("FLUSH LOCAL SLOW LOGS, GENERAL LOGS");
+        // Without a file, MariaDB would generate another key.
+        if (server.Global("ssl_cert") != "")
+            server.ErrorOf(server.Dialect.ReloadTls);
     }
 
     private static void EndSessions(Session server)

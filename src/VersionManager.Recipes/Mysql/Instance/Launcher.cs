@@ -84,11 +84,15 @@ internal abstract class Launcher(Options options)
         string origin =
             own.GetValueOrDefault("origin")
             ?? older.GetValueOrDefault("origin")
+            ?? StartRules.ParseVersion(Files.ReadOrEmpty(State.Origin))?.ToString()
             ?? $"{MariaDbStart.SeriesOf(State.Data) ?? Series}";
         (Dictionary<string, string> stated, LogFiles logs) = Configuration.Write(options, Series, DefaultsFor(origin));
         string id = MariaDbStart.ServerId(
             stated.GetValueOrDefault("server_id", "1"),
-            own.GetValueOrDefault("serverId"),
+            // A restored folder may be another version's.
+            own.GetValueOrDefault("version") == options.Hook["VM_VERSION"]
+                ? own.GetValueOrDefault("serverId")
+                : null,
             older.GetValueOrDefault("serverId")
         );
         Forced = [.. ForcedFor(stated, id), .. logs.Kept.Select(log => $"--{log.Name}={log.Path}")];
@@ -110,29 +114,41 @@ internal abstract class Launcher(Options options)
                 ["program"] = Program.Program,
                 ["origin"] = origin,
                 ["serverId"] = id,
+                ["version"] = options.Hook.Require("VM_VERSION"),
                 [StateFolder.CopiesDefiners] = "yes",
+                [StateFolder.TakesOverFiles] = "yes",
                 ["logState"] = $"{logs.BinaryLogState}",
             }
         );
 
         var exchange = new DataExchange(State);
         exchange.Recover();
-        if (!File.Exists(Path.Join(State.Data, SystemFile)))
+        var lineage = new Lineage(State);
+        if (File.Exists(Path.Join(State.Data, SystemFile)))
+            lineage.RenewIfRestored();
+        else
         {
             bool isFirst = options.Hook["VM_PREDECESSOR_VERSION"] is null;
             string? root = Options.RootPassword.Text(options.Hook);
+            bool isImported = isFirst && Options.Initialize.Text(options.Hook) == "no";
+            // A new database would displace logs that a restore may need.
+            StartRules.NoData.When(isImported || exchange.HasLogs, State.Data).Require();
             StartRules.CheckNew(State.Data, exchange.Entries, isFirst, root is not null).Require();
             Initialize(Program, exchange.Build, isFirst ? RootAccounts(root!) : "ALTER USER root@localhost ACCOUNT LOCK;");
+            // MariaDB does not start without the files that its options name.
+            if (older.Count > 0)
+                Certificates.Copy($"{options.Hook["VM_PREDECESSOR_STATE"]}/0", exchange.Build);
+            new Lineage(new(exchange.Build)).Create(awaitsCopy: !isFirst);
             exchange.Install();
         }
         PrepareData();
-        if (!File.Exists(State.Lineage))
-            Files.Replace(State.Lineage, Guid.NewGuid().ToString());
     }
 
     public Process Start()
     {
         new DataExchange(State).Recover();
+        new Lineage(State).RecordStart();
+        RecordOrigin(LoginOf(State)["origin"]);
         File.Delete(State.Started);
         bool isFenced = File.Exists(State.Fence);
         return Mysqld(Program, NameData(), options.Socket, OwnAccount(isFenced))
@@ -183,6 +199,9 @@ internal abstract class Launcher(Options options)
     protected virtual string[] Postponed() => [];
 
     protected virtual void PrepareData() { }
+
+    /// <summary>Puts the origin where a backup includes it, if <see cref="DefaultsFor"/> depends on it.</summary>
+    protected virtual void RecordOrigin(string origin) { }
 
     /// <summary>Returns the path by which the server is to know its data directory.</summary>
     protected virtual string NameData() => State.Data;

@@ -55,10 +55,16 @@ internal sealed class MariaDbLauncher(Options options) : Launcher(options)
 
     protected override void PrepareData()
     {
-        ChannelFiles.Recover(State.Data);
+        ChannelFiles.Recover(State.Data, isFenced: File.Exists(State.Fence));
         // The host's package may have been replaced. Recovery needs the binary log.
         if (NeedsUpgrade(State.Data))
             RunPrivate(Program, State.Data, [.. Forced, "--innodb-flush-log-at-trx-commit=1"], Upgrade, default);
+    }
+
+    protected override void RecordOrigin(string origin)
+    {
+        if (Files.ReadOrEmpty(State.Origin) != origin)
+            Files.Replace(State.Origin, origin);
     }
 
     // mariadb-backup reads the path that the server names. A successor's guest points this one at these files.

@@ -58,10 +58,10 @@ internal static class MariaDbStart
         return own == other || (own != $"{id}" && predecessors == $"{id}") ? other : $"{id}";
     }
 
-    /// <summary>The series that has created or last upgraded a data directory, or null if that is unknown.</summary>
+    /// <summary>The series that has created, backed up or last upgraded a data directory, or null if that is unknown.</summary>
     public static Version? SeriesOf(string data) =>
-        ((string[])["mariadb_upgrade_info", "mysql_upgrade_info"])
-            .Select(name => StartRules.ParseVersion(Files.ReadOrEmpty(Path.Join(data, name))))
+        ((string[])["mariadb_upgrade_info", "mysql_upgrade_info", "mariadb_backup_info", "xtrabackup_info"])
+            .Select(name => StartRules.ParseVersion(Files.ReadOrEmpty(Path.Join(data, name)).Split("server_version = ")[^1]))
             .Max()
             is Version version
             ? new(version.Major, version.Minor)

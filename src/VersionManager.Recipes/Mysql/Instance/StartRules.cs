@@ -19,6 +19,11 @@ internal static class StartRules
     public static readonly Rule ForeignData = Rule.Refusal(
         "{folder} is neither empty nor a data directory of this kind of server: it has {file}."
     );
+    public static readonly Rule NoData = Rule.Refusal(
+        "{folder} has no data, and clients would get an empty database.",
+        "Stop the server, empty that folder, and restore a backup. "
+            + "For a new database, remove the binary logs and the setting MYSQL_INITIALIZE."
+    );
     public static readonly Rule NoRootPassword = Rule.Refusal(
         "A new server needs the secret MYSQL_ROOT_PASSWORD.",
         "Set it with Set-AppSetting."

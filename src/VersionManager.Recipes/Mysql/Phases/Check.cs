@@ -56,6 +56,7 @@ internal sealed class Check(ServerPair servers)
             .. VersionFacts.Observe(servers).Check(),
             .. RoleFacts.Observe(servers.Source, servers.Cutover.Members).Check(),
             .. StoredPrograms.Check(servers),
+            .. LogNumbers.Check(servers.TargetTakesOverFiles),
         ];
         // The other checks need the binary log, the Performance Schema, and GTIDs that both servers can read.
         if (findings.Exists(finding => finding.Id == ServerFacts.RequiredSettings.Id || finding.Id == VersionFacts.TaggedGtid.Id))

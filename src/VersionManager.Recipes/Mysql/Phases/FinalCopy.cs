@@ -3,6 +3,7 @@ using VersionManager.Recipes.Mysql.Copying;
 using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
+using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Phases;
 
@@ -44,6 +45,11 @@ internal sealed class FinalCopy(ServerPair servers, CancellationToken killed)
         Settings.CarryChanges(servers);
         Channel.OfCopy(servers).Await(servers.Source.Executed, killed);
         Unreplicated.Copy(servers.Source, servers.Target);
+        long last = LogNumbers.Current(servers.Source);
+        if (servers.Cutover.RunsInTarget)
+            servers.Hook.Report(new LogNumbers(servers.TargetState, servers.Target).ContinueAfter(last));
+        else if (servers.TargetTakesOverFiles)
+            servers.TargetState.Send(ManagerCommands.ContinueLog, servers.Hook.With(ManagerCommands.LogNumber, $"{last}"));
     }
 
     /// <summary>Runs when every member has completed the final copy, so the primaries of both versions are equal.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using VersionManager.Recipes.Cutovers;
 using VersionManager.Recipes.Hooks;
 using VersionManager.Recipes.Mysql.Copying;
+using VersionManager.Recipes.Mysql.Instance;
 using VersionManager.Recipes.Mysql.Servers;
 using VersionManager.Recipes.Mysql.Verifying;
 using VersionManager.Recipes.Os;
@@ -50,6 +51,11 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         else
             Channel.ToPrimary(servers.Target).Remove();
         Channel.ToOtherVersion(servers.Target).Rotate();
+        if (servers.TargetTakesOverFiles)
+        {
+            Hook request = _hook.With(ManagerCommands.LogNumber, $"{LogNumbers.Current(servers.Source)}");
+            servers.TargetState.Send(ManagerCommands.TakeOverFiles, Certificates.AddTo(request, servers.SourceState.Data));
+        }
         new Options(_hook).State.Send(ManagerCommands.Prepare, _hook);
         new UnloggedWrites(servers).AssertNone();
         CompareLatest(repaired);
@@ -133,8 +139,10 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
     private string? Synchronize(bool comparesEverything)
     {
         _hook.Begin(0.8, "Catching up");
+        bool skipsLogs = ReserveLogNumbers();
         if (
             new Settings(servers).Carry().Count > 0
+            || skipsLogs
             || ShortUuids.WouldGoBack(servers)
             || File.Exists(servers.TargetState.RestartDue)
         )
@@ -160,6 +168,21 @@ internal sealed class Precopy(ServerPair servers, CutoverPlan plan)
         {
             return channel.ApplierError == "" && !channel.HasEnded ? throw new HookException(error.Message) : error.Message;
         }
+    }
+
+    // A running MariaDB can only count its logs up one by one. Returns whether it should restart instead.
+    private bool ReserveLogNumbers()
+    {
+        const int Rotations = 100;
+        long number = LogNumbers.Current(servers.Source) - Rotations / 2;
+        if (
+            servers.Dialect != Dialect.MariaDb
+            || !servers.TargetTakesOverFiles
+            || LogNumbers.Current(servers.Target) + Rotations > number
+        )
+            return false;
+        servers.TargetState.Send(ManagerCommands.ReserveLog, _hook.With(ManagerCommands.LogNumber, $"{number}"));
+        return true;
     }
 
     // The rows that are written after this are compared in the pause.

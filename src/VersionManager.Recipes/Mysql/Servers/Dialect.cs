@@ -35,6 +35,9 @@ internal abstract class Dialect
 
     public virtual string Kill => "KILL";
 
+    /// <summary>The statement that reads the TLS files again, and is not replicated.</summary>
+    public abstract string ReloadTls { get; }
+
     public abstract string GtidWaitFunction { get; }
 
     /// <summary>How ALTER TABLE raises an auto-increment counter.</summary>

@@ -1,11 +1,14 @@
 namespace VersionManager.Recipes.Mysql.Servers;
 
-/// <summary>What hooks ask of a supervising process. Later releases send the first three, so keep those compatible.</summary>
+/// <summary>What hooks ask of a supervising process. Later releases send all but the last two, so keep those compatible.</summary>
 internal static class ManagerCommands
 {
     public const string Assign = "assign";
     public const string Rebuild = "rebuild";
     public const string Restart = "restart";
+    public const string ReserveLog = "reserve-log";
+    public const string TakeOverFiles = "take-over-files";
+    public const string ContinueLog = "continue-log";
     public const string Prepare = "prepare";
     public const string Final = "final";
 
@@ -14,6 +17,10 @@ internal static class ManagerCommands
     public const string Port = "source:port";
     public const string Password = "source:password";
     public const string Lineage = "source:lineage";
+
+    // The variables of ReserveLog, TakeOverFiles and ContinueLog.
+    public const string LogNumber = "log:number";
+    public const string FilePrefix = "file:";
 
     /// <summary>The plan's method. Managers up to 0.4.0 ignore it: they only get rollbacks, which are logical.</summary>
     public const string Method = "copy:method";

@@ -30,6 +30,8 @@ internal sealed class MariaDbDialect : Dialect
     // A hard kill can leave a MyISAM table half repaired.
     public override string Kill => "KILL SOFT";
 
+    public override string ReloadTls => "FLUSH LOCAL SSL";
+
     public override string GtidWaitFunction => "MASTER_GTID_WAIT";
 
     public override string CounterAlgorithm => "DEFAULT";

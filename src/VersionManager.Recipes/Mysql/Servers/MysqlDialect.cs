@@ -21,6 +21,8 @@ internal sealed class MysqlDialect : Dialect
 
     public override string WriteFence => "super_read_only";
 
+    public override string ReloadTls => "ALTER INSTANCE RELOAD TLS";
+
     public override string GtidWaitFunction => "WAIT_FOR_EXECUTED_GTID_SET";
 
     public override string CounterAlgorithm => "INPLACE";

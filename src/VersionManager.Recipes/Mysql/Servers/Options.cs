@@ -18,6 +18,13 @@ internal sealed class Options(Hook hook)
         "secret; sets a new server's `root` password, or logs in for an import"
     );
     public static readonly Option RootUser = new("MYSQL_ROOT_USER", "root", "the account that an import uses");
+    public static readonly Option Initialize = new(
+        "MYSQL_INITIALIZE",
+        "yes",
+        "`no`, as after an import, refuses to create a new database",
+        "yes",
+        "no"
+    );
     public static readonly Option NodeConfig = new(
         "MYSQL_NODE_CONFIG",
         null,

@@ -12,7 +12,13 @@ internal sealed class StateFolder(string data)
     /// <summary>A field of <see cref="Login"/> that recipes up to 0.4.0 lack.</summary>
     public const string CopiesDefiners = "copiesDefiners";
 
+    /// <summary>One that recipes up to 0.5.0 lack. They have no commands for binary logs and certificates.</summary>
+    public const string TakesOverFiles = "takesOverFiles";
+
     public string Data => data;
+
+    /// <summary>The series in which MariaDB's data began. mariadb-backup copies only such names in a schema's folder.</summary>
+    public string Origin => Path.Join(data, "mysql/vmproxy-origin.opt");
 
     /// <summary>Copies of the same data have the same text here. GTIDs cannot tell, because data can predate them.</summary>
     public string Lineage => Path.Join(data, "vmproxy-lineage");
