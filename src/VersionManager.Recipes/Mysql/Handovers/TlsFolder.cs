@@ -4,7 +4,7 @@ using VersionManager.Recipes.Rules;
 
 namespace VersionManager.Recipes.Mysql.Handovers;
 
-/// <summary>A folder with certificates or keys. Outside /etc, a guest is sure to see renewed files only if it is shared.</summary>
+/// <summary>A folder with certificates or keys. Outside /etc, guests see renewals reliably only if it is shared.</summary>
 /// <param name="Path">As the server or a link names it.</param>
 /// <param name="IsSafe">Whether the server can enter it, and only root can redirect it.</param>
 internal sealed record TlsFolder(string Path, bool IsSafe)

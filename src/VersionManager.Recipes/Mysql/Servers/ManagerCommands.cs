@@ -1,6 +1,6 @@
 namespace VersionManager.Recipes.Mysql.Servers;
 
-/// <summary>What hooks ask of a supervising process. Later releases send all but the last two, so keep those compatible.</summary>
+/// <summary>What hooks ask of a supervising process. Later releases send all but Prepare and Final.</summary>
 internal static class ManagerCommands
 {
     public const string Assign = "assign";
