@@ -153,5 +153,8 @@ internal sealed class DataPathMover(FolderGrants grants, GrantStore granted, Dat
         };
 
     private IEnumerable<ReleaseKey> VersionsOf(ImportedData data) =>
-        VersionStorage.FindAll(folder.Guests).Select(version => version.Key).Where(key => key.Application == data.Key.Application);
+        VersionStorage
+            .FindAll(folder.Guests)
+            .Select(version => version.Key)
+            .Where(key => key.Application == data.Key.Application);
 }

@@ -34,7 +34,11 @@ internal sealed record ImportedData(ReleaseKey Key, IReadOnlyList<string> Paths,
     /// <summary>Null without a recipe.</summary>
     public static ImportedData? Of(ReleaseKey key, HostPlan plan)
     {
-        if (plan.Variables?.GetValueOrDefault("IMPORTED_DATA") is { } cluster && plan.State is [_, var second, ..] && second == cluster)
+        if (
+            plan.Variables?.GetValueOrDefault("IMPORTED_DATA") is { } cluster
+            && plan.State is [_, var second, ..]
+            && second == cluster
+        )
             return new(key, [cluster], ServerKind.Postgresql) { FirstIndex = 1 };
         return (plan.Variables?.GetValueOrDefault("ORIGIN_DATA"), plan.State) switch
         {

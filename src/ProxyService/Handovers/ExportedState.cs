@@ -37,7 +37,13 @@ internal sealed class ExportedState(
             changes.AddRange(PlanImported(data!, index, key, plan));
         foreach ((int index, string path) in Targets(plan))
         {
-            if (data is not null && (links.IsLink(data, path) || (index < data.Paths.Count && path == data.Paths[index] && mover.IsMountedAt(data, index, key))))
+            if (
+                data is not null
+                && (
+                    links.IsLink(data, path)
+                    || (index < data.Paths.Count && path == data.Paths[index] && mover.IsMountedAt(data, index, key))
+                )
+            )
                 folders.CheckMove(key, index, Beside(path, key));
             else if (
                 OriginOf(key, plan) is { } origin

@@ -159,11 +159,20 @@ internal sealed class ServiceCommands(
         await reconciler.WaitForRoutesAsync(cancellation);
     }
 
-    // Refuses once if a restore went to a data path that could not get the active version's folder.
     private async Task CheckRestoreAsync(ReleaseKey key, CancellationToken cancellation)
     {
-        if (table.DataOf(key.Application) is not { Paths: [var path, ..] } data || mover.IsAt(data, 0, key))
+        if (table.DataOf(key.Application) is not { Paths: [var path, ..] } data)
             return;
+        // The recipes of earlier releases would create an empty database there.
+        if (
+            data.Kind is ServerKind.Postgresql or ServerKind.Mysql
+            && mover.Locate(data, 0, key) is { } folder
+            && !Directory.EnumerateFileSystemEntries(folder).Any()
+        )
+            throw new RefusalException(ProblemCode.HandoverBlocked, $"{folder} is empty.", "Restore a backup there first.");
+        if (mover.IsAt(data, 0, key))
+            return;
+        // The data path has a stale folder, and a restore there has no effect. This is refused once.
         IReadOnlyList<string> own = folders.StateOf(key);
         if (await restores.HasChangedAsync(key, own, cancellation) || !await restores.HasChangedAsync(key, [path], cancellation))
             return;

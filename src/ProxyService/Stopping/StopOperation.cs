@@ -1,5 +1,6 @@
 using VersionManager.Contracts;
 using VersionManager.Contracts.Wire;
+using VersionManager.ProxyService.Cutovers.Following;
 using VersionManager.ProxyService.Operations;
 using VersionManager.ProxyService.Upgrades;
 using VersionManager.ProxyService.Versions;
@@ -16,6 +17,7 @@ internal sealed class StopOperation(
     VersionTable versions,
     UpgradeRunner upgrades,
     FinalMigration finalMigration,
+    FollowHook follow,
     VersionDrain drain,
     VersionRemoval removal,
     UpgradeOptions options,
@@ -23,6 +25,8 @@ internal sealed class StopOperation(
     ILogger<StopRunner> log
 ) : UnsavedOperation
 {
+    private static readonly TimeSpan UnfollowTimeout = TimeSpan.FromSeconds(20);
+
     private long _cut;
 
     /// <inheritdoc/>
@@ -37,6 +41,7 @@ internal sealed class StopOperation(
             [
                 Step("Migrate", MigrateAsync),
                 Step("CancelUpgrade", _ => upgrades.TryCancelAsync(key, UpgradeRunner.Stopped)),
+                Step("Unfollow", UnfollowAsync),
                 Step("Drain", async token => _cut = await drain.RunAsync(key, token)),
                 // A newer version to migrate to may have come up while the version drained.
                 Step("MigrateAgain", MigrateAsync),
@@ -93,6 +98,23 @@ internal sealed class StopOperation(
         }
         else
             versions.Apply(key, new VersionEvent.Migrated(clock.GetUtcNow() + options.MarkedDrain));
+    }
+
+    // An uninstall stops all versions. The last one's data must not keep a replication slot, which would retain its log.
+    private async Task UnfollowAsync(CancellationToken cancellation)
+    {
+        VersionView view = versions.View;
+        bool hasOther = view.States.Any(other => other.Key.Application == key.Application && other.Value is VersionState.Wanted);
+        if (hasOther || !view.Running.Contains(key) || !view.IsDefault(key))
+            return;
+        try
+        {
+            await Deadline.TryWaitAsync(token => follow.UnfollowAsync(key, token), UnfollowTimeout, clock, cancellation);
+        }
+        catch (RefusalException error)
+        {
+            StopLog.StopFailed(log, key.ToString(), error);
+        }
     }
 
     /// <summary>Whether a peer retired the version before this node could cut over from it.</summary>

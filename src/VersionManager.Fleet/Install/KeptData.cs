@@ -44,7 +44,8 @@ internal static class KeptData
             return $"{kept} It may be stale, because {current} was active.";
         return hasUnit
             ? $"{kept} It is the current data. To serve it, run that version's server on this folder, or on its subfolder "
-                + "'data' if it has one. If the imported unit does just that, delete its file vmproxy.blocked and start it."
+                + "'data' if it has one. To use the imported unit for that, delete its file vmproxy.blocked and the lines with "
+                + "'VersionManager' in the server's configuration."
             : kept;
     }
 }

@@ -105,7 +105,9 @@ internal sealed class NodeUninstaller(VmNode node)
                     active[version.Application] = version.Version;
             }
             IReadOnlyList<GuestInfo> guests = await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false);
-            await Task.WhenAll(guests.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);
+            // An active version ends its replication if no other is left to follow it.
+            foreach (IGrouping<bool, GuestInfo> some in guests.GroupBy(IsActive).OrderBy(group => group.Key))
+                await Task.WhenAll(some.Select(g => RemoveAsync(g, cancellation))).ConfigureAwait(false);
             Stopwatch waited = Stopwatch.StartNew();
             while (
                 waited.Elapsed < GuestDeadline && (await node.Client.GetGuestsAsync(cancellation).ConfigureAwait(false)).Count > 0
@@ -114,6 +116,8 @@ internal sealed class NodeUninstaller(VmNode node)
         }
         catch (NodeException error) when (error.Kind == NodeErrorKind.DaemonNotRunning) { }
         return active;
+
+        bool IsActive(GuestInfo guest) => active.GetValueOrDefault(guest.Application) == guest.Version;
     }
 
     private async Task RemoveAsync(GuestInfo guest, CancellationToken cancellation)

@@ -62,7 +62,8 @@ internal sealed record CertificateFile(string Path, string[] Folders, bool IsSaf
         };
     }
 
-    private static bool CanShare(string folder, string[] ofVersions) =>
+    /// <summary>Whether a folder can be shared read-only, beside those that the server has to write.</summary>
+    public static bool CanShare(string folder, string[] ofVersions) =>
         folder.LastIndexOf('/') > 0
         && !HostRules.Plain(folder).Any()
         && !Containers.Contains(folder)

@@ -100,6 +100,18 @@ public sealed class FollowTests
     }
 
     [Fact]
+    public async Task Stop_OfBothVersionsAtOnce_EndsTheReplicationFirst()
+    {
+        await using NodeHarness node = await FollowingAsync();
+
+        foreach (ReleaseKey key in new[] { One, Two })
+            _ = await node.SendAsync("DELETE", $"/v1/guests/db/{key.Version}");
+        await node.UntilAsync(() => node.Guests.All.Count == 0);
+
+        Assert.NotEmpty(Runs("unfollow"));
+    }
+
+    [Fact]
     public async Task Loop_OfARetiredVersion_Ends()
     {
         await using NodeHarness node = await NodeHarness.StartAsync();

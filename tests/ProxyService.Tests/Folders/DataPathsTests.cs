@@ -128,7 +128,12 @@ public sealed class DataPathsTests : IAsyncLifetime
             File.WriteAllText(file.FullName, "");
         }
 
-        Assert.Equal(foreign, string.Join(' ', new ForeignFiles(Enum.Parse<ServerKind>(kind), [[line]]).In(folder).Order()));
+        Assert.Equal(foreign, string.Join(' ', new ForeignFiles(
+                    Enum.Parse<ServerKind>(kind),
+                    [
+                        [line],
+                    ]
+                ).In(folder).Order()));
     }
 
     [Theory]
@@ -189,6 +194,35 @@ public sealed class DataPathsTests : IAsyncLifetime
 
         Assert.Equal(["db.1.0: 1.0", "db.old: 2.0"], Contents());
         Assert.Equal([Data], Grants.StateOf(Two));
+    }
+
+    [Fact]
+    public async Task Start_AfterARestoreIntoAStaleFolder_IsRefused()
+    {
+        Fill(Data + ".1.0", "other");
+        await _node.SwitchAsync(Two);
+        await _node.Get<ServiceCommands>().StopAsync("db", NodeHarness.Cancellation);
+        await _node.UntilAsync(() =>
+        {
+            Fill(Data, "restored");
+            return File.GetLastWriteTimeUtc(Data + "/dump.rdb") > File.GetLastWriteTimeUtc(Later.Root + "/stopped");
+        });
+
+        Problem problem = await _node.RefusalAsync("POST", "/v1/units/db/start");
+
+        Assert.Equal($"The files in {Data} have changed, but the data of db 2.0 is in {Home}.", problem.Title);
+    }
+
+    [Fact]
+    public async Task Start_OfMysqlInAnEmptiedFolder_IsRefused()
+    {
+        Import(
+            new(Variables: new Dictionary<string, string> { ["ORIGIN_DATA"] = Data, ["ORIGIN_PROGRAMS"] = "/" }, State: [Data])
+        );
+        await _node.Get<ServiceCommands>().StopAsync("db", NodeHarness.Cancellation);
+        File.Delete(Data + "/dump.rdb");
+
+        Assert.Equal($"{Data} is empty.", (await _node.RefusalAsync("POST", "/v1/units/db/start")).Title);
     }
 
     [Fact]

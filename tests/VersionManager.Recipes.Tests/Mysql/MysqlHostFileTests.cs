@@ -59,37 +59,20 @@ public sealed class MysqlHostFileTests : IDisposable
     [Fact]
     public void Plan_ForbidsANewDatabase() => Assert.Equal("no", Plan(Facts).Settings!["MYSQL_INITIALIZE"]);
 
-    [Theory]
-    [InlineData("/srv/tls/old /srv/tls", true, "/srv/tls", false)]
-    [InlineData("/etc/mysql", false, "", false)]
-    [InlineData("/var/lib/mysql-files", true, "", false)]
-    [InlineData("/srv/tls", false, "", true)]
-    [InlineData("/var/lib", true, "", true)]
-    [InlineData("/opt", true, "", true)]
-    [InlineData("/run/tls", true, "", true)]
-    [InlineData("/usr/lib/ssl", true, "", true)]
-    public void Plan_TlsFolder_IsSharedReadOnlyIfSafe(string folders, bool isSafe, string shared, bool warns)
-    {
-        HostPlan plan = Plan(Facts with { TlsFolders = [.. Words(folders).Select(folder => new TlsFolder(folder, isSafe))] });
-
-        Assert.Equal(Words(shared), plan.Folders!.Where(grant => grant.ReadOnly).Select(grant => grant.HostPath));
-        Assert.Equal(
-            warns,
-            plan.Warnings?.Any(text => text.EndsWith("[CertificateNotShared]", StringComparison.Ordinal)) ?? false
+    [Fact]
+    public void Plan_SharesACertificatesFolder() =>
+        Assert.Contains(
+            new(FolderKind.Shared, "/srv/tls", ReadOnly: true),
+            Plan(Facts with { Certificates = [new("/srv/tls/a.pem", ["/srv/tls"], IsSafe: true)] }).Folders!
         );
-    }
 
     [Fact]
-    public void TlsFolders_IncludeALinksTarget_ButNotTheDataDirectory()
+    public void TlsFiles_AreThoseOutsideTheDataDirectory()
     {
-        Array.ForEach(["data", "live", "archive"], name => Directory.CreateDirectory($"{_folder}/{name}"));
-        File.CreateSymbolicLink($"{_folder}/live/cert.pem", "../archive/cert1.pem");
-        Dictionary<string, string> globals = Set([], $"ssl_ca=ca.pem ssl_crl=NULL ssl_cert={_folder}/live/cert.pem");
+        Dictionary<string, string> globals = Set([], "ssl_ca=ca.pem ssl_crl=NULL ssl_cert=/srv/a.pem ssl_crlpath=/srv/crl/");
+        File.WriteAllText($"{_folder}/ca.pem", "");
 
-        Assert.Equal(
-            [new($"{_folder}/live", false), new($"{_folder}/archive", false)],
-            TlsFolder.Observe(globals, $"{_folder}/data")
-        );
+        Assert.Equal(["/srv/a.pem", "/srv/crl/*"], ImportFacts.FindTlsFiles(globals, $"{_folder}"));
     }
 
     [Fact]

@@ -79,7 +79,7 @@ public sealed class PostgresqlImportRulesTests
         ("CertificateInData", Debian.Set("ssl_key_file", "server.key")),
         ("", Debian.Set("ssl_key_file", "server.key").Set("ssl", "off")),
         ("HiddenFile", Debian.Set("ssl_crl_dir", "/run/lists")),
-        ("CertificateNeedsRestart", Debian.Set("ssl_key_file", "/srv/server.key")),
+        ("CertificateRenewal", Debian.Set("ssl_key_file", "/srv/server.key")),
         ("HostEditsIgnored", Debian.Set("hba_file", $"{Home}/15/pg_hba.conf")),
         ("HiddenHomeFile", Debian with { HomeFiles = [$"{Home}/.pgpass"] }),
         ("HiddenHomeFile", Primary with { HomeFiles = [$"{Home}/.walg.json"] }),

@@ -112,7 +112,7 @@ internal sealed class Import(Hook hook) : IImport
             Runtime = host.ObserveRuntime(client, isGuest: false),
             ExternalLogins = [.. host.UsersOf(client, "pam|gssapi|ldap|kerberos")],
             UnlistedUsers = PeerUsers.FindUnlisted(host.UsersOf(client, "socket")),
-            TlsFolders = TlsFolder.Observe(globals, server.Data),
+            Certificates = [.. ImportFacts.FindTlsFiles(globals, server.Data).Select(CertificateFile.Observe)],
             QueryLogs = client.Rows(QueryLogs).ToDictionary(row => row[0], row => row[1]),
             Package = FindPackage(dialect),
         };

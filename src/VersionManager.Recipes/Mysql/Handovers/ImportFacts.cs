@@ -52,6 +52,8 @@ internal sealed record ImportFacts(
     int Readers = 0
 )
 {
+    public const string TlsVariables = "ssl_ca ssl_capath ssl_cert ssl_key ssl_crl ssl_crlpath";
+
     /// <summary>Its command line.</summary>
     public string[] Arguments { get; init; } = [];
 
@@ -63,7 +65,15 @@ internal sealed record ImportFacts(
     /// <inheritdoc cref="PeerUsers.FindUnlisted"/>
     public string[] UnlistedUsers { get; init; } = [];
 
-    public TlsFolder[] TlsFolders { get; init; } = [];
+    public CertificateFile[] Certificates { get; init; } = [];
+
+    /// <summary>The TLS files outside the data directory. For a folder of them, one entry stands for all.</summary>
+    public static IEnumerable<string> FindTlsFiles(Dictionary<string, string> globals, string data) =>
+        from name in TlsVariables.Split(' ')
+        where globals.GetValueOrDefault(name) is not (null or "" or "NULL")
+        let named = Path.GetFullPath(globals[name], data).TrimEnd('/')
+        where !HostFiles.RealPath(named).IsBelow(HostFiles.RealPath(data))
+        select name.EndsWith("path", StringComparison.Ordinal) ? $"{named}/*" : named;
 
     /// <summary>The files of the slow and the general log, by variable, as far as those logs are on.</summary>
     public Dictionary<string, string> QueryLogs { get; init; } = [];

@@ -83,8 +83,8 @@ internal static class ImportPlan
                 ["ORIGIN_CLUSTERED"] = isClustered ? "yes" : "",
             }
         );
-        foreach (TlsFolder folder in facts.TlsFolders.Distinct().OrderBy(folder => folder.Path.Length))
-            plan = folder.AddTo(plan);
+        foreach (CertificateFile file in facts.Certificates)
+            plan = file.AddTo(plan);
         string[] notes =
         [
             "The release's my.cnf and this node's MYSQL_NODE_CONFIG replace the option files. The log moves to Get-VmLog.",

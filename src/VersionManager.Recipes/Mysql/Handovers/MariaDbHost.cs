@@ -12,7 +12,7 @@ internal sealed class MariaDbHost : HostDialect
     private const string Needed =
         "datadir port server_id log_bin bind_address max_connections thread_handling wsrep_on pid_file log_bin_basename "
         + "log_bin_index relay_log_basename relay_log_index secure_file_priv "
-        + TlsFolder.Variables;
+        + ImportFacts.TlsVariables;
 
     private static readonly Probe[] Probes =
     [

@@ -11,7 +11,7 @@ internal sealed class MysqlHost : HostDialect
     private const string Needed =
         "datadir port server_uuid gtid_mode log_bin bind_address skip_replica_start max_connections thread_handling "
         + "enforce_gtid_consistency secure_file_priv "
-        + TlsFolder.Variables;
+        + ImportFacts.TlsVariables;
     private const string LogPaths = "log_bin_basename log_bin_index relay_log_basename relay_log_index";
     private const string OwnThreads =
         "SELECT thread_id FROM performance_schema.threads WHERE name <> 'thread/sql/one_connection'";

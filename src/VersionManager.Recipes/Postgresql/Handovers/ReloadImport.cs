@@ -9,19 +9,10 @@ namespace VersionManager.Recipes.Postgresql.Handovers;
 /// <summary>Keeps the files that a reload reads current in every guest. That holds for /etc, and for shared folders.</summary>
 internal static class ReloadImport
 {
-    public static readonly Rule CertificateNeedsRestart = Rule.Warning(
-        "A renewed {file} takes effect only after a restart, because its folder cannot be shared.",
-        "Move it to /etc, or to a folder of its own."
-    );
     public static readonly Rule HostEditsIgnored = Rule.Warning(
         "Edits of the host's configuration will have no effect and a reload will fail, because a guest may not see {file}.",
         "Move it to /etc, or to a folder of its own."
     );
-
-    private static readonly string[] Unshared = ["/run", "/tmp", "/var/tmp", "/dev", "/proc", "/sys", "/usr"];
-
-    // A read-only share of these would cover folders that the server has to write.
-    private static readonly string[] TooWide = ["/home", "/media", "/mnt", "/opt", "/srv", "/var/log"];
 
     /// <summary>The draft must have all other folders.</summary>
     public static void Plan(ImportFacts facts, ImportDraft draft)
@@ -30,7 +21,7 @@ internal static class ReloadImport
         // Other findings cover the files that are left out.
         bool IsReported(string file) => file[0] != '/' || file.IsBelow(facts.Process.Data) || facts.IsHidden(file);
         foreach (string file in server.Certificates().Where(file => !IsReported(file)))
-            draft.AddIf(!TryKeepCurrent(facts, draft, file), CertificateNeedsRestart, file);
+            draft.AddIf(!TryKeepCurrent(facts, draft, file), CertificateFile.CertificateRenewal, file);
 
         IEnumerable<string> included = RuleText.Includes($"{facts.Rules}\n{facts.Maps}").Where(file => !IsReported(file));
         if (server.ConfigurationFiles().Concat(included).FirstOrDefault(file => !TryKeepCurrent(facts, draft, file)) is { } stale)
@@ -68,11 +59,7 @@ internal static class ReloadImport
             string[] granted = [.. from grant in draft.Folders where grant.Kind != FolderKind.Socket select grant.HostPath];
             if (granted.Append("/etc").Any(folder.IsAtOrBelow))
                 continue;
-            if (
-                HostRules.Plain(folder).Any()
-                || Unshared.Any(folder.IsAtOrBelow)
-                || granted.Concat(TooWide).Append(HostPaths.Home).Any(other => other.IsAtOrBelow(folder))
-            )
+            if (!CertificateFile.CanShare(folder, granted) || HostPaths.Home.IsAtOrBelow(folder))
                 return false;
             draft.Share(Path.GetFileName(file), folder, isReadOnly: true);
         }

@@ -22,4 +22,4 @@ admit() { etcdctl user add "$1:secret"; }
 reject() { etcdctl user delete "$1"; }
 log_in() { etcdctl user get "$1"; }
 check_log() { write_key logged; }
-use_nested_data() { :; }
+adapt_configuration() { :; }

@@ -53,7 +53,8 @@ is_down() { timeout 20 bash $day/jobs.sh read_keys >/dev/null 2>&1 && echo up ||
 stop_and_start() {
     reset_keys before_stop
     systemctl stop "$awaited"
-    while pgrep -x "$process" >/dev/null && [[ $(systemctl is-active "$unit") = deactivating ]]; do sleep 0.1; done
+    # postgresql.service does not wait for its clusters.
+    while [[ $(systemctl is-active "$unit") = deactivating ]]; do sleep 0.1; done
     is_down
     systemctl is-active "$unit" || :
     quietly systemctl start "$awaited"
@@ -179,7 +180,7 @@ show_paths() {
 # Follows the advice of Uninstall-VmNode.
 serve() {
     [[ $1 = "$data" ]]
-    use_nested_data
+    adapt_configuration
     rm "/etc/systemd/system/$unit.service.d/vmproxy.blocked"
     quietly systemctl start "$unit"
     read_keys

@@ -27,4 +27,4 @@ admit() { sql "CREATE USER $1@localhost IDENTIFIED VIA unix_socket"; }
 reject() { sql "DROP USER $1@localhost"; }
 log_in() { runuser -u "$1" -- mariadb -e 'DO 0'; }
 check_log() { sql "SET long_query_time = 0; DO 'day$$'; DO 0" && grep -q "day$$" /var/log/mysql/slow.log; }
-use_nested_data() { :; }
+adapt_configuration() { :; }

@@ -30,10 +30,14 @@ reject() {
 }
 
 log_in() { runuser -u "$1" -- psql -XAtc 'SELECT 1' postgres; }
-check_log() { sql "DO \$\$BEGIN RAISE LOG 'day$$'; END\$\$" && sleep 1 && grep -q "day$$" /var/log/postgresql/postgresql-15-main.log; }
 
-use_nested_data() {
-    sed -i '/# VersionManager$/d' /etc/postgresql/15/main/postgresql.conf
-    echo auto >/etc/postgresql/15/main/start.conf
+# The import's plan says that the file stops growing.
+check_log() {
+    sql "DO \$\$BEGIN RAISE LOG 'day$$'; END\$\$" && sleep 1
+    grep -qs "day$$" /var/log/postgresql/postgresql-15-main.log /var/lib/vmproxy/guests/db/*/log
+}
+
+adapt_configuration() {
+    sed -i /VersionManager/d /etc/postgresql/15/main/*.conf
     [[ ! -d $data/data ]] || pg_conftool 15 main set data_directory $data/data
 }

@@ -21,5 +21,8 @@ reload_certificate() { cli CONFIG SET tls-cert-file "$certificate" tls-key-file 
 admit() { usermod -aG redis "$1"; }
 reject() { gpasswd -d "$1" redis; }
 log_in() { runuser -u "$1" -- redis-cli -e -s $socket PING; }
-check_log() { cli SAVE >/dev/null && grep -q 'DB saved' /var/log/redis/redis-server.log; }
-use_nested_data() { sed -i '/taken-over-by-versionmanager/d' /etc/redis/redis.conf; }
+
+# The import's plan says that the file stops growing.
+check_log() { cli SAVE >/dev/null && grep -qs 'DB saved' /var/log/redis/redis-server.log /var/lib/vmproxy/guests/db/*/log; }
+
+adapt_configuration() { sed -i '/VersionManager/Id' /etc/redis/redis.conf; }
